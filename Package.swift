@@ -134,6 +134,12 @@ let modules: [Target] = [
 
     // Mesh: nodes, and what they say to each other.
     .target(name: "CDashboard", path: "Sources/Mesh/CDashboard", exclude: ["page"]),
+    module(
+        "RemoteCaching", in: .mesh,
+        uses: [
+            "BlobStore", "Digests", "Executor", "Fetching", "Images", "Layers", "Linux", "Mirroring", "Publishing",
+            "Registry", "Reports", "Solver", "Stages", "Tasks", "Wire", .system,
+        ]),
     module("Settings", in: .mesh, uses: ["GoCompat", "Images", "YAML"]),
     module("Gossip", in: .mesh, uses: ["Digests", "Wire"]),
     module(
@@ -179,9 +185,8 @@ let modules: [Target] = [
         uses: [
             "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "Claims", "Digests", "Executor", "Fetching",
             "FileTrees", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux", "MeshProtocol",
-            "Mirroring", "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver",
-            "Stages",
-            "Tasks", "Transport", .httpTypes, .logging, .system,
+            "Mirroring", "NodeState", "PKI", "PeerConnections", "RPC", "RemoteCaching", "Reports", "Sandbox",
+            "Scheduling", "Solver", "Stages", "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
     module(
         "MeshAccess", in: .mesh,
@@ -222,8 +227,8 @@ let modules: [Target] = [
             "BlobExchange", "BlobStore", "BuildRecords", "Claims", "CommandSupport", "Dashboard", "Digests",
             "Enrollment", "Etcd", "Executor", "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers",
             "Linux", "LockServer", "MeshAccess", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Publishing",
-            "RPC", "Registry", "RegistryServer", "RemoteExecution", "Reports", "Sandbox", "Settings", "Stages", "TLS",
-            "Tasks", "Transport", "VoterSupervisor", .httpTypes, .logging, .system,
+            "RPC", "Registry", "RegistryServer", "RemoteCaching", "RemoteExecution", "Reports", "Sandbox", "Settings",
+            "Stages", "TLS", "Tasks", "Transport", "VoterSupervisor", .httpTypes, .logging, .system,
         ]),
     module(
         "MeshSetup", in: .mesh,
@@ -252,8 +257,8 @@ let modules: [Target] = [
     module(
         "RegistryCleanup", in: .commands,
         uses: [
-            "Digests", "GoCompat", "HTTPClient", "Images", "Linux", "Projects", "Publishing", "Registry", "Solver",
-            "Stages", "Tasks", .httpTypes, .system,
+            "Digests", "GoCompat", "HTTPClient", "Images", "Linux", "Projects", "Publishing", "Registry",
+            "RemoteCaching", "Solver", "Stages", "Tasks", .httpTypes, .system,
         ]),
     module("CIEnvironment", in: .commands, uses: ["CommandSupport", "Linux", "Registry", .system]),
     module(
@@ -269,17 +274,17 @@ let modules: [Target] = [
             "DockerOutputs", "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Executor", "Fetching",
             "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images", "Includes", "Kubernetes",
             "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState",
-            "PeerConnections", "Projects", "Publishing", "RPC", "Registry", "RegistryCleanup", "RemoteExecution",
-            "Reports", "SSH", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "StapelFrontend", "StapelStages",
-            "TLS", "Tasks", "TemplateRuntime", .logging, .system,
+            "PeerConnections", "Projects", "Publishing", "RPC", "Registry", "RegistryCleanup", "RemoteCaching",
+            "RemoteExecution", "Reports", "SSH", "Sandbox", "Scheduling", "Settings", "Solver", "Stages",
+            "StapelFrontend", "StapelStages", "TLS", "Tasks", "TemplateRuntime", .logging, .system,
         ]),
     module(
         "BuildKitServer", in: .commands,
         uses: [
             "BlobStore", "BuildDriver", "BuildInputs", "BuildKitSession", "CommandSupport", "Digests", "DockerFlags",
             "DockerOutputs", "DockerfileStages", "Dockerfiles", "GRPC", "Git", "GoCompat", "HTTPMessages", "Images",
-            "MeshAccess", "NodeDaemon", "PKI", "PeerConnections", "Publishing", "Reports", "Sandbox", "Settings",
-            "Stages", "TLS", "Tasks", "Transport", .logging, .system,
+            "MeshAccess", "NodeDaemon", "PKI", "PeerConnections", "Publishing", "Registry", "RemoteCaching", "Reports",
+            "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport", .logging, .system,
         ]),
     module(
         "HostChecks", in: .commands,
@@ -296,9 +301,9 @@ let modules: [Target] = [
             "Dashboard", "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor", "Fetching", "FileTrees",
             "GoCompat", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "Kubernetes", "LedgerRPC",
             "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol", "MeshSetup", "NodeDaemon",
-            "NodeState", "PKI", "PeerConnections", "Projects", "Registry", "RegistryCleanup", "Reports",
-            "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS", "Tasks", "Templates", "Transport",
-            "VoterSupervisor", .arguments, .logging, .system,
+            "NodeState", "PKI", "PeerConnections", "Projects", "Registry", "RegistryCleanup", "RemoteCaching",
+            "Reports", "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS", "Tasks", "Templates",
+            "Transport", "VoterSupervisor", .arguments, .logging, .system,
         ],
         swiftSettings: .house
     ),

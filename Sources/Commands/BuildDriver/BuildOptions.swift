@@ -1,5 +1,6 @@
 // How a build runs: the values of the flags of the same names.
 import CommandSupport
+package import DockerFlags
 import Settings
 import Stages
 
@@ -15,6 +16,9 @@ package struct BuildOptions: Sendable {
     /// As `BuildRequest.emptiesCacheMounts`.
     var emptiesCacheMounts = false
     package var introspection = IntrospectionOptions()
+    package var caches = CacheOptions()
+    /// Whose directories those of `caches` are; nil for this host's.
+    var cacheOwner: (any BuildCaller)?
 
     package init(
         parallel: Bool, parallelTasksLimit: Int?, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool,

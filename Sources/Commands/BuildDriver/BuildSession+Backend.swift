@@ -21,7 +21,7 @@ import Stages
 
 /// What the solver runs on.
 struct BuildBackend {
-    let fetcher: LayerFetcher
+    let caches: BuildCaches
     /// Nil in a build by Docker's rules.
     let repo: (any RejectingRepo)?
     var nodes: Coordinator.Nodes
@@ -37,6 +37,21 @@ struct BuildBackend {
     /// As `BuildRequest.chainsSteps`.
     var chainsSteps = true
     var meshDurations: [[UInt8]] = []
+
+    var fetcher: LayerFetcher { caches.fetcher }
+
+    /// Builds each stage a second time, and compares the files.
+    func verify(_ coordinator: Coordinator, in environment: BuildEnvironment) async -> Verification {
+        let comparison = CopyComparison(store: environment.store, fetcher: fetcher, threads: environment.threads)
+        let verifying = Task { [note, report = environment.report] in
+            await coordinator.verify { copies in
+                for copy in [copies.first, copies.second] { copy.layer.map { note([$0.diffID: [copy.node]]) } }
+                return try await comparison.differences(of: copies, report: report)
+            }
+        }
+        environment.signals.call { verifying.cancel() }
+        return await verifying.value
+    }
 
     /// Adds what the request must know of the mesh.
     func complete(_ request: inout BuildRequest) {
@@ -67,8 +82,9 @@ extension BuildSession {
             return outcome
         }
         if mode == .build { try environment.requireLocalExecution() }
-        let fetcher = try environment.fetcher(opened.project)
-        let runner = environment.host.runner(reading.sources.inputs, fetcher)
+        let caches = BuildCaches(
+            flags, try environment.fetcher(opened.project), reading.sources.inputs, mesh: nil, environment)
+        let (fetcher, runner) = (caches.fetcher, caches.runner)
         let repo = try environment.repos.repo(opened, fetcher, listing: listing)
         let worker = environment.sharing(Worker(runner: runner), on: "") { layer, _ in
             try await fetcher.bring([layer]) { _ in }
@@ -78,7 +94,7 @@ extension BuildSession {
             worker: worker, platforms: HostPlatforms.detect())
         return try await body(
             BuildBackend(
-                fetcher: fetcher, repo: repo, nodes: Coordinator.Nodes([here]),
+                caches: caches, repo: repo, nodes: Coordinator.Nodes([here]),
                 importChecksums: try importChecksums(mode, repo, fetcher, runner),
                 patchChecker: patchChecker(mode, fetcher, runner), isVerified: verifies))
     }
@@ -91,8 +107,9 @@ extension BuildSession {
         defer { mesh.workers.end() }
         let durations = mode == .build ? MeshDurations(connection, opened.project) : nil
         async let books = durations?.read()
-        let fetcher = try environment.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
-        let runner = environment.host.runner(inputs, fetcher)
+        let peers = try environment.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
+        let caches = BuildCaches(flags, peers, inputs, mesh: mesh, environment)
+        let (fetcher, runner) = (caches.fetcher, caches.runner)
         let nodes = try mesh.join(
             Worker(runner: runner), slots: slots,
             transfers: environment.repos.isLocal ? Self.transfersMax : Self.meshTransfersMax,
@@ -114,7 +131,7 @@ extension BuildSession {
             try await $0.firstConflict(of: $1, in: $2, providing: $3)
         }
         let backend = BuildBackend(
-            fetcher: fetcher, repo: repo, nodes: nodes,
+            caches: caches, repo: repo, nodes: nodes,
             importChecksums: try importChecksums(mode, repo, fetcher, runner, remote: hashing),
             patchChecker: patchChecker(mode, fetcher, runner, remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,

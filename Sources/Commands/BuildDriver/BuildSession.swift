@@ -148,8 +148,9 @@ package struct BuildSession {
         var outcome = await coordinator.run()
         outcome.addIgnoredSourceHint(reading.sources.inputs)
         if backend.isVerified, outcome.failure == nil {
-            outcome.verification = await verify(coordinator, backend.fetcher, backend.note)
+            outcome.verification = await backend.verify(coordinator, in: environment)
         }
+        if mode == .build { await backend.caches.finish(outcome) }
         let history = InputHistory(opened: opened, environment: environment)
         history.explainMisses(outcome, reading.images)
         if mode == .build { history.remember(outcome, reading.images) }
@@ -179,23 +180,8 @@ package struct BuildSession {
             destination: deliver.destination(on: backend, store: environment.store), nodes: backend.nodes,
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) })
         (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
-        world.terminal = terminal
+        (world.terminal, world.remoteCaches) = (terminal, backend.caches.lookups)
         return Coordinator(request, world: world, isVerified: backend.isVerified)
-    }
-
-    private func verify(
-        _ coordinator: Coordinator, _ fetcher: LayerFetcher,
-        _ note: @escaping @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
-    ) async -> Verification {
-        let comparison = CopyComparison(store: environment.store, fetcher: fetcher, threads: environment.threads)
-        let verifying = Task { [report = environment.report] in
-            await coordinator.verify { copies in
-                for copy in [copies.first, copies.second] { copy.layer.map { note([$0.diffID: [copy.node]]) } }
-                return try await comparison.differences(of: copies, report: report)
-            }
-        }
-        environment.signals.call { verifying.cancel() }
-        return await verifying.value
     }
 
     /// A manifest digest exists in a registry only.

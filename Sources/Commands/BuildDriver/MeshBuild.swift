@@ -35,6 +35,7 @@ struct MeshBuild {
     let workers: BuildNodes
     let layers: PeerLayers
     let uploads: MeshUploads
+    let remoteCache: MeshCacheReader
     let environment: BuildEnvironment
     /// With only its owner, class and ID.
     let summary: BuildSummary
@@ -58,6 +59,9 @@ struct MeshBuild {
             beliefs: AskedBeliefs(client.links) { nodes.holders }, distrust: Distrust(logger: logger), logger: logger)
         uploads = MeshUploads(
             layers, buildClass: client.settings.buildClass, tokenRegistries: client.settings.tokenRegistries)
+        remoteCache = MeshCacheReader(
+            nodes, links: client.links, peers: layers, buildClass: client.settings.buildClass, verdicts: client.verdicts
+        )
     }
 
     /// The nodes of a build: this process, which publishes and, where the config says so or nobody else is there, builds
@@ -118,6 +122,7 @@ struct MeshBuild {
             buildClass: client.settings.buildClass, verdicts: client.verdicts,
             sshExchange: { try inputs.sshExchange($0) })
         build.signedSteps = environment.siblings?.signedSteps
+        build.remoteCache = remoteCache
         return build
     }
 

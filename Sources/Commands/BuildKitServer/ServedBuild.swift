@@ -2,6 +2,7 @@
 import BuildDriver
 import BuildKitSession
 import CommandSupport
+import DockerFlags
 import DockerOutputs
 import GRPC
 import Images
@@ -129,12 +130,13 @@ final class ServedBuild: Sendable {
         do {
             let outputs = try OutputPlan(
                 solve.allExporters, options: plan.request.options, platforms: platforms, client: caller)
-            for warning in plan.request.warnings + outputs.warnings + cacheNote { progress.note(.warning(warning)) }
+            for warning in plan.request.warnings + outputs.warnings { progress.note(.warning(warning)) }
             let access = BuildServer.Caller(
                 credentials: session.credentials, isConfined: caller.isConfined, stop: stop, report: progress.note)
-            return try await host.server.run(for: access) {
+            let response = try await host.server.run(for: access) {
                 try await build(plan.request, for: caller, outputs, environment: $0)
             }
+            return response.merging(caller.cacheResponse) { $1 }
         } catch {
             if let failure = returned.current ?? nil { throw failure }
             var status = GRPCStatus(.unknown, "\(error)")
@@ -143,20 +145,19 @@ final class ServedBuild: Sendable {
         }
     }
 
-    private var cacheNote: [String] {
-        solve.hasCacheOptions
-            ? ["cache-from and cache-to are ignored: weft keeps the cache on the server and its mesh"] : []
-    }
-
     /// The outputs are written while the build still holds its layers on the nodes.
     private func build(
         _ request: FrontendRequest, for caller: SessionCaller, _ outputs: OutputPlan, environment: BuildEnvironment
     ) async throws -> [String: String] {
+        var wanted = request.build
+        wanted.caches = CacheOptions(clientImports: solve.caches.imports, exports: solve.caches.exports)
         let build = DockerBuild(
-            request.build, named: outputs.displayName, for: caller, facts: caller.facts, environment: environment)
+            wanted, named: outputs.displayName, for: caller, facts: caller.facts, environment: environment)
         return try await build.run(pushingTo: outputs.pushRepositories) { [self] images, date, export in
             let facts = caller.facts.finished
-            try await image.offer(.built(images, facts)) {
+            try await image.offer(
+                .built(images, facts, needsFetch: images.contains(where: export.hasLayersOfRemoteCache))
+            ) {
                 for image in images { try await export.fetchBuiltLayers(of: image) }
             }
             // bake returns a failure for this target when another one fails.

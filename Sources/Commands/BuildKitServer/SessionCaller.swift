@@ -10,6 +10,7 @@ import Dockerfiles
 import Git
 import GoCompat
 import Images
+import RemoteCaching
 import Stages
 import Synchronization
 import SystemPackage
@@ -37,6 +38,7 @@ final class SessionCaller: BuildCaller, OutputClient {
     private let source = Mutex<SourceExcerpt?>(nil)
     /// `DOCKERFILE.dockerignore`, which goes before the main context's own.
     private let ownIgnore = Mutex<IgnorePatterns?>(nil)
+    private let cacheIndex = Mutex<Descriptor?>(nil)
 
     /// - Parameter links: by the names of `FrontendRequest.links`.
     init(
@@ -127,9 +129,11 @@ final class SessionCaller: BuildCaller, OutputClient {
         guard let link = links[name] else { throw UsageError("there is no linked target \"\(name)\"") }
         // A build asks again when it starts over, perhaps because a layer of this image was lost with its node.
         let isFirst = askedLinks.withLock { $0.insert([name, platform.description, target.description]).inserted }
-        switch try await isFirst ? link.value() : link.checkedValue() {
+        var value = try await isFirst ? link.value() : link.checkedValue()
+        if isFirst, case .built(_, _, needsFetch: true) = value { value = try await link.checkedValue() }
+        switch value {
         case .failed(let status): throw UsageError("a linked target failed: \(status)")
-        case .built(let images, let linked):
+        case .built(let images, let linked, _):
             guard let image = images.first(where: { images.count == 1 || $0.platform == platform }) else {
                 throw UsageError("the linked target \(name) is not built for \(platform): add that to its platforms")
             }
@@ -148,10 +152,21 @@ final class SessionCaller: BuildCaller, OutputClient {
     func checkFetch(of address: String) throws { try rights.fetches.check(address) }
 
     func read(_ blob: BlobDigest, inLayout id: String, _ take: ([UInt8]) throws -> Void) async throws {
-        try await session.layouts.read(blob.description, in: id, take)
+        try await session.layouts.read(blob.description, in: "oci:" + id, take)
+    }
+
+    func cacheLayout(_ directory: CacheAddress.Directory) -> any CacheLayout {
+        ClientCacheLayout(directory: directory, layouts: session.layouts) { index in
+            self.cacheIndex.withLock { $0 = index }
+        }
     }
 
     // MARK: Outputs
+
+    /// The part of the exporters' response that names an exported cache.
+    var cacheResponse: [String: String] {
+        cacheIndex.withLock { $0 }.map { ["cache.manifest": String(decoding: $0.json.bytes, as: UTF8.self)] } ?? [:]
+    }
 
     func send(blob: Descriptor, read: @escaping @Sendable (Int64, Int) throws -> [UInt8]) async throws {
         try await session.layouts.write(blob.digest.description, size: blob.size, read: read)

@@ -9,7 +9,8 @@ import Tasks
 /// on top of it are built, those can have it check its layers.
 final class SharedResult: Sendable {
     enum Value: Sendable {
-        case built([FinishedImage], BuildFacts)
+        /// `needsFetch`: some layers are only in a remote cache of that build until it has checked them.
+        case built([FinishedImage], BuildFacts, needsFetch: Bool = false)
         case failed(GRPCStatus)
     }
 

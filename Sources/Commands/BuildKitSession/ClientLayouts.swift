@@ -19,11 +19,10 @@ package struct ClientLayouts: Sendable {
     /// Below gRPC's default limit for a message, which is 4 MiB.
     private static let pieceBytes = 1 << 20
 
-    /// - Parameter id: the client's name for the layout of a build context.
-    package func read(_ digest: String, in id: String, _ take: ([UInt8]) throws -> Void) async throws {
+    /// - Parameter store: `oci:NAME` for the layout of a build context, or `local:PATH` for a cache.
+    package func read(_ digest: String, in store: String, _ take: ([UInt8]) throws -> Void) async throws {
         try await SessionError.explaining("read the blob \(digest) from the client") {
-            guard HeaderValue.isPlain(id) else { throw SessionError("its layout's id must be printable ASCII.") }
-            try await channel.call(Self.service + "Read", metadata: Self.metadata("oci:" + id)) { stream in
+            try await channel.call(Self.service + "Read", metadata: Self.metadata(store)) { stream in
                 try await stream.send(ProtoWriter.message { $0.text(1, digest) })
                 stream.finishSending()
                 while let piece = try await stream.next(Piece.self) { try take(piece.data) }
@@ -31,9 +30,10 @@ package struct ClientLayouts: Sendable {
         }
     }
 
-    /// Adds a blob to the layout of the client's output. The client verifies it, and writes index.json itself.
+    /// Adds a blob to a layout, by default the output's. The client verifies it, and writes index.json itself.
     package func write(
-        _ digest: String, size: Int64, read: @escaping @Sendable (_ offset: Int64, _ count: Int) throws -> [UInt8]
+        _ digest: String, size: Int64, in store: String = "export",
+        read: @escaping @Sendable (_ offset: Int64, _ count: Int) async throws -> [UInt8]
     ) async throws {
         // The client locks a ref while it is written, and targets of one bake may write the same blob.
         let ref = "weft-\(UInt64.random(in: .min ... .max))"
@@ -50,7 +50,7 @@ package struct ClientLayouts: Sendable {
         // Where sending fails, receiving tells why.
         @Sendable func send(over stream: any GRPCClientStream) async throws {
             var offset: Int64 = 0
-            while case let piece = try read(offset, Self.pieceBytes), !piece.isEmpty {
+            while case let piece = try await read(offset, Self.pieceBytes), !piece.isEmpty {
                 guard (try? await stream.send(request(.write, at: offset, piece))) != nil else { return }
                 offset += Int64(piece.count)
             }
@@ -58,7 +58,7 @@ package struct ClientLayouts: Sendable {
         }
         try await SessionError.explaining("send the blob \(digest) to the client") {
             do {
-                try await channel.call(Self.service + "Write", metadata: Self.metadata("export")) { stream in
+                try await channel.call(Self.service + "Write", metadata: Self.metadata(store)) { stream in
                     // The first answer says whether the client lacks the blob.
                     try await stream.send(request(.write, at: 0))
                     _ = try await stream.receive()
@@ -75,7 +75,8 @@ package struct ClientLayouts: Sendable {
         }
     }
 
-    private static func metadata(_ store: String) -> GRPCMetadata {
-        GRPCMetadata([("buildkit-attachable-store-id", store)])
+    private static func metadata(_ store: String) throws -> GRPCMetadata {
+        guard HeaderValue.isPlain(store) else { throw SessionError("its layout's id must be printable ASCII.") }
+        return GRPCMetadata([("buildkit-attachable-store-id", store)])
     }
 }

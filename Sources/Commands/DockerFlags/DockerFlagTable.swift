@@ -13,6 +13,7 @@ package enum DockerFlagTable {
         DockerFlag("--annotation", nil, .list), DockerFlag("--add-host", nil, .list),
         DockerFlag("--network", nil, .single), DockerFlag("--build-context", nil, .list),
         DockerFlag("--no-cache", nil, .boolean), DockerFlag("--no-cache-filter", nil, .list),
+        DockerFlag("--cache-from", nil, .nonEmptyList), DockerFlag("--cache-to", nil, .nonEmptyList),
         DockerFlag("--pull", nil, .boolean), DockerFlag("--push", nil, .boolean), DockerFlag("--load", nil, .boolean),
         DockerFlag("--output", "o", .list), DockerFlag("--iidfile", nil, .single),
         DockerFlag("--metadata-file", nil, .single), DockerFlag("--progress", nil, .single),
@@ -40,12 +41,10 @@ package enum DockerFlagTable {
     }()
 
     private static let ignored: [DockerFlag] = {
-        let cache = DockerFlag.Treatment.ignored(reason: "the cache is in this host's store and on the mesh's nodes")
         let containers = DockerFlag.Treatment.ignored(reason: "weft keeps no containers")
         let context = DockerFlag.Treatment.ignored(reason: "only the files that a node lacks are sent to it")
         let legacy = DockerFlag.Treatment.ignored(reason: "BuildKit ignores it too")
         return [
-            DockerFlag("--cache-from", nil, .list, cache), DockerFlag("--cache-to", nil, .list, cache),
             DockerFlag("--builder", nil, .single, .ignored(reason: "--mesh chooses where weft builds")),
             DockerFlag("--debug", "D", .boolean, .ignored(reason: "--progress=plain prints the whole log")),
             DockerFlag("--rm", nil, .boolean, containers), DockerFlag("--force-rm", nil, .boolean, containers),

@@ -11,6 +11,9 @@ package struct BoundedCache<Key: Hashable & Sendable, Value: Sendable>: Sendable
 
     package var count: Int { newer.count + older.count }
 
+    /// In no order.
+    package var entries: [(key: Key, value: Value)] { Array(older) + newer }
+
     package subscript(key: Key) -> Value? {
         get { newer[key] ?? older[key] }
         set {

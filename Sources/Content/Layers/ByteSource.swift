@@ -47,6 +47,16 @@ package import SystemPackage
         }
     }
 
+    /// The bytes of a gzip stream. The caller limits how many it reads.
+    package var inflated: ByteSource { GzipReader.source(self) }
+
+    /// Empty only at the end.
+    package func next(atMost count: Int) throws -> [UInt8] {
+        try unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+            filled = try unsafe read(UnsafeMutableRawBufferPointer(start: buffer.baseAddress, count: count))
+        }
+    }
+
     /// Calls `body` with the count of every read.
     func counting(_ body: @escaping (Int) throws -> Void) -> ByteSource {
         let read = unsafe self.read

@@ -3,7 +3,7 @@ package import Layers
 import Wire
 
 package final class ContentReader {
-    private static let pieceBytes = 128 << 10
+    static let pieceBytes = 128 << 10
 
     private let listing: TreeListing
     private let tree: TreeHandles
@@ -22,6 +22,13 @@ package final class ContentReader {
             index += distance
             wanted.append(index)
         }
+    }
+
+    /// - Parameter indices: ascending.
+    static func request(for indices: ArraySlice<Int>) -> [UInt8] {
+        var bytes: [UInt8] = []
+        for (index, before) in zip(indices, [0] + indices) { bytes.append(varint: UInt64(index - before)) }
+        return bytes
     }
 
     /// Nil at the end.

@@ -2,7 +2,6 @@
 import Digests
 package import Layers
 import Linux
-import Wire
 
 // Safety: bytes are hashed and written within one call.
 
@@ -73,11 +72,7 @@ package final class TreeUpdate {
     }
 
     /// The files that are still wanted, for a `ContentReader`.
-    package var request: [UInt8] {
-        var bytes: [UInt8] = []
-        for (index, before) in zip(wanted, [0] + wanted) { bytes.append(varint: UInt64(index - before)) }
-        return bytes
-    }
+    package var request: [UInt8] { ContentReader.request(for: wanted) }
 
     package var wantedBytes: Int64 { wanted.reduce(0) { $0 &+ listing.size(of: $1) } }
 
@@ -101,6 +96,31 @@ package final class TreeUpdate {
                 throw MirrorError("a file does not match its hash")
             }
         }
+    }
+
+    package func wants(anyOf pack: ContentPack) -> Bool {
+        !Set(pack.items).isDisjoint(with: wanted.compactMap(listing.item))
+    }
+
+    /// Stages the wanted files whose contents the pack has. After an error the update is unusable.
+    package func take(_ pack: ContentPack, from stream: ByteSource) throws {
+        let before = wanted
+        var open = Dictionary(before.map { (listing.item($0), $0) }) { first, _ in first }
+        var staged: [ContentPack.Item?: Int] = [:]
+        for item in pack.items {
+            let index = open.removeValue(forKey: item)
+            if let index { (wanted, staged[item]) = ([index], index) }
+            var left = item.size
+            while left > 0 {
+                try Task.checkCancellation()
+                let piece = try stream.next(atMost: Int(min(left, Int64(ContentReader.pieceBytes))))
+                guard !piece.isEmpty else { throw MirrorError("a pack of files ends early") }
+                if index != nil { try take(piece[...]) }
+                left -= Int64(piece.count)
+            }
+        }
+        wanted = before.filter { staged[listing.item($0)] != $0 }[...]
+        try stage { index in try staged[listing.item(index)].map { try staging.openFile(Self.stagedName($0)) } }
     }
 
     private func beginFile() throws -> Incoming {

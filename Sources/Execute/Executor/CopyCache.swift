@@ -42,7 +42,7 @@ struct CopyCache {
     }
 
     func resultBeforeCopy() async -> RememberedStep? {
-        guard let sourceKey, let earlier = lookup.memory.remembered([sourceKey], by: lookup.scope)[sourceKey],
+        guard let sourceKey, let earlier = lookup.memory.local.remembered([sourceKey], by: lookup.scope)[sourceKey],
             lookup.memory.isOwn(earlier, as: sourceKey, by: lookup.scope), earlier.step.base == base,
             let layer = earlier.step.layer, let output = output(of: layer)
         else { return nil }
@@ -56,20 +56,28 @@ struct CopyCache {
             lookup.memory.isOwn(found, as: key, by: lookup.scope) || self.output(of: layer) == output
         else { return nil }
         keepSource(of: layer, output)
-        return RememberedStep(
-            layer: layer, on: base, reading: order.sourceChains ?? [], refreshedAt: found.step.refreshedAt)
+        return note(layer, as: key, refreshedAt: found.step.refreshedAt)
+    }
+
+    /// Tells the remote cache that the step's result has this output key, and gives that result.
+    @discardableResult
+    private func note(_ layer: LayerName, as key: StageDigest, refreshedAt: Int64) -> RememberedStep {
+        let step = RememberedStep(layer: layer, on: base, reading: order.sourceChains ?? [], refreshedAt: refreshedAt)
+        lookup.memory.remote?.note(step, as: [order.digest, key].compactMap(\.self), by: lookup.scope)
+        return step
     }
 
     func keep(_ layer: LayerName, for output: BlobDigest, refreshedAt: Int64) throws {
         guard let key = order.outputKey(of: output) else { return }
         try lookup.memory.keep(
             RememberedStep(layer: layer, on: base, refreshedAt: refreshedAt), as: [key], by: lookup.scope)
+        note(layer, as: key, refreshedAt: refreshedAt)
         keepSource(of: layer, output)
     }
 
     private func keepSource(of layer: LayerName, _ output: BlobDigest) {
         guard let sourceKey, self.output(of: layer, known: output) == output else { return }
-        try? lookup.memory.keep(RememberedStep(layer: layer, on: base), as: [sourceKey], by: lookup.scope)
+        try? lookup.memory.local.keep(RememberedStep(layer: layer, on: base), as: [sourceKey], by: lookup.scope)
     }
 
     private func output(of layer: LayerName, known: BlobDigest? = nil) -> BlobDigest? {

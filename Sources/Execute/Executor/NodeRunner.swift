@@ -17,7 +17,7 @@ package struct NodeRunner: StageRunner {
     let inputs: any StageInputs
     let policy: StepPolicy
     let scope: StepScope
-    package let memory: StepMemory
+    package var memory: StepMemory
     package let temporaries: TemporaryDirectories
     package let hostCaches: HostCaches
     let threads: BlockingThreads

@@ -1,4 +1,4 @@
-// Finds the result of a step in the cache of this host and in those of its peers.
+// Finds the result of a step in the cache of this host, in those of its peers, and in a remote cache.
 import Digests
 import Stages
 
@@ -14,8 +14,19 @@ struct StepLookup {
     let scope: StepScope
     let peers: (any PeerStepCaches)?
 
-    /// The result that was refreshed last, and among equals this host's own. One of a peer is kept here, too.
+    /// A result from elsewhere is kept here, too.
     func find(_ keys: [StageDigest], where fits: (RememberedStep) -> Bool) async -> Found? {
+        var found = await findOnHosts(keys, where: fits)
+        if found == nil, let (key, result) = await memory.remote?.find(keys, by: scope, where: fits) {
+            try? memory.remember(result, as: key, by: scope)
+            found = Found(key: key, node: nil, result: result)
+        }
+        if let found { memory.remote?.note(found.result.step, as: keys, by: scope) }
+        return found
+    }
+
+    /// The result that was refreshed last, and among equals this host's own.
+    private func findOnHosts(_ keys: [StageDigest], where fits: (RememberedStep) -> Bool) async -> Found? {
         let own = memory.remembered(keys, by: scope)
         var all = keys.compactMap { key in own[key].map { Found(key: key, node: nil, result: $0) } }
         for key in keys {

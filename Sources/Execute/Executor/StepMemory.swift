@@ -7,11 +7,17 @@ package struct StepMemory: Sendable {
     let store: Store
     /// Nil where no other node takes results, and the store's own word is enough.
     let witness: (any StepWitness)?
+    package var remote: (any RemoteStepCache)?
+    /// Nil on a host that is no node.
+    package var recent: RecentSteps?
 
     package init(store: Store, witness: (any StepWitness)?) {
         self.store = store
         self.witness = witness
     }
+
+    /// The same store, without notes to `remote` and `recent`.
+    package var local: StepMemory { StepMemory(store: store, witness: witness) }
 
     /// What a build of `scope` may take.
     package func remembered(_ steps: [StageDigest], by scope: StepScope) -> [StageDigest: StatedStep] {
@@ -22,7 +28,12 @@ package struct StepMemory: Sendable {
         noteUse(found.keys.flatMap(scope.keys))
         // The lease comes before the check: a step whose layer was evicted is a cache miss.
         try? store.pins.leaseLayers(found.values.compactMap { $0.step.layer?.diffID })
-        return found.filter { step in hasLayer(of: step.value.step) }
+        found = found.filter { step in hasLayer(of: step.value.step) }
+        for (key, stated) in found {
+            remote?.note(stated.step, as: [key], by: scope)
+            recent?.note(key, of: scope.buildClass)
+        }
+        return found
     }
 
     /// A record is evicted by its own age, so it must count as used as long as its layer does.
@@ -65,10 +76,12 @@ package struct StepMemory: Sendable {
         for key in keys {
             try remember(StatedStep(step, statement(of: step, as: key, by: scope)), as: key, by: scope)
         }
+        remote?.note(step, as: keys, by: scope)
     }
 
     /// Keeps what this node or another made for a build of `scope`, and whose layer is here.
     package func remember(_ stated: StatedStep, as digest: StageDigest, by scope: StepScope) throws {
         try store.steps.write(scope.key(of: digest), stated.record)
+        recent?.note(digest, of: scope.buildClass)
     }
 }

@@ -110,7 +110,8 @@ struct StepMountMaker {
     ) async throws -> [CacheMounts.Request?] {
         var requests: [CacheMounts.Request?] = []
         for mount in mounts { requests.append(try await cacheRequest(mount)) }
-        var caches = StepCaches(runner.hostCaches, for: order, buildClass: runner.scope.buildClass)
+        var caches = StepCaches(
+            runner.hostCaches, for: order, buildClass: runner.scope.buildClass, remote: runner.memory.remote)
         for case let (mount, request?) in zip(mounts, requests) { caches.add(mount, as: request) }
         try await caches.take(report: report)
         set.caches = caches

@@ -4,7 +4,10 @@ import Settings
 
 /// Voters enforce `classes`: one that joined without them would let every class publish anywhere.
 package enum SharedConfig {
-    package static let keys = ["classes", "administrators", "uploads", "ledger.voters", "ledger.repos"]
+    package static let keys = [
+        "classes", "administrators", "uploads", "cache.repo", "cache.plainHTTP", "cache.mounts", "ledger.voters",
+        "ledger.repos",
+    ]
 
     /// YAML by key path, as `ConfigText` takes it.
     static func values(of settings: NodeSettings) -> [String: String] {
@@ -21,6 +24,10 @@ package enum SharedConfig {
                 + (rule.classes.map { "  classes: \(list($0))\n" } ?? "")
         }
         if !uploads.isEmpty { values["uploads"] = uploads.joined() }
+        if let cache = settings.cache, cache.dockerConfig == nil {
+            values["cache.repo"] = "'\(cache.repository)'"
+            (values["cache.plainHTTP"], values["cache.mounts"]) = ("\(cache.allowsPlainHTTP)", "\(cache.hasMounts)")
+        }
         return values
     }
 

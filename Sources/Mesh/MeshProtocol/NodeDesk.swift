@@ -161,7 +161,7 @@ package distributed actor NodeDesk {
 
 extension NodeDesk {
     /// For fetching and packing layers: enough for large ones, and a node that hangs is given up.
-    private static let layersTime = Duration.seconds(15 * 60)
+    package static let layersTime = Duration.seconds(15 * 60)
 
     /// The symbols are the compiler's: a test calls each function over a link, and so finds one that isn't right any more.
     static let targets = [

@@ -12,6 +12,7 @@ import NodeState
 import PeerConnections
 import RPC
 import RegistryServer
+import RemoteCaching
 import RemoteExecution
 import Transport
 import VoterSupervisor
@@ -72,6 +73,7 @@ struct NodeMetrics: HTTPService {
         addClaims(to: &page)
         addBytes(to: &page)
         addUploads(to: &page)
+        if let cache = sources.host.surroundings.remoteCache { page.add(remoteCache: cache.writer) }
         page.add(sources.registry.counters)
         for (name, listener) in sources.listeners { page.add(listener, named: name) }
         page.add(sources.distrust)

@@ -1,4 +1,4 @@
-// How a node ends: it finishes its running stages, hands their results and its cache mounts to peers, and waits for downloads.
+// How a node ends: it finishes its running stages, hands its steps and cache mounts to peers, and waits for downloads.
 import BlobExchange
 import Gossip
 import MeshProtocol
@@ -34,14 +34,16 @@ extension NodeProcess {
 
     private var isNeeded: Bool { host.card().running > 0 || !blobs.given.isQuiet(for: Self.quietTime) }
 
+    private var handover: Handover { Handover(of: host, over: links) }
+
     /// Results that are ready are copied while the last stages run.
     private func finishAndHandOver(until deadline: ContinuousClock.Instant) async {
-        let first = await host.handOver(to: view.nearest, over: links, until: deadline, isFinal: false)
+        let first = await handover.sendResultsInUse(to: view.nearest, until: deadline, isFinal: false)
         while host.card().running > 0, ContinuousClock.now < deadline { try? await Task.sleep(for: Self.endInterval) }
         let peers = [first].compactMap(\.self) + view.nearest.filter { $0.name != first?.name }
         let limit = max(deadline, .now.advanced(by: Self.handoverTimeMin))
-        guard let successor = await host.handOver(to: peers, over: links, until: limit, isFinal: true) else { return }
-        await host.announce(successor: successor.name)
+        guard let successor = await handover.sendResultsInUse(to: peers, until: limit, isFinal: true) else { return }
+        await handover.announce(successor: successor.name)
     }
 
     /// At most `drainTimeout`, and 20 s for the handover and goodbyes.
@@ -49,7 +51,10 @@ extension NodeProcess {
         host.end("it is shutting down")
         let deadline = ContinuousClock.now.advanced(by: settings.drainTimeout)
         await finishAndHandOver(until: deadline)
-        await caches.handOver(within: max(ContinuousClock.now.duration(to: deadline), Self.answerTime))
+        let left = max(ContinuousClock.now.duration(to: deadline), Self.answerTime)
+        async let mounts: Void = caches.handOver(within: left)
+        await handover.saveRecentSteps(to: view.nearest, until: .now + left)
+        await mounts
         while isNeeded, ContinuousClock.now < deadline { try? await Task.sleep(for: Self.endInterval) }
         gossip.member.tell(.leave)
         try? await Task.sleep(for: Self.goodbyeTime)

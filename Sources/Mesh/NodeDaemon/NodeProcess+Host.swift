@@ -77,18 +77,6 @@ extension NodeProcess {
             shared: NodeRunner.Shared(store: store, peers: caches))
     }
 
-    static func health(_ runner: NodeRunner, _ bounds: StepBounds, _ logger: Logger) -> NodeHealth {
-        let trial = HostTrial(runner, policies: bounds.distinctPolicies)
-        let world = NodeHealth.World(
-            clock: .ofNode, trial: { try await trial.run() },
-            suspectsFault: { await trial.isStoreUnwritable() },
-            changed: { fault in
-                guard let fault else { return logger.notice("a trial step passed: the node is healthy again") }
-                logger.error("the node is unhealthy and accepts no work", metadata: ["reason": "\(fault)"])
-            })
-        return NodeHealth(world)
-    }
-
     static func records(_ settings: NodeSettings, _ store: Store) -> RecordStore {
         let limits = RecordLimits(bytes: settings.records.bytes(onDiskOf: store.diskBytes), age: settings.records.age)
         return RecordStore(at: store.root.appending("builds"), limits: limits, now: Clock.milliseconds) { name in
@@ -124,6 +112,20 @@ extension NodeProcess {
         LedgerService.ConfigCache(
             read: { try? blobs.read($0, atMost: StageDocuments.configBytesMax) },
             write: { config in _ = try? blobs.write { try $0.append(config) } })
+    }
+}
+
+extension NodeHealth {
+    static func of(_ runner: NodeRunner, _ bounds: StepBounds, _ logger: Logger) -> NodeHealth {
+        let trial = HostTrial(runner, policies: bounds.distinctPolicies)
+        let world = NodeHealth.World(
+            clock: .ofNode, trial: { try await trial.run() },
+            suspectsFault: { await trial.isStoreUnwritable() },
+            changed: { fault in
+                guard let fault else { return logger.notice("a trial step passed: the node is healthy again") }
+                logger.error("the node is unhealthy and accepts no work", metadata: ["reason": "\(fault)"])
+            })
+        return NodeHealth(world)
     }
 }
 

@@ -16,6 +16,7 @@ import PeerConnections
 import RPC
 import Registry
 import RegistryServer
+import RemoteCaching
 import RemoteExecution
 import Sandbox
 import Settings
@@ -51,6 +52,7 @@ extension NodeProcess {
             group.addTask { await gossip.run(refreshing: view) }
             group.addTask { await gossip.advertise(store, to: view, on: threads, logger) }
             group.addTask { await caches.run() }
+            group.addTask { await host.surroundings.remoteCache?.writer.run() }
             group.addTask { await claims.run() }
             group.addTask { await host.lasting.run() }
             group.addTask { await host.demands.run() }

@@ -18,6 +18,7 @@ import PeerConnections
 import RPC
 import Registry
 import RegistryServer
+import RemoteCaching
 import RemoteExecution
 import Reports
 import Sandbox
@@ -113,15 +114,17 @@ package struct NodeProcess {
         let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
-        let fetcher = CacheFetcher(store: store, links: links, logger: logger) { view.nearest }
-        let runner = Self.runner(store, bases, threads, layers, fetcher, trust.verdicts, logger)
+        let fetcher = CacheFetcher(links: links, logger: logger) { view.nearest }
+        var runner = Self.runner(store, bases, threads, layers, fetcher, trust.verdicts, logger)
         var surroundings = Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store)
         surroundings.viewer = { try await trust.viewer($0) }
         surroundings.given = blobs.given
+        surroundings.remoteCache = NodeCache(settings.cache, runner, store, threads, registry, trust.verdicts, logger)
+        (runner.memory.remote, runner.memory.recent) = (surroundings.remoteCache, RecentSteps())
         host = NodeHost(
             facts, store: store, runner: runner, layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
-            health: Self.health(runner, bounds, logger), records: Self.records(settings, store),
+            health: NodeHealth.of(runner, bounds, logger), records: Self.records(settings, store),
             surroundings: surroundings, logger: logger)
         host.restoreDrain()
         caches = CacheExchange(host, links: links) { view.nearest }

@@ -1,6 +1,7 @@
 // How a node reaches registries.
 import BlobExchange
 import FoundationEssentials
+import Images
 import MeshAccess
 import Registry
 import Settings
@@ -16,6 +17,9 @@ extension RegistryConfiguration {
         let home = ProcessInfo.processInfo.environment["HOME"] ?? "/root"
         configuration.credentials = DockerCredentials(directory: FilePath(home + "/.docker"))
         configuration.plainHTTPHosts = try UpstreamRegistries.plainHTTPHosts(of: settings.registry.upstreams)
+        if let cache = settings.cache, cache.allowsPlainHTTP {
+            configuration.plainHTTPHosts.insert(cache.repository.registry)
+        }
         return configuration
     }
 }

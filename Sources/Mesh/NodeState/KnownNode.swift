@@ -20,6 +20,7 @@ struct KnownNode {
     /// The node that took over its results.
     var successor = ""
     var hasSlots = true
+    var hasRemoteCache = false
     var capacity = Scheduler.NodeCapacity(run: 0, transfer: 0)
     /// Where in the list of builds the next report of its load begins.
     var cursor = 0
@@ -37,6 +38,7 @@ struct KnownNode {
         dashboardURL = card.dashboardURL
         successor = card.successor
         hasSlots = card.slots > 0
+        hasRemoteCache = card.hasRemoteCache
         capacity = Scheduler.NodeCapacity(
             run: refusal == nil ? card.slots(of: buildClass) : 0, transfer: 0, memory: card.memoryBytes,
             busy: before.capacity.busy, versions: ProtocolVersion.oldest...version, capabilities: interpreters.rawValue)

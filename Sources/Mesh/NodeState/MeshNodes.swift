@@ -96,6 +96,16 @@ package final class MeshNodes: Sendable {
             .sorted { $0.rank < $1.rank }.prefix(2).map(\.node.address)
     }
 
+    /// The nodes that read a remote cache for the build's class.
+    package func cacheReaders(acceptingWork: Bool) -> [NodePlace] {
+        state.withLock { Array($0.nodes.values) }
+            .filter {
+                $0.isPresent && $0.hasRemoteCache && $0.classes.contains(buildClass)
+                    && (!acceptingWork || $0.refusal == nil)
+            }
+            .map { NodePlace(name: $0.name, address: $0.address) }
+    }
+
     /// Always the same one while its node is up, as a browser keeps a token for each address.
     package var dashboardURL: String? {
         state.withLock { $0.nodes.values.filter { $0.isPresent && !$0.dashboardURL.isEmpty }.map(\.dashboardURL).min() }

@@ -1,23 +1,17 @@
-// A stopping node copies the results of running builds to one peer, and tells its clients which.
+// Records which results are in use, and takes over those of a stopping node.
 import BlobStore
 import Digests
 import Executor
 import Linux
-import Logging
 package import MeshProtocol
-package import NodeState
+import NodeState
 package import RPC
-import Solver
 import Stages
 import Synchronization
 import Tasks
 
 extension NodeHost {
-    /// Steps or layers in one request.
-    private static let handoverBatch = 1_000
     private static let handoverFetches = 4
-    private static let announcementTimeMax = Duration.seconds(5)
-    private static let announcementInterval = Duration.milliseconds(50)
 
     /// Called before the step runs, so that it is known when the node counts it as finished.
     func noteUse(of order: ShippedOrder) {
@@ -28,62 +22,6 @@ extension NodeHost {
     func noteUse(_ steps: [StageDigest], _ layers: [LayerName], _ buildClass: String) {
         clients.use(ClientTable.Results(steps: steps, layers: layers), of: buildClass)
     }
-
-    // MARK: The stopping node
-
-    /// The first of `peers` that took everything; nil when nothing is in use, or none did. A peer fetches only what it
-    /// lacks, so a second call is cheap.
-    package func handOver(
-        to peers: [NodePlace], over links: some NodeLinks, until deadline: ContinuousClock.Instant, isFinal: Bool
-    ) async -> NodePlace? {
-        let requests = await withTaskExecutorPreference(threads) { await handoverRequests() }
-        guard !requests.isEmpty else { return nil }
-        for peer in peers where ContinuousClock.now < deadline {
-            do {
-                let desk = try await links.node(at: peer.address).desk
-                for request in requests {
-                    let left = max(ContinuousClock.now.duration(to: deadline), .milliseconds(1))
-                    let lacking = try await CallTimeout.$current.withValue(left) { try await desk.takeOver(request) }
-                    guard lacking.layers.isEmpty else { throw NodeTrouble("it could not fetch \(lacking.layers[0])") }
-                }
-                return peer
-            } catch { logger.info("handover failed", metadata: ["peer": "\(peer.name)", "reason": "\(error)"]) }
-        }
-        if isFinal { logger.warning("no peer took over the results of running builds: they may be built again") }
-        return nil
-    }
-
-    /// Returns when every connected client has read the name.
-    package func announce(successor: String) async {
-        logger.notice("results of running builds were handed over", metadata: ["peer": "\(successor)"])
-        clients.announce(successor: successor)
-        let deadline = ContinuousClock.now.advanced(by: Self.announcementTimeMax)
-        while !clients.areAllInformed, ContinuousClock.now < deadline {
-            guard (try? await Task.sleep(for: Self.announcementInterval)) != nil else { return }
-        }
-    }
-
-    /// Layers come first: a peer keeps a step only with its layer.
-    @concurrent private func handoverRequests() async -> [HandoverRequest] {
-        clients.resultsInUse.sorted { $0.key < $1.key }.flatMap { buildClass, results in
-            let steps = runner.memory.remembered(Array(results.steps), by: surroundings.scope(buildClass))
-            var sizes = results.layers
-            for layer in steps.values.compactMap(\.step.layer) { sizes[layer.diffID] = layer.byteCount }
-            let layers = sizes.filter { store.layers.contains($0.key) }.map {
-                ShippedLayer(diffID: $0.key, blob: nil, byteCount: $0.value, holders: [facts.name])
-            }
-            let withLayers = layers.parts(of: Self.handoverBatch).map {
-                HandoverRequest(buildClass: buildClass, steps: RememberedSteps(steps: [:]), layers: $0)
-            }
-            return withLayers
-                + Array(steps).parts(of: Self.handoverBatch).map { part in
-                    let steps = RememberedSteps(steps: Dictionary(part.map { ($0.key, $0.value) }) { $1 })
-                    return HandoverRequest(buildClass: buildClass, steps: steps, layers: [])
-                }
-        }
-    }
-
-    // MARK: The successor
 
     /// Steps keep their builder's signature, and are checked like any result of a peer.
     @concurrent package func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {

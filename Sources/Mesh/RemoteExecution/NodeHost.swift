@@ -13,6 +13,7 @@ package import Logging
 package import MeshProtocol
 package import NodeState
 package import RPC
+package import RemoteCaching
 import Reports
 package import Stages
 import Synchronization
@@ -87,6 +88,7 @@ package final class NodeHost: NodeServices {
         /// The client that signed a dashboard token. Nil for a node that accepts none.
         package var viewer: (@Sendable (_ token: String) async throws -> PeerIdentity)?
         package var given: GivenBlobs?
+        package var remoteCache: NodeCache?
 
         package init(
             rows: @escaping @Sendable () async -> [MemberRow],
@@ -130,7 +132,7 @@ package final class NodeHost: NodeServices {
     /// Runs as long as the node: without it nothing is made.
     package let lasting: LastingStages
     package let health: NodeHealth
-    let surroundings: Surroundings
+    package let surroundings: Surroundings
     package let recordStore: RecordStore
     private let durationStore: DurationStore
     private let clock = MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)
@@ -180,6 +182,7 @@ package final class NodeHost: NodeServices {
         (card.interpreters, card.platforms) = (interpreters, facts.platforms)
         card.successor = clients.successorForCaller()
         (card.fault, card.dashboardURL) = (fault ?? "", facts.dashboardURL)
+        card.hasRemoteCache = surroundings.remoteCache != nil
         return card
     }
 
@@ -240,6 +243,9 @@ package final class NodeHost: NodeServices {
             return RememberedSteps(steps: [:])
         }
         let (runner, threads, scope) = (runner, threads, surroundings.scope(query.buildClass))
+        if query.asksRemoteCache {
+            return await surroundings.remoteCache?.answer(query, by: scope, on: self) ?? RememberedSteps(steps: [:])
+        }
         let (steps, caches) = await store.pins.serving {
             await withTaskExecutorPreference(threads) {
                 (

@@ -74,7 +74,8 @@ extension RemoteWorker {
             let open = layers.filter { wanted.contains($0.diffID) }
             return try await desk.lacking(NeedsQuery(objects: [], layers: open)).layers
         } send: { wanted in
-            // Who has one may be out of the node's reach, and not of this host's.
+            let wanted = await build.remoteCache?.restore(wanted, at: address) ?? wanted
+            // This host may reach a holder that the node can't.
             let names = layers.filter { wanted.contains($0.diffID) }
                 .map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }
             try await build.fetcher.bring(names, report: report)

@@ -50,6 +50,7 @@ package struct RemoteWorker: WorkerLink {
         let claims = SendClaims()
         /// Hears each result whose signature was checked; nil in a client that ends with its build.
         package var signedSteps: SignedSteps?
+        package var remoteCache: MeshCacheReader?
 
         package init(
             name: String, links: PeerLinks, fetcher: LayerFetcher,
@@ -84,20 +85,7 @@ package struct RemoteWorker: WorkerLink {
     }
 
     package func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
-        let (node, desk) = try await build.links.node(at: address)
-        var found: [StageDigest: RememberedStep] = [:]
-        for part in steps.parts(of: Self.queryMax) {
-            let told = try await desk.remembered(StepQuery(steps: part, buildClass: build.buildClass)).steps
-            for digest in part {
-                // Which classes this build may reuse is in the config of nodes: the one that answers has looked.
-                guard let stated = told[digest],
-                    build.verdicts.refusal(of: stated, as: digest, from: node) == nil
-                else { continue }
-                found[digest] = stated.step
-                build.signedSteps?.note(stated, as: digest, for: build.buildClass)
-            }
-        }
-        return found
+        try await build.results(of: steps, at: address).mapValues(\.step)
     }
 
     package func caches(_ query: CacheQuery) async throws -> CacheReport {
@@ -129,6 +117,26 @@ package struct RemoteWorker: WorkerLink {
             }
         }
         return source
+    }
+}
+
+extension RemoteWorker.Build {
+    /// What the node has cached, with signatures that were checked.
+    package func results(of steps: [StageDigest], at address: PeerAddress) async throws -> [StageDigest: StatedStep] {
+        let (node, desk) = try await links.node(at: address)
+        var found: [StageDigest: StatedStep] = [:]
+        for part in steps.parts(of: RemoteWorker.queryMax) {
+            let told = try await desk.remembered(StepQuery(steps: part, buildClass: buildClass)).steps
+            for digest in part {
+                // Which classes this build may reuse is in the config of nodes: the one that answers has looked.
+                guard let stated = told[digest],
+                    verdicts.refusal(of: stated, as: digest, from: node) == nil
+                else { continue }
+                found[digest] = stated
+                signedSteps?.note(stated, as: digest, for: buildClass)
+            }
+        }
+        return found
     }
 }
 

@@ -103,6 +103,11 @@ package final class StepVerdicts: StepWitness {
         return problem
     }
 
+    /// As `CacheTrust.Check`.
+    @Sendable package func acceptsCached(_ stated: StatedStep, as digest: StageDigest, for buildClass: String) -> Bool {
+        refusal(of: stated, as: digest, for: [buildClass], from: "the remote cache") == nil
+    }
+
     /// Why a result is not believed; nil when it is.
     private func problem(
         _ stated: StatedStep, _ digest: StageDigest, _ buildClasses: [String]?

@@ -1,16 +1,16 @@
 // The one layer of service images and of images without files: a tar without entries, compressed.
-import Digests
-import Images
+package import Digests
+package import Images
 import Layers
 
-struct EmptyLayer {
-    let document: EncodedDocument
-    let diffID: BlobDigest
+package struct EmptyLayer {
+    package let document: EncodedDocument
+    package let diffID: BlobDigest
 
     /// Two blocks of zeros end a tar.
     private static let tar = [UInt8](repeating: 0, count: 1_024)
 
-    static func make() throws -> EmptyLayer {
+    package static func make() throws -> EmptyLayer {
         let collected = Collected()
         let members = unsafe MemberStream(cores: 1) { unsafe collected.bytes += $0 }
         try unsafe tar.withUnsafeBytes { try unsafe members.append($0) }

@@ -63,6 +63,31 @@ package struct ImageExport: Sendable {
         try await blobs.fetcher.bring(image.builtLayers, report: blobs.report)
     }
 
+    /// Only this build knows where such layers are.
+    package func hasLayersOfRemoteCache(_ image: FinishedImage) -> Bool {
+        image.builtLayers.contains { blobs.fetcher.isInRemoteCache($0.diffID) }
+    }
+
+    /// The blob of a step's layer, which the store has afterwards.
+    package func storedBlob(of layer: LayerName) async throws -> Descriptor {
+        try await blobs.fetch(ImageLayer(layer)).blob
+    }
+
+    /// Pushes a step's layer alone.
+    ///
+    /// - Parameter other: a repository that may have it.
+    package func push(_ layer: LayerName, to repository: RepositoryName, near other: RepositoryName?) async throws
+        -> Descriptor
+    {
+        let known = PushHistory(store).pushes(of: layer.diffID).map(\.repository).first {
+            $0.registry == repository.registry
+        }
+        return try await LayerPusher(
+            blobs: blobs, client: client, repository: repository, subject: repository.description
+        )
+        .push(ImageLayer(layer), pushedTo: known ?? other).descriptor
+    }
+
     package func addLayers(of image: ExportedImage, to files: FlatFileSystem) async throws {
         let layers = image.layers
         let fetched = try await mapBounded(layers, atOnce: Self.layersAtOnce) { try await blobs.fetch($0).blob }

@@ -48,9 +48,18 @@ struct LayerBlobs: Sendable {
         return try await fetch(layer).blob
     }
 
+    /// A remote cache's blob of a built layer. Where the store has the layer, the blob must be known to hold it.
+    func cached(_ layer: ImageLayer) -> (descriptor: Descriptor, repository: RepositoryName?)? {
+        guard layer.blob == nil, compression == .standard else { return nil }
+        return fetcher.remoteCaches.compactMap { $0.blob(of: layer.diffID) }.first {
+            !store.layers.contains(layer.diffID) || store.layers.contains(layer.diffID, as: $0.descriptor.digest)
+        }
+    }
+
     /// The blob that a push would name. A node that has the layer is asked for it.
     func descriptor(of layer: ImageLayer) async throws -> Descriptor {
         if let blob = layer.blob { return blob }
+        if let cached = cached(layer) { return cached.descriptor }
         if let blob = try await fetcher.uploads?.blob(of: layer.diffID, compression: compression) { return blob }
         return try await fetch(layer).blob
     }

@@ -23,6 +23,8 @@ struct LayerPusher: Sendable {
     func push(_ layer: ImageLayer, beside others: [BlobDigest] = [], pushedTo earlier: RepositoryName? = nil)
         async throws -> Pushed
     {
+        if let (blob, cache) = blobs.cached(layer), try await mount(blob, from: cache) { return (blob, false) }
+        for cache in blobs.fetcher.remoteCaches { await cache.restoreOnNode(layer.diffID) }
         let source = layer.repository?.registry == repository.registry ? layer.repository : earlier
         // Nodes may have a built layer in different blobs: the manifest names the one that was uploaded.
         let upload =
@@ -73,6 +75,13 @@ struct LayerPusher: Sendable {
             try await blobs.fetch(layer)
         }
         try await send(blob, asksFirst: false)
+    }
+
+    /// Whether the repository has the blob afterwards. None of its bytes move.
+    private func mount(_ blob: Descriptor, from source: RepositoryName?) async throws -> Bool {
+        try await client.pushBlob(
+            blob.digest, size: blob.size, to: repository, mountFrom: source, delegate: { true }, source: { _, _ in [] })
+            != .uploaded
     }
 
     private func send(_ layer: ImageLayer, mountFrom source: RepositoryName?) async throws -> Pushed {

@@ -1,13 +1,8 @@
-// A directory of images as the OCI image layout says (image-spec, image-layout.md): oci-layout, index.json, blobs.
+// Writes images into an OCI layout, and finds them there by name.
 import BlobStore
 package import Digests
-import Glibc
 package import Images
-import Layers
-import Linux
 package import SystemPackage
-
-// Safety: paths are passed to system calls for the length of the call only.
 
 package struct OCILayout: Sendable {
     /// An image and its name in the layout.
@@ -23,15 +18,13 @@ package struct OCILayout: Sendable {
     }
 
     private let export: ImageExport
-    private let directory: FilePath
+    private let directory: LayoutDirectory
 
     private static let nameKey = ImageDocuments.referenceKey
-    /// Bytes of a known layout's index.
-    private static let indexBytesMax = Manifest.bytesMax
 
     package init(_ export: ImageExport, at directory: FilePath) {
         self.export = export
-        self.directory = directory
+        self.directory = LayoutDirectory(directory)
     }
 
     /// Adds `entries` to the layout, which is made where there is none; an image of the same name is replaced. The
@@ -58,7 +51,7 @@ package struct OCILayout: Sendable {
 
     /// The digest of the image with this tag or full name. As in buildx, a layout's only image stands for any.
     package static func digest(of name: String, in directory: FilePath) throws -> BlobDigest {
-        let entries = try entries(ofIndex: directory.appending("index.json"))
+        let entries = try LayoutDirectory(directory).entries()
         let named = [ImageDocuments.fullNameKey, nameKey].flatMap { key in
             entries.filter { $0.annotations[key] == name }
         }
@@ -71,94 +64,28 @@ package struct OCILayout: Sendable {
     }
 
     /// Throws if `write` would refuse what is at `directory`.
-    package static func check(_ directory: FilePath) throws { _ = try knownIndex(in: directory) }
+    package static func check(_ directory: FilePath) throws { _ = try LayoutDirectory(directory).knownEntries() }
 
     private func write(_ images: [ImageDocuments], as added: [Descriptor]) async throws {
-        try Self.check(directory)
-        try Self.makeDirectory(directory)
-        // The marker comes before any other file, or another writer would refuse the directory.
-        let marker = directory.appending("oci-layout")
-        try? FileDescriptor.open(
-            marker, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec], permissions: .ownerReadWrite
-        ).close()
-        try write(ImageDocuments.layoutVersion, to: marker)
-        for path in [directory.appending("blobs"), blobs] { try Self.makeDirectory(path) }
+        try Self.check(directory.path)
+        try directory.create()
         for image in images { try await writeBlobs(of: image) }
         let names = Set(added.map { $0.annotations[Self.nameKey] })
-        // Not every file system has locks.
-        let lock = try? Flock(directory: blobs)
-        try? lock?.wait()
-        defer { lock?.release() }
-        let kept = try Self.knownIndex(in: directory).filter { !names.contains($0.annotations[Self.nameKey] ?? "") }
-        try write(
-            ManifestIndex(mediaType: .ociIndex, manifests: kept + added).encoded().bytes,
-            to: directory.appending("index.json"))
+        try directory.withLock {
+            let kept = try directory.knownEntries().filter { !names.contains($0.annotations[Self.nameKey] ?? "") }
+            try directory.write(index: kept + added)
+        }
     }
 
-    private var blobs: FilePath { directory.appending("blobs").appending("sha256") }
-
     private func writeBlobs(of content: ImageDocuments) async throws {
-        for (blob, layer) in content.layers where !exists(blob) {
+        for (blob, layer) in content.layers where !directory.contains(blob) {
             let file = try await export.blobs.open(layer)
-            let output = try OutputFile(blobs.appending(blob.digest.hex))
+            let output = try OutputFile(directory.path(of: blob.digest))
             try PackedBlob.copy(blob, file) { try output.append($0) }
             try output.finish()
         }
-        for document in content.documents where !exists(document.descriptor) {
-            try write(document.bytes, to: blobs.appending(document.digest.hex))
-        }
-    }
-
-    private func exists(_ blob: Descriptor) -> Bool {
-        var status = stat()
-        return unsafe stat(blobs.appending(blob.digest.hex).string, &status) == 0 && status.st_size == blob.size
-    }
-
-    private func write(_ bytes: [UInt8], to path: FilePath) throws {
-        let output = try OutputFile(path)
-        try output.append(bytes)
-        try output.finish()
-    }
-
-    // MARK: What is there
-
-    /// The images of a layout that is there already; nothing else is written into.
-    private static func knownIndex(in directory: FilePath) throws -> [Descriptor] {
-        var status = stat()
-        guard unsafe stat(directory.string, &status) == 0 else { return [] }
-        guard try !Directory(directory).names().isEmpty else { return [] }
-        guard unsafe stat(directory.appending("oci-layout").string, &status) == 0 else {
-            throw PublishingError(
-                "\(directory) is not empty and is not an OCI layout: specify an empty or new directory")
-        }
-        let path = directory.appending("index.json")
-        guard unsafe stat(path.string, &status) == 0 else { return [] }
-        return try entries(ofIndex: path)
-    }
-
-    private static func entries(ofIndex path: FilePath) throws -> [Descriptor] {
-        do {
-            if case .index(let index) = try ManifestDocument(read(path), contentType: nil) { return index.manifests }
-        } catch let error as ImageError { throw PublishingError("\(path): \(error)") }
-        throw PublishingError("\(path) is not an image index")
-    }
-
-    private static func read(_ path: FilePath) throws -> [UInt8] {
-        let file: FileDescriptor
-        do { file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking]) } catch {
-            throw PublishingError("cannot open \(path): \(error)")
-        }
-        let blob = OwnedBlob(file)
-        let bytes = try blob.read(0, indexBytesMax + 1)
-        guard bytes.count <= indexBytesMax else {
-            throw PublishingError("\(path) has more than \(indexBytesMax) bytes")
-        }
-        return bytes
-    }
-
-    private static func makeDirectory(_ path: FilePath) throws {
-        guard unsafe mkdir(path.string, 0o755) == 0 || errno == EEXIST else {
-            throw PublishingError("create the directory \(path): \(Errno(rawValue: errno))")
+        for document in content.documents where !directory.contains(document.descriptor) {
+            try directory.write(document)
         }
     }
 }

@@ -12,7 +12,7 @@ package struct BlobDownloader: Sendable {
     private let caches: CacheRepos?
 
     /// Bytes of one blob that are fetched; a greater one is refused before it fills the disk.
-    static let blobBytesMax: Int64 = 64 << 30
+    package static let blobBytesMax: Int64 = 64 << 30
 
     init(store: Store, registry: RegistryClient, caches: CacheRepos?) {
         self.store = store
@@ -114,7 +114,7 @@ package struct BlobDownloader: Sendable {
         (error as? RegistryError)?.isBroken == true || isDiskFull(error)
     }
 
-    static func isDiskFull(_ error: any Error) -> Bool {
+    package static func isDiskFull(_ error: any Error) -> Bool {
         (error as? StoreError)?.isDiskFull == true || (error as? LayerError)?.isDiskFull == true
     }
 

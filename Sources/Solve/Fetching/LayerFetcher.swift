@@ -26,6 +26,7 @@ package struct LayerFetcher: Sendable {
     package let uploads: (any LayerUploads)?
     /// Of layers that are published or exported; nil when the user chose none.
     package var compression: CompressionSetting?
+    package var remoteCaches: [any CachedLayers] = []
     private let copies = RegistryCopies()
     private let syncsInBackground: Bool
     /// Builds of one process share it, so that a layer is fetched and unpacked once.
@@ -55,6 +56,8 @@ package struct LayerFetcher: Sendable {
     ) async throws -> SuppliedLayers {
         var diffIDs: [BlobDigest] = []
         var source: BaseSource?
+        // Layers of a remote cache are downloaded beside the base. A failure is met again below.
+        async let _ = try? bring(content.layers.filter { isInRemoteCache($0.diffID) }, report: report)
         if let image = try await image(of: content) {
             source = try await bring(nil, of: image, at: content.root, report)
             diffIDs = image.config.diffIDs
@@ -99,10 +102,11 @@ package struct LayerFetcher: Sendable {
     package func bring(
         _ layers: [LayerName], report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
+        guard !layers.isEmpty else { return }
         try store.pins.leaseLayers(layers.map(\.diffID))
         let missing = layers.filter { !store.layers.contains($0.diffID) }
         guard !missing.isEmpty else { return }
-        guard let elsewhere else {
+        guard elsewhere != nil || !remoteCaches.isEmpty else {
             throw BuildingError(
                 "the layer \(missing[0].diffID) was built here but is missing from \(store.root): build again")
         }
@@ -112,14 +116,20 @@ package struct LayerFetcher: Sendable {
             guard index < lowestLost.load(ordering: .relaxed) else { return }
             let isHere = try await gate.run(layer.diffID) {
                 if store.layers.contains(layer.diffID) { return true }
-                return try await elsewhere.bring(layer, report: report)
+                if try await elsewhere?.bring(layer, report: report) == true { return true }
+                for cache in remoteCaches where try await cache.bring(layer, report: report) { return true }
+                return false
             }
             if isHere { return }
             if try await bringPublished(layer.diffID, report) { return }
             if try await !bringPushed(layer.diffID, report) { lowestLost.min(index, ordering: .relaxed) }
         }
-        if let lost = missing.dropFirst(lowestLost.load(ordering: .relaxed)).first { throw LostLayer(lost.diffID) }
+        if let lost = missing.dropFirst(lowestLost.load(ordering: .relaxed)).first {
+            throw LostLayer(lost.diffID, inRemoteCache: isInRemoteCache(lost.diffID))
+        }
     }
+
+    package func isInRemoteCache(_ diffID: BlobDigest) -> Bool { remoteCaches.contains { $0.knows(diffID) } }
 
     /// The repo has the layers from now on, in `stage`: they are fetched from there when no node has them.
     package func note(_ layers: [LayerName], publishedIn stage: StageID) {

@@ -24,11 +24,26 @@ package protocol LayersElsewhere: Sendable {
     ) async throws -> Bool
 }
 
+/// The layers of the results that a build has found in a remote cache.
+package protocol CachedLayers: Sendable {
+    /// Whether a result named the layer, even if it could not be fetched since.
+    func knows(_ diffID: BlobDigest) -> Bool
+    /// A gzip blob that a manifest may name for the layer without reading it, and the repository that has it.
+    func blob(of diffID: BlobDigest) -> (descriptor: Descriptor, repository: RepositoryName?)?
+    /// Has a node fetch the layer, if nodes read this cache.
+    func restoreOnNode(_ diffID: BlobDigest) async
+    /// Brings the layer to this host's store. After a failure the cache offers the build no layer that may fail.
+    func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
+}
+
 /// A layer that was made in this build, or remembered, and is nowhere to be had.
 package struct LostLayer: MissedLayer, CustomStringConvertible {
     package let layer: BlobDigest
+    package let description: String
 
-    package init(_ layer: BlobDigest) { self.layer = layer }
-
-    package var description: String { "no reachable node has the layer \(layer)" }
+    package init(_ layer: BlobDigest, inRemoteCache: Bool = false) {
+        self.layer = layer
+        description =
+            (inRemoteCache ? "the remote cache did not give" : "no reachable node has") + " the layer \(layer)"
+    }
 }

@@ -18,7 +18,13 @@ extension Coordinator.World {
             case .checkAncestry(let question):
                 return .ancestryChecked(question, isAncestor: try await ancestry.isAncestor(question))
             case .remember(let image, let steps):
-                return .remembered(image: image, await memories(of: steps, Array(nodes.values)))
+                var found = await memories(of: steps, Array(nodes.values))
+                for cache in remoteCaches {
+                    found += await cache.lookUp(steps, beside: found).map {
+                        NodeMemory(node: BuildMachine.ownNode, steps: $0)
+                    }
+                }
+                return .remembered(image: image, found)
             case .findCaches(let image, let query):
                 return .cachesFound(image: image, query, await caches(query, Array(nodes.values)))
             case .describe(let id): return .described(id, try await repo.describe(id))

@@ -26,6 +26,8 @@ extension Coordinator {
         package let now: @Sendable () -> Scheduler.Moment
         /// Nil unless the user asked for a shell.
         package var terminal: (any SharedTerminal)?
+        /// They are asked after the nodes, in this order.
+        package var remoteCaches: [any RemoteStepLookup] = []
 
         package init(
             frontend: any Frontend, destination: Destination, nodes: Nodes,

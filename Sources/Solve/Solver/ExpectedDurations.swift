@@ -155,15 +155,3 @@ extension Int64 {
         return overflow ? .max : sum
     }
 }
-
-extension StageWork {
-    /// Such a step never runs on two nodes at once.
-    package var hasSecrets: Bool {
-        mounts.contains { mount in
-            switch mount {
-            case .secret: true
-            case .bind, .cache, .tmpfs, .temporary, .hostPath, .ssh: false
-            }
-        }
-    }
-}

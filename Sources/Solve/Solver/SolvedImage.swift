@@ -39,6 +39,16 @@ package struct SolvedImage: Sendable {
     /// Nil for a base, and while it depends on a stage that is not built.
     package func digest(_ number: Int) -> StageDigest? { state.states[number].digest }
 
+    /// The inner nil: the step changed no file. The outer one: the build neither ran it nor found it.
+    package func layer(_ number: Int, among images: [SolvedImage]) -> LayerName?? {
+        switch state.states[number].fate {
+        case .remembered(let layer): .some(layer)
+        case .made: state.states[number].result.map(\.layer)
+        case .follows(let maker): images[maker.image].layer(maker.number, among: images)
+        case .unknown, .reused, .given: nil
+        }
+    }
+
     package func inputs(_ number: Int) -> DigestInputs? {
         digest(number).map { state.namer.inputs(stages[number].rule, of: $0) }
     }

@@ -25,6 +25,8 @@ package struct CacheCopy: Hashable, Sendable {
     package var moveTime: Int64 = 0
 
     package static let writesMax = 4_096
+    /// Marks a copy that a step with a secret or an SSH agent wrote to. As a write it moves with the copy.
+    package static let secretWrite = BlobDigest(of: Array("weft-write-with-secrets".utf8))
 
     package init(writes: [BlobDigest] = [], missing: [BlobDigest] = [], generation: Int64 = 0) {
         (self.writes, self.missing, self.generation) = (writes, missing, generation)
@@ -45,7 +47,10 @@ package struct CacheCopy: Hashable, Sendable {
     /// Writes that it has already become the most recent ones.
     package mutating func add(_ ids: [BlobDigest]) {
         var added: Set<BlobDigest> = []
-        let new = ids.filter { !missing.contains($0) && added.insert($0).inserted }
+        // The mark must not age out.
+        let new = (ids + writes.filter { $0 == Self.secretWrite }).filter {
+            !missing.contains($0) && added.insert($0).inserted
+        }
         writes = (writes.filter { !added.contains($0) } + new).suffix(Self.writesMax)
     }
 

@@ -34,6 +34,16 @@ extension StageWork {
 
     /// It reads and changes a `tmp_dir` or a `fromPath`, so a second run would not start from the same files.
     package var isStateful: Bool { !temporaryDirectories.isEmpty || requiredCapabilities.contains(.client) }
+
+    /// Such a step never runs on two nodes at once.
+    package var hasSecrets: Bool {
+        mounts.contains { mount in
+            switch mount {
+            case .secret: true
+            case .bind, .cache, .tmpfs, .temporary, .hostPath, .ssh: false
+            }
+        }
+    }
 }
 
 extension RunMount {

@@ -2,7 +2,7 @@
 import ArgumentParser
 import RegistryCleanup
 
-struct VendorFlags: ParsableArguments {
+struct RepoVendorFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Registry implementation of --repo: ecr, acr, default, dockerhub, gcr, github, gitlab, harbor or quay "
@@ -28,6 +28,27 @@ struct VendorFlags: ParsableArguments {
     var repoGithubToken: String?
 
     @Option(
+        help: ArgumentHelp("Longest wait of a request for a rate limit to reset (default: 15m).", valueName: "time"),
+        transform: HostSizes.seconds)
+    var rateLimitTimeout: Int64?
+
+    var options: VendorOptions {
+        var options = VendorOptions(flag: "--repo")
+        options.containerRegistry = repoContainerRegistry
+        options.apiURL = repoApiUrl
+        options.dockerHubUsername = repoDockerHubUsername
+        options.dockerHubPassword = repoDockerHubPassword
+        options.dockerHubToken = repoDockerHubToken
+        options.githubToken = repoGithubToken
+        if let rateLimitTimeout { options.rateLimitTimeout = .seconds(rateLimitTimeout) }
+        return options
+    }
+}
+
+struct VendorFlags: ParsableArguments {
+    @OptionGroup(title: "Registry APIs") var repo: RepoVendorFlags
+
+    @Option(
         help: ArgumentHelp(
             "Registry implementation of --final-repo: ecr, acr, default, dockerhub, gcr, github, gitlab, harbor or quay "
                 + "(default: by its host).", valueName: "name"))
@@ -51,11 +72,6 @@ struct VendorFlags: ParsableArguments {
     @Option(help: ArgumentHelp("GitHub token for --final-repo.", valueName: "token"))
     var finalRepoGithubToken: String?
 
-    @Option(
-        help: ArgumentHelp("Longest wait of a request for a rate limit to reset (default: 15m).", valueName: "time"),
-        transform: HostSizes.seconds)
-    var rateLimitTimeout: Int64?
-
     static let environment = repoEnvironment + [EnvironmentFlag("--rate-limit-timeout", .text)]
 
     private static let repoEnvironment = ["--repo-", "--final-repo-"].flatMap { prefix in
@@ -65,17 +81,7 @@ struct VendorFlags: ParsableArguments {
         ].map { EnvironmentFlag(prefix + $0, .text) }
     }
 
-    var primary: VendorOptions {
-        var options = VendorOptions(flag: "--repo")
-        options.containerRegistry = repoContainerRegistry
-        options.apiURL = repoApiUrl
-        options.dockerHubUsername = repoDockerHubUsername
-        options.dockerHubPassword = repoDockerHubPassword
-        options.dockerHubToken = repoDockerHubToken
-        options.githubToken = repoGithubToken
-        if let rateLimitTimeout { options.rateLimitTimeout = .seconds(rateLimitTimeout) }
-        return options
-    }
+    var primary: VendorOptions { repo.options }
 
     var final: VendorOptions {
         var options = VendorOptions(flag: "--final-repo")

@@ -39,6 +39,8 @@ struct BuildFlags: ParsableArguments {
                 + "comma-separated list.", valueName: "stage"))
     var noCacheFilter: [String] = []
 
+    @OptionGroup(title: "Building") var caches: CacheFlags
+
     @Flag(help: "Select only final images.")
     var finalImagesOnly = false
 
@@ -85,7 +87,8 @@ struct BuildFlags: ParsableArguments {
         EnvironmentFlag("--check-built-images", .isSet, "WERF_CHECK_BUILT_IMAGES", "WERF_REQUIRE_BUILT_IMAGES"),
         EnvironmentFlag("--final-images-only", .isSet), EnvironmentFlag("--no-cache", .isSet),
         EnvironmentFlag("--no-cache-filter", .list), EnvironmentFlag("--compression", .text),
-        EnvironmentFlag("--compression-level", .text),
+        EnvironmentFlag("--compression-level", .text), EnvironmentFlag("--cache-from", .list),
+        EnvironmentFlag("--cache-to", .list),
     ]
 
     var compressionOptions: CompressionOptions { CompressionOptions(format: compression, level: compressionLevel) }
@@ -97,6 +100,7 @@ struct BuildFlags: ParsableArguments {
             noCache: noCache, noCacheFilter: noCacheFilter)
         options.introspection = IntrospectionOptions(
             afterError: introspectError, beforeError: introspectBeforeError, stages: introspectStage)
+        options.caches = caches.options
         return options
     }
 }

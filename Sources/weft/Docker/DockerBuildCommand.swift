@@ -32,6 +32,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
     var context: String
 
     @OptionGroup(title: "Building") var input: DockerInputFlags
+    @OptionGroup(title: "Building") var caches: CacheFlags
     @OptionGroup(title: "Result") var output: DockerResultFlags
     @OptionGroup(title: "Mesh, store and registries") var host: DockerHostFlags
     @OptionGroup(title: "Mesh, store and registries") var credentials: DockerConfigFlags
@@ -50,7 +51,8 @@ struct DockerBuildCommand: AsyncParsableCommand {
     func run() async throws {
         let variables = ProcessInfo.processInfo.environment
         let choice = try ProgressChoice(progress: progress, quiet: quiet, environment: variables)
-        let request = try input.values(context: context).request(on: Self.caller(variables))
+        var request = try input.values(context: context).request(on: Self.caller(variables))
+        request.caches = caches.options
         let outputs = try OutputPlan(output.values, platforms: DockerBuild.platforms(of: request))
         for warning in outputs.warnings { Failure.note("Warning: " + warning) }
         let console = try Console(Self.logFlags(choice.style), isResult: false, showsCacheHits: true, unitName: "step")

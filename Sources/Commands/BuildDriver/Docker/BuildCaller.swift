@@ -1,7 +1,9 @@
 // The caller of a build that `weft docker serve` runs. No path or variable of the server's host counts for it.
 package import BuildInputs
 package import Digests
+package import DockerFlags
 package import Images
+package import RemoteCaching
 package import Stages
 package import SystemPackage
 
@@ -22,4 +24,5 @@ package protocol BuildCaller: RemoteInputs {
     func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> FinishedImage
     /// Gives a blob of one of the caller's OCI layouts in pieces, unverified.
     func read(_ blob: BlobDigest, inLayout id: String, _ take: ([UInt8]) throws -> Void) async throws
+    func cacheLayout(_ directory: CacheAddress.Directory) -> any CacheLayout
 }

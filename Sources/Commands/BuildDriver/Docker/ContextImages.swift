@@ -6,7 +6,6 @@ import Digests
 import DockerFlags
 import DockerOutputs
 import Fetching
-import Glibc
 import Images
 import Linux
 import Publishing
@@ -48,15 +47,7 @@ struct ContextImages: DockerBuildInputs {
             guard let root = address.digest else { throw UsageError("its address has no digest: add @sha256:DIGEST") }
             return (root, LayoutImport(into: host.store) { try await caller.read($0, inLayout: address.place, $1) })
         }
-        let layout = LayoutImport(into: host.store) { digest, take in
-            // Opening a FIFO must not wait for a writer.
-            let file = try Kernel.open(
-                FileName("\(address.place)/blobs/sha256/\(digest.hex)"), flags: O_RDONLY | O_NONBLOCK)
-            while case let piece = try Kernel.readChunk(file), !piece.isEmpty {
-                try Task.checkCancellation()
-                try take(piece)
-            }
-        }
+        let layout = LayoutImport(into: host.store) { try LayoutDirectory(FilePath(address.place)).read($0, $1) }
         return (try address.digest ?? OCILayout.digest(of: address.tag, in: FilePath(address.place)), layout)
     }
 }

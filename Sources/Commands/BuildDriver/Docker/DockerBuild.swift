@@ -99,6 +99,7 @@ package struct DockerBuild {
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
         flags.emptiesCacheMounts = true
+        (flags.caches, flags.cacheOwner) = (request.caches, caller)
         let session = BuildSession(opened: opened, environment: environment, flags: flags)
         for repository in repositories {
             environment.client.expectPush(to: repository)

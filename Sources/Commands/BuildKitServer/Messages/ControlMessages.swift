@@ -10,7 +10,7 @@ package struct ControlSolve: ProtoMessage, Sendable {
     /// Empty from buildx, which names the frontend in a gateway call.
     private(set) var frontend = GatewaySolve()
     package private(set) var exporters: [ClientExporter] = []
-    private(set) var hasCacheOptions = false
+    private(set) var caches = Caches()
     private(set) var hasPolicy = false
     /// Empty from a client that knows no policies, or has them disabled.
     private(set) var policySession = ""
@@ -33,7 +33,7 @@ package struct ControlSolve: ProtoMessage, Sendable {
         case 5: session = try field.text()
         case 6: frontend.name = try field.text()
         case 7: try field.addEntry(to: &frontend.options)
-        case 8: hasCacheOptions = try !field.bytes().isEmpty
+        case 8: caches = try field.message(Caches.self)
         case 11: isInternal = try field.flag()
         case 12: hasPolicy = try !field.bytes().isEmpty
         case 13: exporters.append(try field.message(Exporter.self).value)
@@ -43,6 +43,20 @@ package struct ControlSolve: ProtoMessage, Sendable {
         }
     }
 
+    /// `CacheOptions`. The attributes of each entry include its `type`.
+    struct Caches: ProtoMessage, Sendable {
+        private(set) var exports: [[String: String]] = []
+        private(set) var imports: [[String: String]] = []
+
+        mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+            guard field.tag == 4 || field.tag == 5 else { return }
+            let entry = try field.message(Exporter.self).value
+            let attributes = entry.attributes.merging(["type": entry.type]) { $1 }
+            if field.tag == 4 { exports.append(attributes) } else { imports.append(attributes) }
+        }
+    }
+
+    /// Also a `CacheOptionsEntry`.
     private struct Exporter: ProtoMessage {
         var value = ClientExporter()
 

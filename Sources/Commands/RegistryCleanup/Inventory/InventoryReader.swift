@@ -3,6 +3,7 @@ import Digests
 import Images
 import Publishing
 package import Registry
+import RemoteCaching
 import Solver
 import Tasks
 
@@ -23,9 +24,9 @@ package struct InventoryReader: Sendable {
     package func read(reusing earlier: Inventory? = nil) async throws -> Inventory {
         var listings: [(RepositoryName, Set<String>)] = []
         for repository in repos.all {
-            // Those of running cleanups come and go, and share no manifest.
-            listings.append(
-                (repository, Set(try await client.tagsOrNone(of: repository).filter { CleanupTag($0) == nil })))
+            // Those of running cleanups and of remote caches come and go, and share no manifest.
+            let tags = try await client.tagsOrNone(of: repository)
+            listings.append((repository, Set(tags.filter { CleanupTag($0) == nil && !CacheTag.matches($0) })))
         }
         var inventory = Inventory(repos)
         for (repository, tags) in listings {

@@ -3,7 +3,7 @@ import BlobStore
 import Digests
 import Layers
 import Linux
-import Mirroring
+package import Mirroring
 import Sandbox
 import Stages
 import SystemPackage
@@ -30,7 +30,7 @@ package final class CacheReceiver {
     private let isSpare: Bool
     private let target: Target?
     private let staging: Staging
-    private let update: TreeUpdate
+    package let update: TreeUpdate
 
     /// - Parameter header: `FrozenCopy.header`.
     package convenience init(_ request: CacheRequest, header: [UInt8], listing: [UInt8], into caches: HostCaches) throws
@@ -80,6 +80,16 @@ package final class CacheReceiver {
             }
         }
         return nil
+    }
+
+    /// Throws unless the store has room for the files that are wanted.
+    package func requireSpace() async throws {
+        let (store, bytes) = (copies.store, wantedBytes)
+        if (0...store.diskBytes).contains(bytes) {
+            await store.evictor?.makeSpace(for: bytes)
+            if bytes < store.freeBytes - (store.evictor?.reserve ?? 0) { return }
+        }
+        throw CacheUnavailable("this node has no room for its \(bytes) bytes")
     }
 
     /// Names the files whose contents must be sent.

@@ -17,6 +17,8 @@ package final class FrozenCopy: Sendable {
         (self.entry, self.listing, self.lease) = (entry, listing, lease)
     }
 
+    package var mayBeExported: Bool { !entry.copy.writes.contains(CacheCopy.secretWrite) }
+
     /// For `CacheReceiver`.
     package var header: [UInt8] { entry.encoded }
 

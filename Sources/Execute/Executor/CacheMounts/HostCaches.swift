@@ -116,6 +116,24 @@ package final class HostCaches: Sendable {
         }
     }
 
+    /// As `obtain`, from a remote cache.
+    func restore(_ request: CacheRequest, for step: BlobDigest, from remote: any RemoteStepCache) async throws -> (
+        name: String, bytes: Int64
+    )? {
+        _ = try copies.mounts()
+        guard !hasCopy(for: request) else { return nil }
+        return try await fetches.run(request.key) {
+            hasCopy(for: request) ? nil : await remote.restore(request, for: step)
+        }
+    }
+
+    private func hasCopy(for request: CacheRequest) -> Bool { (try? candidates(request))?.isEmpty == false }
+
+    /// False when a step with secrets wrote to the copy. Unlike `FrozenCopy.mayBeExported`, this reads none of its files.
+    package func mayExport(_ request: CacheRequest) -> Bool {
+        (try? candidates(request))?.contains { !$0.copy.writes.contains(CacheCopy.secretWrite) } == true
+    }
+
     private func candidates(_ request: CacheRequest) throws -> [CacheCopies.Entry] {
         try copies.update(request.key, directory: request.directory) {
             $0.candidates(for: request.need, in: request.directory, step: nil)
@@ -243,6 +261,11 @@ package final class HostCaches: Sendable {
         var need = request.need
         (need.holders, need.fallback) = ([node], .standIn)
         _ = try await obtain(CacheRequest(buildClass: request.buildClass, directory: request.directory, need: need))
+        try add(history: history, of: request)
+    }
+
+    /// Adds what another host recorded.
+    package func add(history: [UInt8], of request: CacheRequest) throws {
         guard var merged = CacheHistory(encoded: history), merged.directory == request.directory else { return }
         if let own = histories.read(request.key.digest) { merged.merge(own) }
         try histories.write(request.key.digest, merged)

@@ -12,15 +12,20 @@ struct StepCaches {
         let request: CacheRequest
         var isWritable: Bool
         var copy: HostCaches.Mounted?
+        /// From where the copy came for this step, in words.
+        var arrival: String?
+        var isRestored = false
     }
 
     private let host: HostCaches
     private let order: StageOrder
     private let buildClass: String
+    private let remote: (any RemoteStepCache)?
     /// By `CacheMounts.Request.id`.
     private var caches: [String: Cache] = [:]
 
-    init(_ host: HostCaches, for order: StageOrder, buildClass: String) {
+    init(_ host: HostCaches, for order: StageOrder, buildClass: String, remote: (any RemoteStepCache)? = nil) {
+        self.remote = remote
         (self.host, self.order, self.buildClass) = (host, order, buildClass)
     }
 
@@ -38,32 +43,58 @@ struct StepCaches {
     /// Fetches all, then locks them in the order of their ids: two steps that lock the same ones never wait for each other.
     mutating func take(report: (BuildEvent) -> Void) async throws {
         let sorted = caches.sorted { $0.key < $1.key }
-        var moves: [String: (node: String, bytes: Int64)] = [:]
-        for (id, cache) in sorted { moves[id] = try await host.obtain(cache.request) }
+        for (id, cache) in sorted { caches[id] = try await fetched(cache) }
         for (id, cache) in sorted {
             let copy = try await host.mount(
                 cache.request, as: cache.mount,
                 write: cache.isWritable ? order.cacheWrite ?? CopyStore.randomID() : nil,
                 step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step)
             caches[id]?.copy = copy
-            let state =
-                moves[id].map { "moved from \($0.node) (\(ReadableNumber.bytes($0.bytes)) sent)" }
-                ?? (copy.isNew ? "empty" : "warm")
+            if cache.isWritable, order.work.hasSecrets || !order.work.sshAgents.isEmpty {
+                try host.copies.update(cache.request.key, directory: nil) {
+                    $0[copy.place]?.copy.add([CacheCopy.secretWrite])
+                }
+            }
+            let state = copy.isNew ? "empty" : caches[id]?.arrival ?? "warm"
             let loss = copy.isComplete ? "" : ", without the lost files of earlier steps"
             report(
                 .stageOutput(order.title, line: "weft: cache mount \(cache.target): \(state)\(loss)", isError: false))
         }
     }
 
+    private func fetched(_ cache: Cache) async throws -> Cache {
+        var cache = cache
+        if let (node, bytes) = try await host.obtain(cache.request) {
+            cache.arrival = "moved from \(node) (\(ReadableNumber.bytes(bytes)) sent)"
+        } else if let remote, !order.ignoresCache,
+            let (name, bytes) = try await host.restore(cache.request, for: cache.mounted.use.step, from: remote)
+        {
+            (cache.arrival, cache.isRestored) = ("restored from \(name) (\(ReadableNumber.bytes(bytes)))", true)
+        }
+        return cache
+    }
+
     func lease(of request: CacheMounts.Request) -> CacheMounts.Lease? { caches[request.id]?.copy?.lease }
 
     /// - Parameter duration: nil for a command that failed.
     func noteRun(duration: Duration?) {
-        for cache in caches.values where cache.isWritable {
-            if let copy = cache.copy {
-                host.noteRun(of: cache.mounted.use, cache.request, on: copy, duration: duration)
-            }
+        for cache in caches.values {
+            guard let copy = cache.copy else { continue }
+            if cache.isWritable { host.noteRun(of: cache.mounted.use, cache.request, on: copy, duration: duration) }
+            if duration != nil, copy.isComplete { remote?.note(use(of: cache, copy)) }
         }
+    }
+
+    private func use(of cache: Cache, _ copy: HostCaches.Mounted) -> MountUse {
+        let need = cache.request.need
+        let write = cache.isWritable ? order.cacheWrite : nil
+        let left = CacheNeed(cache: need.cache, writes: write.map { [CacheWrite(id: $0)] } ?? need.writes)
+        return MountUse(
+            copy: copy.place,
+            request: CacheRequest(buildClass: buildClass, directory: cache.request.directory, need: left),
+            steps: [cache.mounted.use.step], wasCreated: copy.isNew,
+            wasEmptied: copy.isNew && order.ignoresCache && need.generation > 0,
+            wasRestored: cache.isRestored, hasDependents: !need.writes.isEmpty)
     }
 }
 

@@ -37,6 +37,8 @@ package struct NodeCard: Hashable, Sendable {
     package var fault = ""
     /// Of its dashboard; "" if other hosts cannot reach it.
     package var dashboardURL = ""
+    /// It answers a `StepQuery` that `asksRemoteCache`.
+    package var hasRemoteCache = false
 
     /// Stages of a class that it runs at once.
     package func slots(of buildClass: String) -> Int {
@@ -149,6 +151,7 @@ extension NodeCard: Message {
         fields.text(18, successor)
         fields.text(19, fault)
         fields.text(20, dashboardURL)
+        fields.flag(21, hasRemoteCache)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -172,6 +175,7 @@ extension NodeCard: Message {
         successor = try fields.text(18, "successor", max: WireName.nodeBytesMax)
         fault = try fields.text(19, "fault")
         dashboardURL = try fields.text(20, "dashboardURL")
+        hasRemoteCache = try fields.flag(21, "hasRemoteCache")
     }
 }
 

@@ -9,6 +9,10 @@ package struct StepQuery: Hashable, Sendable {
     package let buildClass: String
     /// A node that does not know its fields reports nothing of them.
     package let caches: CacheQuery
+    /// The node looks in its remote cache instead of its store.
+    package var asksRemoteCache = false
+    /// With `asksRemoteCache`: it fetches the layers, too, and answers with the steps that it has then.
+    package var restores = false
 
     package init(steps: [StageDigest], buildClass: String, caches: CacheQuery = CacheQuery()) {
         self.caches = caches
@@ -21,6 +25,9 @@ package struct StepQuery: Hashable, Sendable {
 package struct RememberedSteps: Hashable, Sendable {
     package let steps: [StageDigest: StatedStep]
     package let caches: CacheReport
+    /// From a remote cache: its repository, and the gzip blobs in which that has the steps' layers.
+    package var repository = ""
+    package var blobs: [LayerBlob] = []
 
     package init(steps: [StageDigest: StatedStep], caches: CacheReport = CacheReport()) {
         (self.steps, self.caches) = (steps, caches)
@@ -33,6 +40,8 @@ extension StepQuery: Message {
         fields.text(2, buildClass)
         fields.messages(3, caches.uses)
         fields.messages(4, caches.items)
+        fields.flag(5, asksRemoteCache)
+        fields.flag(6, restores)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -41,6 +50,8 @@ extension StepQuery: Message {
         caches = CacheQuery(
             uses: try fields.messages(3, "caches", max: CacheUse.countMax),
             items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
+        asksRemoteCache = try fields.flag(5, "asksRemoteCache")
+        restores = try fields.flag(6, "restores")
     }
 }
 
@@ -137,6 +148,8 @@ extension RememberedSteps: Message {
         for certificate in certificates { fields.data(2, present: certificate) }
         fields.warmCaches(3, caches.warmth)
         fields.messages(4, caches.items)
+        fields.text(5, repository)
+        fields.messages(6, blobs)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -157,6 +170,8 @@ extension RememberedSteps: Message {
         caches = CacheReport(
             warmth: try fields.warmCaches(3, "caches"),
             items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
+        repository = try fields.text(5, "repository")
+        blobs = try fields.messages(6, "blobs")
     }
 }
 

@@ -1,5 +1,4 @@
 // Fetches a copy of a cache mount from another node (MeshInternals.md#moving-cache-mounts).
-package import BlobStore
 package import Executor
 import HTTPMessages
 import HTTPTypes
@@ -19,13 +18,12 @@ package struct CacheFetcher: CachePeers {
     static let timeout = CacheUnavailable("the transfer took more than 30 minutes")
     private static let headerBytesMax = 1 << 20
 
-    private let store: Store
     private let links: PeerLinks
     private let logger: Logger
     private let nodes: @Sendable () -> [NodePlace]
 
-    package init(store: Store, links: PeerLinks, logger: Logger, nodes: @escaping @Sendable () -> [NodePlace]) {
-        (self.store, self.links, self.logger, self.nodes) = (store, links, logger, nodes)
+    package init(links: PeerLinks, logger: Logger, nodes: @escaping @Sendable () -> [NodePlace]) {
+        (self.links, self.logger, self.nodes) = (links, logger, nodes)
     }
 
     package func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {
@@ -59,10 +57,7 @@ package struct CacheFetcher: CachePeers {
         let listing = try await incoming.frame(atMost: TreeListing.bytesMax)
         let receiver = try CacheReceiver(request, header: header, listing: listing, into: caches)
         let bytes = receiver.wantedBytes
-        await store.evictor?.makeSpace(for: bytes)
-        guard bytes < store.freeBytes - (store.evictor?.reserve ?? 0) else {
-            throw CacheUnavailable("this node has no room for its \(bytes) bytes")
-        }
+        try await receiver.requireSpace()
         try await outgoing.write(frame: receiver.request)
         outgoing.finish()
         while let piece = try await incoming.piece() { try receiver.take(piece) }

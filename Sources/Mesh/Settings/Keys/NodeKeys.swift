@@ -137,6 +137,14 @@ extension KeyTable {
                 + "client for a token."),
         DocumentedKey("uploads[].plainHTTP", "false", "Allow plain HTTP if the registry does not speak TLS."),
 
+        DocumentedKey("cache", "", "A remote cache that keeps steps when nodes are gone. Default: none."),
+        DocumentedKey("cache.repo", "registry.example.com/weft-cache", "Its repository; the same on all nodes."),
+        DocumentedKey(
+            "cache.dockerConfig", "/etc/weft/docker", "Directory of a config.json with credentials. Default: ~/.docker."
+        ),
+        DocumentedKey("cache.plainHTTP", "false", "Allow plain HTTP if the registry does not speak TLS."),
+        DocumentedKey("cache.mounts", "true", "Whether cache mounts go there, too."),
+
         DocumentedKey(
             "ledger", "",
             "The record of published stages. Set the same `voters` on all nodes. Default: no ledger."),

@@ -16,6 +16,7 @@ package struct NodeSettings: Equatable, Sendable {
     /// At least one, each name once.
     package let classes: [BuildClass]
     package let uploads: [UploadRule]
+    package let cache: CacheSettings?
     /// Clients, nodes and classes.
     package let administrators: [Principal]
     /// Nil for a mesh without one.

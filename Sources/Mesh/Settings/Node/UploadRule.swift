@@ -38,24 +38,27 @@ package struct UploadRule: Equatable, Sendable {
                 "names `\(unknown)`, which is not a class in this file.",
                 "Defined classes are \(known.joined(separator: ", ")).")
         }
-        let directory = try section.folder("dockerConfig")
-        dockerConfig = directory?.path
-        guard let directory else { return }
-        guard classes != nil else {
+        if let node = try section.folder("dockerConfig")?.node, classes == nil {
             throw section.refuse(
-                "dockerConfig", directory.node, "requires `classes`.",
+                "dockerConfig", node, "requires `classes`.",
                 "List the classes whose layers are uploaded with these credentials.")
         }
-        guard section.source.exists(directory.path + "/config.json") else {
-            throw section.refuse(
-                "dockerConfig", directory.node,
-                "names \(SettingsText.shown(directory.path)), which has no config.json.",
-                "Create it with `weft cr login --docker-config DIRECTORY \(registry)`.")
-        }
+        dockerConfig = try section.dockerConfig(for: registry)
     }
 }
 
 extension SectionReader {
+    func dockerConfig(for registry: String) throws(SettingsError) -> String? {
+        guard let directory = try folder("dockerConfig") else { return nil }
+        guard source.exists(directory.path + "/config.json") else {
+            throw refuse(
+                "dockerConfig", directory.node,
+                "names \(SettingsText.shown(directory.path)), which has no config.json.",
+                "Create it with `weft cr login --docker-config DIRECTORY \(registry)`.")
+        }
+        return directory.path
+    }
+
     /// `HOST[:PORT]`, normalized as in the names of images.
     func registry(_ item: SettingsNode, _ key: String) throws(SettingsError) -> String {
         let text = try text(of: item, key)

@@ -1,0 +1,28 @@
+// Joins the flags of `weft cache prune` to a registry and its way of deleting.
+
+import FoundationEssentials
+import Registry
+package import RegistryCleanup
+package import RemoteCaching
+
+extension CachePruning {
+    package static func run(_ flags: RepoOptions, vendor: VendorOptions, _ limits: CacheLimits, isDryRun: Bool)
+        async throws -> PrunePlan
+    {
+        let (repos, configuration) = (
+            try CleanupRepos(flags, finalRepo: nil), RegistryConfiguration.ofCleanup(flags, vendor)
+        )
+        let client = RegistryClient(configuration)
+        let result: Result<PrunePlan, any Error>
+        do {
+            let deleters = try VendorDeleters(
+                repos, primary: vendor, final: vendor, client: client, configuration: configuration,
+                environment: ProcessInfo.processInfo.environment)
+            if !isDryRun { try await deleters.authenticate() }
+            result = .success(
+                try await CachePruning(repos.primary, client: client).run(limits, deleter: isDryRun ? nil : deleters))
+        } catch { result = .failure(error) }
+        try? await client.shutdown()
+        return try result.get()
+    }
+}

@@ -1,0 +1,34 @@
+// The directory of a client's `type=local` cache, reached through its session.
+
+import BuildKitSession
+import Digests
+import DockerFlags
+import Images
+import Registry
+import RemoteCaching
+
+struct ClientCacheLayout: CacheLayout {
+    let directory: CacheAddress.Directory
+    let layouts: ClientLayouts
+    /// Gets the new index, which the client enters in index.json.
+    let updated: @Sendable (Descriptor) -> Void
+
+    private var store: String { "local:" + directory.path }
+
+    func root() -> BlobDigest? { directory.digest }
+
+    func read(_ blob: BlobDigest, _ take: ([UInt8]) throws -> Void) async throws {
+        try await layouts.read(blob.description, in: store, take)
+    }
+
+    /// The client replaces no blob that it has.
+    func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws {
+        try await layouts.write(blob.digest.description, size: blob.size, in: store, read: source)
+    }
+
+    func update(known: CacheIndex, _ change: (CacheIndex) -> CacheIndex) async throws {
+        let index = change(known).document
+        try await write(index.descriptor, replacing: false, source: index.source)
+        updated(index.descriptor)
+    }
+}

@@ -1,0 +1,46 @@
+// Deletes the least recently used entries of the remote caches in one repository.
+
+import Digests
+package import Images
+import Publishing
+package import Registry
+package import RemoteCaching
+import Tasks
+
+/// It takes no lock. An entry that a build has written again has another digest and stays, and a lost one is a cache miss.
+package struct CachePruning: Sendable {
+    private static let requestsAtOnce = 10
+
+    private let repository: RepositoryName
+    private let client: RegistryClient
+
+    package init(_ repository: RepositoryName, client: RegistryClient) {
+        (self.repository, self.client) = (repository, client)
+    }
+
+    /// - Parameter deleter: nil for a dry run.
+    package func run(_ limits: CacheLimits, deleter: (any ManifestDeleter)?) async throws -> PrunePlan {
+        let tags = try await client.tagsOrNone(of: repository).filter(CacheTag.matches)
+        var entries: [BlobDigest: (entry: PrunePlan.Entry, tags: [String])] = [:]
+        for case (let tag, let entry?) in zip(
+            tags, try await mapBounded(tags, atOnce: Self.requestsAtOnce) { try await read($0) })
+        {
+            entries[entry.manifest, default: (entry, [])].tags.append(tag)
+        }
+        let plan = PrunePlan(entries.values.map(\.entry), limits)
+        guard let deleter, !plan.deleted.isEmpty else { return plan }
+        let deletions = plan.deleted.reversed().map {
+            Deletion(id: Deletion.ID(repository: repository, digest: $0), tags: entries[$0]?.tags ?? [])
+        }
+        try await deleter.prepare(repository)
+        _ = try await mapBounded(deletions, atOnce: Self.requestsAtOnce) { try await deleter.delete($0) }
+        return plan
+    }
+
+    private func read(_ tag: String) async throws -> PrunePlan.Entry? {
+        do {
+            let fetched = try await client.manifest(.tag(tag), of: repository)
+            return PrunePlan.Entry(fetched.digest, try? fetched.decoded())
+        } catch let error as RegistryError where error.isNotFound || error.isBroken { return nil }
+    }
+}

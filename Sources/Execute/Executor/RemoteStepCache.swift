@@ -1,0 +1,44 @@
+// What running steps ask of a remote cache, and tell it.
+
+package import Digests
+package import Stages
+
+package protocol RemoteStepCache: Sendable {
+    /// A result whose layer is in the store, or can be fetched by the runner.
+    func find(_ keys: [StageDigest], by scope: StepScope, where fits: (RememberedStep) -> Bool) async
+        -> (key: StageDigest, result: StatedStep)?
+    /// Called when a result is built or used. It must not block.
+    func note(_ step: RememberedStep, as keys: [StageDigest], by scope: StepScope)
+    /// Gives the host a copy of a cache mount, and returns the cache's name and the bytes that were downloaded.
+    ///
+    /// - Parameter step: `CacheUse.step`.
+    func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)?
+    /// Called when a step has succeeded. It must not block.
+    func note(_ use: MountUse)
+}
+
+/// What one or more steps did with a copy of a cache mount.
+package struct MountUse: Sendable {
+    package let copy: CacheCopies.Place
+    /// Asks for the copy as the last step left it.
+    package var request: CacheRequest
+    /// `CacheUse.step` of each.
+    package var steps: Set<BlobDigest>
+    /// The first step began with an empty directory.
+    package var wasCreated: Bool
+    /// The same because of `--no-cache`.
+    package var wasEmptied: Bool
+    /// The copy came from a remote cache.
+    package var wasRestored: Bool
+    /// A step needed the writes of an earlier one.
+    package var hasDependents: Bool
+
+    package mutating func add(_ later: MountUse) {
+        request = later.request
+        steps.formUnion(later.steps)
+        wasCreated = wasCreated || later.wasCreated
+        wasEmptied = wasEmptied || later.wasEmptied
+        wasRestored = wasRestored || later.wasRestored
+        hasDependents = hasDependents || later.hasDependents
+    }
+}

@@ -1,0 +1,131 @@
+// Writes a finished build's steps and cache mounts to the cache of one `--cache-to`.
+
+import Digests
+import Executor
+import Fetching
+package import Images
+import Layers
+package import Publishing
+import Stages
+import Synchronization
+import Tasks
+
+package final class CacheExport: Sendable {
+    private static let writesAtOnce = 8
+    /// Milliseconds that other builds of the host may keep a mount busy.
+    private static let mountPatience: Int64 = 2_000
+
+    private let target: NamedCache
+    private let imports: CacheImports
+    private let images: ImageExport
+    private let repo: RepositoryName?
+    /// By diff ID; the inner nil for a layer that is lost.
+    private let uploaded = Mutex<[BlobDigest: CacheBlob?]>([:])
+    private let uploads = KeyedFlights<BlobDigest>()
+
+    /// - Parameter repo: a repository that may have the layers already.
+    package init(to target: NamedCache, imports: CacheImports, images: ImageExport, repo: RepositoryName?) {
+        (self.target, self.imports, self.images, self.repo) = (target, imports, images.compressing(as: .standard), repo)
+    }
+
+    private var cache: CacheEndpoint { target.endpoint }
+    private var host: CacheHost { cache.host }
+
+    /// A failure is a warning.
+    package func run(_ used: UsedSteps, _ local: LocalSteps?) async {
+        do {
+            async let problems = target.hasMounts ? exportMounts(used, local) : []
+            _ = try await mapBounded(used.steps.keys.sorted(), atOnce: Self.writesAtOnce) { [self] in
+                try await export(used.lineage(of: $0, hasAllSteps: target.hasAllSteps))
+            }
+            for problem in await problems { warn(problem) }
+            try await cache.storage.commit()
+        } catch { warn("\(error)") }
+    }
+
+    private func warn(_ problem: String) {
+        if !Task.isCancelled { host.warn("cannot write the cache \(cache.name): \(problem)") }
+    }
+
+    // MARK: Steps
+
+    private func export(_ lineage: [CachedResult]) async throws {
+        guard let result = lineage.first, let digest = result.keys.first,
+            host.shouldReplace(imports.entry(digest, in: target), with: result),
+            host.shouldReplace(try await cache.existing(digest, of: target.buildClass), with: result)
+        else { return }
+        var entry = CacheEntry(buildClass: target.buildClass)
+        for result in lineage {
+            if let layer = result.step.layer, entry.blob(of: layer) == nil {
+                guard let blob = try await blob(of: layer) else { break }
+                entry.blobs.append(blob)
+            }
+            entry.results.append(result)
+        }
+        if !entry.results.isEmpty { try await cache.put(entry) }
+    }
+
+    private func blob(of layer: LayerName) async throws -> CacheBlob? {
+        try await uploads.share(layer.diffID) {
+            if let known = uploaded.withLock({ $0[layer.diffID] }) { return known }
+            var blob: CacheBlob?
+            do { blob = try await upload(layer) } catch let lost as LostLayer { warn("a step is left out: \(lost)") }
+            uploaded.withLock { $0[layer.diffID] = .some(blob) }
+            return blob
+        }
+    }
+
+    private func upload(_ layer: LayerName) async throws -> CacheBlob {
+        func blob(_ descriptor: Descriptor) -> CacheBlob {
+            CacheBlob(layer.diffID, digest: descriptor.digest, size: descriptor.size)
+        }
+        if let known = imports.location(of: layer.diffID) {
+            do {
+                try await cache.upload(known.blob, from: known.cache)
+                return known.blob
+            } catch  where host.isDamaged(known.blob) {}
+        }
+        if let repository = cache.storage.repository {
+            let pushed = blob(try await images.push(layer, to: repository, near: repo))
+            if !host.isDamaged(pushed) { return pushed }
+        }
+        let stored = blob(try await images.storedBlob(of: layer))
+        try await cache.upload(stored)
+        return stored
+    }
+
+    // MARK: Cache mounts
+
+    /// Gives what went wrong.
+    private func exportMounts(_ used: UsedSteps, _ local: LocalSteps?) async -> [String] {
+        guard let local else { return [] }
+        var problems: [String] = []
+        for (id, mounts) in Dictionary(grouping: used.mounts, by: \.id) {
+            // A copy that the host had before may hold the files of other projects.
+            let own = local.mounts.filter { $0.request.need.cache == id && ($0.wasCreated || $0.wasRestored) }
+            do {
+                for use in own {
+                    try await MountExport(cache: cache, caches: local.caches).export(use, patience: Self.mountPatience)
+                }
+                if own.isEmpty { for mount in mounts { try await carryOver(mount) } }
+            } catch { problems.append("a cache mount is left out: \(error)") }
+        }
+        return problems
+    }
+
+    /// Keeps the mount of a step that did not run from being pruned, or from being left behind in another cache.
+    private func carryOver(_ mount: MountedCache) async throws {
+        let (own, latest) = (
+            MountSummary.key(of: mount.id, step: mount.use.step), MountSummary.key(of: mount.id, step: nil)
+        )
+        for source in [target] + imports.sources where source.hasMounts && source.buildClass == target.buildClass {
+            let entries = await MountImport(cache: source.endpoint, buildClass: source.buildClass).entries(
+                of: mount.id, for: mount.use.step)
+            guard let entry = entries.first else { continue }
+            if source.endpoint === cache, host.isCurrent(entry) { return }
+            for blob in entry.blobs { try await cache.upload(blob, from: source.endpoint) }
+            return try await cache.put(
+                entry, at: (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains))
+        }
+    }
+}

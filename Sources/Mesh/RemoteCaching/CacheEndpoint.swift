@@ -1,0 +1,155 @@
+// One remote cache: reads and checks its entries, writes them, and moves their blobs to and from the store.
+
+import BlobStore
+import Digests
+import Fetching
+import Images
+import Linux
+import Publishing
+import Registry
+import Reports
+import Synchronization
+import Tasks
+
+package final class CacheEndpoint: Sendable {
+    static let readsAtOnce = 16
+    /// Below the timeout of the RPC with which a client asks a node.
+    private static let readTimeout = Duration.seconds(15)
+    /// After a failed lookup all others are misses for so long: each step would otherwise wait for the timeout.
+    private static let restTime = Duration.seconds(60)
+
+    let storage: any CacheStorage
+    let host: CacheHost
+    private let reads = KeyedFlights<Bool>(width: readsAtOnce)
+    private let downloads = KeyedFlights<BlobDigest>()
+    private let failedAt = Mutex<ContinuousClock.Instant?>(nil)
+
+    package init(_ storage: any CacheStorage, on host: CacheHost) { (self.storage, self.host) = (storage, host) }
+
+    var name: String { storage.name }
+    var hasFailed: Bool { failedAt.withLock { $0 != nil } }
+
+    // MARK: Entries
+
+    /// A failure is a warning and a miss.
+    func lookUp(_ key: StageDigest, of buildClass: String) async -> CacheEntry? {
+        func isResting(_ time: ContinuousClock.Instant?) -> Bool { time.map { .now < $0 + Self.restTime } ?? false }
+        return try? await reads.run(true) {
+            guard !isResting(failedAt.withLock { $0 }) else { return nil }
+            do { return try await read(key, of: buildClass) } catch {
+                try Task.checkCancellation()
+                let before = failedAt.withLock { exchange(&$0, with: .now) }
+                if !isResting(before) { host.warn("cannot read the cache \(name): \(error)") }
+                return nil
+            }
+        }
+    }
+
+    /// The entry that a write would replace. Docker's registry answers 500 for a manifest that is damaged on its disk.
+    func existing(_ key: StageDigest, of buildClass: String) async throws -> CacheEntry? {
+        do { return try await read(key, of: buildClass) } catch let error as RegistryError where error.status == 500 {
+            return nil
+        }
+    }
+
+    /// Nil when the entry is absent, damaged or not trusted.
+    private func read(_ key: StageDigest, of buildClass: String) async throws -> CacheEntry? {
+        let tag = CacheTag.of(key, buildClass: buildClass, scope: storage.scope)
+        let timeout = CacheError("it did not answer within \(Self.readTimeout.components.seconds) s")
+        let bytes = try await Deadline.within(Self.readTimeout, otherwise: timeout) { [storage] in
+            try await storage.manifest(at: tag)
+        }
+        guard let bytes else { return nil }
+        guard case .image(let manifest)? = try? ManifestDocument(bytes, contentType: nil),
+            let entry = CacheEntry(manifest),
+            entry.buildClass == buildClass, entry.keys.contains(key)
+        else {
+            host.warn("the cache \(name) has a damaged entry, which counts as a miss")
+            return nil
+        }
+        return host.trust.accepts(entry) ? entry : nil
+    }
+
+    /// The cache must have the entry's blobs.
+    ///
+    /// - Parameter keys: those whose tags are set; nil for all of the entry's.
+    func put(_ entry: CacheEntry, at keys: [StageDigest]? = nil) async throws {
+        var entry = entry
+        (entry.usedAt, entry.seal) = (host.now(), entry.seal ?? host.trust.seal(of: entry))
+        let (manifest, parts) = try entry.documents()
+        for part in parts {
+            try await storage.write(part.descriptor, mountFrom: nil, replacing: false, source: part.source)
+        }
+        try await storage.put(
+            manifest,
+            at: (keys ?? entry.keys).map { CacheTag.of($0, buildClass: entry.buildClass, scope: storage.scope) })
+        failedAt.withLock { $0 = nil }
+    }
+
+    // MARK: Blobs
+
+    /// Afterwards the store has the blob, verified.
+    func download(_ blob: CacheBlob) async throws {
+        let (store, digest, size) = (host.store, blob.descriptor.digest, blob.descriptor.size)
+        try store.pins.leaseBlobs([digest])
+        try await downloads.run(digest) {
+            guard store.blobs.size(digest) != size else { return }
+            guard size <= BlobDownloader.blobBytesMax else {
+                throw CacheError("a blob has more than \(BlobDownloader.blobBytesMax) bytes")
+            }
+            await store.evictor?.makeSpace(forUnpacking: size)
+            do {
+                var writer = try store.blobs.begin(expecting: digest, size: size)
+                try await storage.read(
+                    blob.descriptor, restart: { writer = try store.blobs.begin(expecting: digest, size: size) }
+                ) {
+                    try writer.append($0)
+                    host.report(
+                        .transferred(Transfer(.pull, subject: name, blob: digest), byteCount: writer.size, total: size))
+                }
+                _ = try writer.finish()
+            } catch {
+                if !Task.isCancelled { host.note(blob, isDamaged: true) }
+                throw error
+            }
+        }
+    }
+
+    /// Brings the layer to the store. A fault of the cache is a warning, and gives false.
+    func fetchLayer(_ blob: CacheBlob) async throws -> Bool {
+        let store = host.store
+        try store.pins.leaseLayers([blob.diffID])
+        if store.layers.contains(blob.diffID) { return true }
+        do {
+            try await download(blob)
+            try await host.threads.run {
+                try store.layers.add(blob.descriptor.digest, expecting: blob.diffID) { try Task.checkCancellation() }
+            }
+            return true
+        } catch  where !BlobDownloader.isDiskFull(error) {
+            try Task.checkCancellation()
+            host.note(blob, isDamaged: true)
+            host.warn("cannot fetch a layer from the cache \(name): \(error)")
+            return false
+        }
+    }
+
+    /// - Parameter source: a cache that has the blob, from which it is mounted or else downloaded; nil for a blob of the store.
+    func upload(_ blob: CacheBlob, from source: CacheEndpoint? = nil) async throws {
+        let (host, descriptor, isDamaged) = (host, blob.descriptor, host.isDamaged(blob))
+        let file = LazyBlob {
+            try await source?.download(blob)
+            return (OwnedBlob(try host.store.blobs.open(descriptor.digest)), false)
+        }
+        let transfer = Transfer(.push, subject: name, blob: descriptor.digest)
+        try await storage.write(
+            descriptor, mountFrom: isDamaged ? nil : source?.storage.repository, replacing: isDamaged
+        ) { offset, count in
+            let piece = try await file.file().read(offset, count)
+            if !piece.isEmpty {
+                host.report(.transferred(transfer, byteCount: offset + Int64(piece.count), total: descriptor.size))
+            }
+            return piece
+        }
+    }
+}

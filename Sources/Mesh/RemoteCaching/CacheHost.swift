@@ -1,0 +1,95 @@
+// What the remote caches of one build or one node share.
+
+package import BlobStore
+package import Digests
+package import Executor
+import Images
+package import Linux
+package import Reports
+package import Stages
+import Synchronization
+
+/// Whose entries count (RemoteCache.md#trust).
+package enum CacheTrust: Sendable {
+    /// Whether a node of the mesh signed the result for this key and class, and is not revoked.
+    package typealias Check = @Sendable (StatedStep, _ key: StageDigest, _ buildClass: String) -> Bool
+
+    /// Without a mesh: those of anybody who may write to the cache.
+    case writers
+    /// Each result must be signed.
+    case client(Check)
+    /// The entry must be sealed, too.
+    case node(Check, any StepWitness)
+
+    /// Whether the entry's blobs are known to be those that its text means.
+    func vouches(for entry: CacheEntry) -> Bool {
+        switch self {
+        case .writers: true
+        case .client(let check), .node(let check, _):
+            entry.seal != nil && check(StatedStep(entry.sealed.step, entry.seal), entry.sealed.key, entry.buildClass)
+        }
+    }
+
+    func accepts(_ entry: CacheEntry) -> Bool {
+        func isSigned(_ check: Check) -> Bool {
+            entry.results.allSatisfy { result in result.keys.allSatisfy { check(result.stated, $0, entry.buildClass) } }
+        }
+        return switch self {
+        case .writers: true
+        case .client(let check): entry.mount == nil && isSigned(check)
+        case .node(let check, _): isSigned(check) && vouches(for: entry)
+        }
+    }
+
+    func seal(of entry: CacheEntry) -> StepStatement? {
+        guard case .node(_, let witness) = self else { return nil }
+        return witness.statement(of: entry.sealed.step, as: entry.sealed.key, for: entry.buildClass)
+    }
+}
+
+package final class CacheHost: Sendable {
+    let store: Store
+    let threads: BlockingThreads
+    let trust: CacheTrust
+    /// Unix seconds.
+    let now: @Sendable () -> Int64
+    let warn: @Sendable (String) -> Void
+    /// Gets the progress of transfers.
+    let report: @Sendable (BuildEvent) -> Void
+    /// Blobs that could not be downloaded. An export uploads them although the cache says that it has them.
+    private let damaged = Mutex(BoundedCache<BlobDigest, Bool>(capacity: 4_096))
+
+    package init(
+        store: Store, threads: BlockingThreads, trust: CacheTrust, now: @escaping @Sendable () -> Int64,
+        warn: @escaping @Sendable (String) -> Void, report: @escaping @Sendable (BuildEvent) -> Void = { _ in }
+    ) {
+        self.store = store
+        self.threads = threads
+        self.trust = trust
+        self.now = now
+        self.warn = warn
+        self.report = report
+    }
+
+    func isDamaged(_ blob: CacheBlob) -> Bool { damaged.withLock { $0[blob.descriptor.digest] ?? false } }
+
+    func note(_ blob: CacheBlob, isDamaged: Bool) {
+        damaged.withLock { $0[blob.descriptor.digest] = isDamaged ? true : nil }
+    }
+
+    /// Whether the entry's blobs and its time of use need no update.
+    func isCurrent(_ entry: CacheEntry) -> Bool {
+        abs(now() - entry.usedAt) < CacheEntry.useInterval && !entry.blobs.contains(where: isDamaged)
+    }
+
+    /// The last writer wins, except against a later `--no-cache` on the same inputs.
+    func shouldReplace(_ entry: CacheEntry?, with result: CachedResult) -> Bool {
+        guard let entry, let old = entry.results.first, !entry.blobs.contains(where: isDamaged) else { return true }
+        if old.step.refreshedAt > result.step.refreshedAt, old.step.base == result.step.base,
+            old.step.sources == result.step.sources
+        {
+            return false
+        }
+        return old.step != result.step || !result.keys.allSatisfy(old.keys.contains) || !isCurrent(entry)
+    }
+}

@@ -1,0 +1,95 @@
+// Writes a cache mount to a remote cache, and uploads only the contents that its last entry lacks.
+
+import BlobStore
+import Digests
+import Executor
+import Images
+import Layers
+import Linux
+import Mirroring
+import Stages
+
+// Safety: buffers are passed on for the length of a call only.
+
+struct MountExport: Sendable {
+    /// With so many packs, all but the first are merged.
+    private static let packsMax = 16
+
+    let cache: CacheEndpoint
+    let caches: HostCaches
+
+    private var host: CacheHost { cache.host }
+
+    /// Throws `CacheUnavailable` if steps use the copy for longer than `patience`, in milliseconds.
+    func export(_ use: MountUse, patience: Int64) async throws {
+        let (buildClass, mount) = (use.request.buildClass, use.request.need.cache)
+        guard caches.mayExport(use.request) else { return }
+        let steps: [BlobDigest?] = use.steps.sorted().prefix(CacheEntry.keysMax - 1).map(Optional.some) + [nil]
+        var summary = MountSummary(
+            keys: steps.map { MountSummary.key(of: mount, step: $0) }, directory: use.request.directory)
+        let own = try await cache.existing(summary.keys[0], of: buildClass)
+        let latest = try await cache.existing(MountSummary.key(of: mount, step: nil), of: buildClass)
+        summary.epoch = (latest?.mount?.epoch ?? 0) + (use.wasEmptied ? 1 : 0)
+        // An emptied mount must leave none of the old files in the cache.
+        let packs = await packs(of: use.wasEmptied ? nil : own ?? latest)
+        guard let (entry, added) = try await snapshot(use, patience, summary, earlier: own?.mount, packs) else {
+            return
+        }
+        for blob in added { try await cache.upload(blob) }
+        do { try await cache.put(entry) } catch {
+            // An earlier pack may be gone.
+            for (_, blob) in packs { host.note(blob, isDamaged: true) }
+            throw error
+        }
+        for blob in added { host.note(blob, isDamaged: false) }
+    }
+
+    private func packs(of entry: CacheEntry?) async -> [(ContentPack, CacheBlob)] {
+        guard let entry, let index = try? await MountIndex.fetch(entry, from: cache) else { return [] }
+        return zip(index.packs, entry.blobs.dropFirst()).filter { !host.isDamaged($1) }
+    }
+
+    /// Steps wait for the copy only while this runs. Nil for a mount that is not to be exported.
+    @concurrent private func snapshot(
+        _ use: MountUse, _ patience: Int64, _ summary: MountSummary, earlier: MountSummary?,
+        _ packs: [(ContentPack, CacheBlob)]
+    ) async throws -> (entry: CacheEntry, added: [CacheBlob])? {
+        var (need, summary) = (use.request.need, summary)
+        need.patience = patience
+        let copy = try await caches.sender.freeze(
+            CacheRequest(buildClass: use.request.buildClass, directory: use.request.directory, need: need))
+        defer { withExtendedLifetime(copy) {} }
+        let history = caches.history(of: use.request)
+        let runs = CacheHistory(encoded: history)?.steps.filter { use.steps.contains($0.name) } ?? []
+        summary.measure(copy.listing.usage, runs, earlier: earlier, now: host.now())
+        // After a restore the entry must record what that saved, however little.
+        guard copy.mayBeExported, summary.paysOff || use.wasRestored || use.wasEmptied || use.hasDependents else {
+            return nil
+        }
+        var kept = zip(packs, ContentPack.areMostlyUsed(packs.map(\.0), by: copy.listing)).filter(\.1).map(\.0)
+        if kept.count >= Self.packsMax { kept = [kept[0]] }
+        let (pack, request) = ContentPack.rest(of: copy.listing, beside: kept.map(\.0))
+        await host.store.evictor?.makeSpace(for: pack.byteCount)
+        let new = pack.isEmpty ? [] : [(pack, try compress(copy.contents(request).next))]
+        var bytes: [UInt8]? = MountIndex(
+            header: copy.header, history: history, listing: copy.listing.encoded, packs: (kept + new).map(\.0)
+        ).encoded
+        let index = try compress { bytes.take() }
+        let entry = CacheEntry(
+            buildClass: use.request.buildClass, mount: summary, blobs: [index] + (kept + new).map(\.1))
+        return (entry, [index] + new.map(\.1))
+    }
+
+    /// Makes a blob of the store.
+    private func compress(_ next: () throws -> [UInt8]?) throws -> CacheBlob {
+        let writer = try host.store.blobs.begin()
+        let members = unsafe MemberStream(cores: CompressionSetting.standard.threads) { try unsafe writer.append($0) }
+        while let piece = try next() {
+            try Task.checkCancellation()
+            try unsafe piece.withUnsafeBytes { try unsafe members.append($0) }
+        }
+        let stream = try members.finish()
+        try host.store.pins.leaseBlobs([stream.blob])
+        return CacheBlob(stream.content, digest: stream.blob, size: try writer.finish(expecting: stream.blob))
+    }
+}

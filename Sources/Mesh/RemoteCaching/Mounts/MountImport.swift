@@ -1,0 +1,61 @@
+// Restores a cache mount from a remote cache.
+
+import BlobStore
+import Digests
+import Executor
+import Images
+import Layers
+import Mirroring
+import Stages
+import Tasks
+
+struct MountImport {
+    let cache: CacheEndpoint
+    let buildClass: String
+
+    /// The entry that the step exported last, then that of any step: unrelated projects often share a mount's ID.
+    func entries(of mount: BlobDigest, for step: BlobDigest) async -> [CacheEntry] {
+        async let own = cache.lookUp(MountSummary.key(of: mount, step: step), of: buildClass)
+        let latest = await cache.lookUp(MountSummary.key(of: mount, step: nil), of: buildClass)
+        let all = await own == latest ? [latest] : [own, latest]
+        return all.compactMap(\.self).filter { $0.mount?.epoch ?? -1 >= latest?.mount?.epoch ?? 0 }
+    }
+
+    /// As `RemoteStepCache.restore`. It blocks its thread.
+    func restore(_ request: CacheRequest, for step: BlobDigest, into caches: HostCaches) async -> (
+        name: String, bytes: Int64
+    )? {
+        for entry in await entries(of: request.need.cache, for: step) {
+            guard let mount = entry.mount, mount.directory == request.directory,
+                mount.paysOff || !request.need.writes.isEmpty
+            else { continue }
+            do {
+                if let bytes = try await restore(entry, request, caches) { return (cache.name, bytes) }
+            } catch {
+                guard !Task.isCancelled else { break }
+                // The next export must not build on any of them.
+                for blob in entry.blobs { cache.host.note(blob, isDamaged: true) }
+                cache.host.warn("cannot fetch a cache mount from the cache \(cache.name): \(error)")
+            }
+        }
+        return nil
+    }
+
+    /// Nil when the entry lacks writes that the step needs.
+    private func restore(_ entry: CacheEntry, _ request: CacheRequest, _ caches: HostCaches) async throws -> Int64? {
+        let (index, store) = (try await MountIndex.fetch(entry, from: cache), cache.host.store)
+        let receiver: CacheReceiver
+        do {
+            receiver = try CacheReceiver(request, header: index.header, listing: index.listing, into: caches)
+        } catch is CacheUnavailable { return nil }
+        try await receiver.requireSpace()
+        let packs = zip(index.packs, entry.blobs.dropFirst()).filter { receiver.update.wants(anyOf: $0.0) }
+        _ = try await mapBounded(packs.map(\.1), atOnce: 4) { [cache] in try await cache.download($0) }
+        for (pack, blob) in packs {
+            try store.layers.reading(blob.descriptor.digest) { try receiver.update.take(pack, from: $0.inflated) }
+        }
+        try receiver.commit()
+        try? caches.add(history: index.history, of: request)
+        return packs.reduce(entry.blobs[0].descriptor.size) { $0 + $1.1.descriptor.size }
+    }
+}

@@ -1,0 +1,57 @@
+// The first blob of a cache mount's entry, which lists its files and says which of the other blobs has each content.
+
+import BlobStore
+import Images
+import Layers
+import Linux
+import Mirroring
+import Wire
+
+struct MountIndex: Equatable, Sendable {
+    private static let bytesMax = TreeListing.bytesMax
+
+    /// `FrozenCopy.header`.
+    let header: [UInt8]
+    /// An encoded `CacheHistory`.
+    let history: [UInt8]
+    /// An encoded `TreeListing`.
+    let listing: [UInt8]
+    var packs: [ContentPack] = []
+
+    var encoded: [UInt8] {
+        var bytes: [UInt8] = []
+        for part in [header, history, listing] { bytes.append(lengthPrefixed: part) }
+        for pack in packs { pack.write(to: &bytes) }
+        return bytes
+    }
+}
+
+extension MountIndex {
+    init(encoded bytes: [UInt8]) throws {
+        var reader = ByteReader(bytes[...], varints: .canonical)
+        self.init(header: try reader.bytes(), history: try reader.bytes(), listing: try reader.bytes())
+        while !reader.isAtEnd, packs.count < Manifest.layersMax { packs.append(try ContentPack(from: &reader)) }
+    }
+
+    static func fetch(_ entry: CacheEntry, from cache: CacheEndpoint) async throws -> MountIndex {
+        guard let blob = entry.blobs.first else { throw CacheError("its list of files is missing") }
+        try await cache.download(blob)
+        let index = try await cache.host.threads.run {
+            try cache.host.store.layers.reading(blob.descriptor.digest) { source in
+                var bytes: [UInt8] = []
+                let stream = source.inflated
+                while case let piece = try stream.next(atMost: 1 << 20), !piece.isEmpty {
+                    bytes += piece
+                    guard bytes.count <= bytesMax else {
+                        throw CacheError("its list of files has more than \(bytesMax) bytes")
+                    }
+                }
+                return try MountIndex(encoded: bytes)
+            }
+        }
+        guard index.packs.count == entry.blobs.count - 1 else {
+            throw CacheError("its list of files names other blobs")
+        }
+        return index
+    }
+}

@@ -1,0 +1,103 @@
+// Decides when a node writes each step and cache mount to its remote cache, and when it retries.
+
+import BlobStore
+import Digests
+import Executor
+import Stages
+
+/// Times are since any fixed moment.
+struct WriteQueue: Sendable {
+    enum Key: Hashable, Sendable {
+        case step(StageDigest, StepScope)
+        case mount(CacheCopies.Place)
+    }
+
+    enum Work: Sendable {
+        case step(RememberedStep)
+        case mount(MountUse)
+    }
+
+    struct Job: Sendable {
+        let key: Key
+        var work: Work
+        fileprivate var dueAt: Duration
+        fileprivate var failures = 0
+    }
+
+    enum Outcome: Sendable {
+        case done
+        /// The store did not have the step, so only its entry's time of use was updated.
+        case touched
+        /// A step is using the mount.
+        case busy
+        case failed
+    }
+
+    /// Further work is dropped, and queued again at its next use.
+    static let jobsMax = 65_536
+    static let attemptsMax = 20
+    /// After a failure nothing is written for so long.
+    static let retryTime = Duration.seconds(10)
+    /// A step that is used again sooner is taken to be in the cache still.
+    static let checkInterval = Duration.seconds(600)
+    /// The next step of the build often uses the mount, too.
+    static let mountDelay = Duration.seconds(2)
+    /// After a mount's export the next one waits so many times as long, as each holds steps back.
+    static let mountPauses = 10
+
+    private var waiting: [Key: Job] = [:]
+    private var running: [Key: Duration] = [:]
+    /// Until when a key that was written rests, and the result that it had.
+    private var written = BoundedCache<Key, (until: Duration, step: RememberedStep?)>(capacity: jobsMax / 4)
+    private var restsUntil = Duration.zero
+    private var isFlushing = false
+    /// Whether a write has failed since `flush`.
+    private(set) var hasFlushFailed = false
+
+    var count: Int { waiting.count + running.count }
+
+    mutating func add(_ work: Work, as key: Key, now: Duration) {
+        guard waiting.count < Self.jobsMax else { return }
+        var job = waiting[key] ?? Job(key: key, work: work, dueAt: now)
+        switch (job.work, work) {
+        case (.mount(var use), .mount(let later)):
+            use.add(later)
+            job.work = .mount(use)
+            if waiting[key] == nil { job.dueAt = max(now + Self.mountDelay, written[key]?.until ?? now) }
+        case (_, .step(let step)) where written[key].map { $0.step == step && now < $0.until } == true: return
+        default: job.work = work
+        }
+        waiting[key] = job
+    }
+
+    mutating func next(now: Duration) -> Job? {
+        guard now >= restsUntil, let job = waiting.values.first(where: { $0.dueAt <= now && running[$0.key] == nil })
+        else { return nil }
+        (waiting[job.key], running[job.key]) = (nil, now)
+        return job
+    }
+
+    mutating func finish(_ job: Job, _ outcome: Outcome, now: Duration) {
+        let time = now - (running.removeValue(forKey: job.key) ?? now)
+        var job = job
+        switch (outcome, job.work) {
+        case (.done, .step(let step)): return written[job.key] = (now + Self.checkInterval, step)
+        case (.done, .mount): return written[job.key] = (now + time * Self.mountPauses, nil)
+        case (.touched, _): return
+        case (.busy, _): job.dueAt = now + Self.mountDelay
+        case (.failed, _):
+            (restsUntil, hasFlushFailed) = (now + Self.retryTime, isFlushing)
+            job.failures += 1
+            // A job that always fails leaves more and more time to the others.
+            job.dueAt = now + Self.retryTime * job.failures
+            guard job.failures < Self.attemptsMax else { return }
+        }
+        if let later = waiting.updateValue(job, forKey: job.key) { add(later.work, as: job.key, now: now) }
+    }
+
+    /// Makes everything due.
+    mutating func flush() {
+        (isFlushing, restsUntil) = (true, .zero)
+        for key in waiting.keys { waiting[key]?.dueAt = .zero }
+    }
+}

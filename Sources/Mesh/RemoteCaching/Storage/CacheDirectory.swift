@@ -1,0 +1,128 @@
+// The OCI layout of a `type=local` cache on this host.
+
+package import Digests
+package import Images
+import Linux
+import Publishing
+package import Registry
+package import SystemPackage
+import Tasks
+
+package struct CacheDirectory: CacheLayout {
+    private let directory: LayoutDirectory
+    private let tag: String
+    private let created = OnceValue<Void>()
+
+    package init(_ path: FilePath, tag: String = "latest") { (directory, self.tag) = (LayoutDirectory(path), tag) }
+
+    /// The user's tag, where buildx looks, unless another program has that.
+    private func name(among roots: [Descriptor]) -> String {
+        guard let root = roots.first(where: { $0.layoutName == tag }),
+            let document = try? directory.document(root.digest)
+        else { return tag }
+        return CacheIndex(document) == nil ? "weft-cache-" + tag : tag
+    }
+
+    private func index(at root: Descriptor?) -> CacheIndex? {
+        root.flatMap { CacheIndex(try? directory.document($0.digest)) }
+    }
+
+    package func root() throws -> BlobDigest? {
+        let roots = try directory.entries()
+        let name = name(among: roots)
+        return roots.first { $0.layoutName == name }?.digest
+    }
+
+    package func read(_ blob: BlobDigest, _ take: ([UInt8]) throws -> Void) throws { try directory.read(blob, take) }
+
+    package func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws {
+        try create()
+        guard replacing || !directory.contains(blob) else { return }
+        // Not synced: a reader verifies every blob.
+        let file = try AtomicFile(directory.path(of: blob.digest), mode: 0o644, durability: .none)
+        var offset: Int64 = 0
+        while case let piece = try await source(offset, 1 << 20), !piece.isEmpty {
+            try Task.checkCancellation()
+            try file.append(piece)
+            offset += Int64(piece.count)
+        }
+        try file.commit()
+    }
+
+    package func update(known: CacheIndex, _ change: (CacheIndex) -> CacheIndex) throws {
+        try create()
+        try directory.withLock {
+            let roots = (try? directory.entries()) ?? []
+            let name = name(among: roots)
+            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex())
+            try replace(roots, with: roots.filter { $0.layoutName != name } + [try write(changed, as: name)])
+        }
+    }
+
+    /// Prunes the caches of all tags as one.
+    package func prune(_ limits: CacheLimits, isDryRun: Bool) throws -> PrunePlan {
+        try directory.withLock {
+            let roots = try directory.entries()
+            let entries = Set(roots.compactMap(index).flatMap(\.manifests).map(\.digest)).compactMap {
+                PrunePlan.Entry($0, try? directory.document($0))
+            }
+            let plan = PrunePlan(entries, limits)
+            guard !isDryRun else { return plan }
+            let kept = Set(plan.kept)
+            let pruned = try roots.map { root in
+                guard let manifests = index(at: root)?.manifests else { return root }
+                return try write(
+                    CacheIndex(manifests: manifests.filter { kept.contains($0.digest) }), as: root.layoutName ?? tag)
+            }
+            try replace(roots, with: pruned)
+            return plan
+        }
+    }
+
+    private func create() throws {
+        try created.value {
+            guard !directory.hasIndex || directory.hasMarker else {
+                throw CacheError("it has an index.json and is not an OCI layout: specify another directory")
+            }
+            _ = try Kernel.ensureDirectoryAndParents(directory.path, mode: 0o755)
+            try directory.create()
+        }
+    }
+
+    private func write(_ index: CacheIndex, as name: String) throws -> Descriptor {
+        let document = index.document
+        try directory.write(document)
+        return Descriptor(
+            mediaType: .ociIndex, digest: document.digest, size: Int64(document.bytes.count),
+            annotations: [LayoutDirectory.nameKey: name])
+    }
+
+    /// Deletes the blobs that only the old roots reach. A blob that no root reaches may belong to a running export.
+    private func replace(_ old: [Descriptor], with new: [Descriptor]) throws {
+        try directory.write(index: new)
+        // A foreign document that can't be read may name any blob.
+        guard new.allSatisfy({ index(at: $0) != nil || reachable(from: [$0]).isComplete }) else { return }
+        for blob in reachable(from: old).blobs.subtracting(reachable(from: new).blobs) {
+            try? Kernel.remove(try FileName(directory.path(of: blob).string), at: Kernel.workingDirectory)
+        }
+    }
+
+    private func reachable(from roots: [Descriptor]) -> (blobs: Set<BlobDigest>, isComplete: Bool) {
+        var (open, blobs, isComplete) = (roots, Set<BlobDigest>(), true)
+        while let next = open.popLast() {
+            guard blobs.insert(next.digest).inserted, next.mediaType.isIndex || next.mediaType.isManifest else {
+                continue
+            }
+            switch try? directory.document(next.digest) {
+            case .index(let index): open += index.manifests
+            case .image(let manifest): open += [manifest.config] + manifest.layers
+            case nil: isComplete = false
+            }
+        }
+        return (blobs, isComplete)
+    }
+}
+
+extension Descriptor {
+    fileprivate var layoutName: String? { annotations[LayoutDirectory.nameKey] }
+}

@@ -1,0 +1,125 @@
+// A remote cache in an OCI layout, where one index lists the manifests of all entries.
+
+package import Digests
+package import Images
+package import Registry
+import Synchronization
+import Tasks
+
+/// A directory of this host, or of a server's client.
+package protocol CacheLayout: Sendable {
+    /// The digest of the cache's index; nil when there is none.
+    func root() throws -> BlobDigest?
+    /// Gives the blob in pieces, unverified.
+    func read(_ blob: BlobDigest, _ take: ([UInt8]) throws -> Void) async throws
+    func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws
+    /// Replaces the index with what `change` makes of the present one, or of `known` if the layout can't read that again.
+    func update(known: CacheIndex, _ change: (CacheIndex) -> CacheIndex) async throws
+}
+
+package struct CacheIndex: Sendable {
+    private static let tagKey = "weft.cache.tag"
+    private static let marker = ["weft.cache.index": "1"]
+
+    /// One for each tag, the most recently written first.
+    var manifests: [Descriptor] = []
+
+    package var document: EncodedDocument {
+        ManifestIndex(mediaType: .ociIndex, manifests: manifests, annotations: Self.marker).encoded()
+    }
+
+    subscript(tag: String) -> Descriptor? { manifests.first { $0.annotations[Self.tagKey] == tag } }
+
+    mutating func append(_ manifest: Descriptor, as tag: String) {
+        manifests.append(
+            Descriptor(
+                mediaType: manifest.mediaType, digest: manifest.digest, size: manifest.size,
+                annotations: [Self.tagKey: tag]))
+    }
+
+    /// Drops the oldest beyond the limit of an index.
+    func followed(by older: CacheIndex) -> CacheIndex {
+        var tags: Set<String?> = []
+        let all = (manifests + older.manifests).filter { tags.insert($0.annotations[Self.tagKey]).inserted }
+        return CacheIndex(manifests: Array(all.prefix(ManifestIndex.manifestsMax)))
+    }
+}
+
+extension CacheIndex {
+    /// Nil for another program's document.
+    init?(_ document: ManifestDocument?) {
+        guard case .index(let index) = document, index.annotations == Self.marker else { return nil }
+        manifests = index.manifests
+    }
+}
+
+package final class LayoutStorage: CacheStorage {
+    package let name: String
+    package let scope = ""
+    package let repository: RepositoryName? = nil
+    private let layout: any CacheLayout
+    private let keepsEntries: Bool
+    private let state = Mutex<(known: CacheIndex?, added: CacheIndex)>((nil, CacheIndex()))
+    /// By blob; nil for reading the index.
+    private let flights = KeyedFlights<BlobDigest?>()
+
+    /// - Parameter keepsEntries: false drops all that this export does not write.
+    package init(_ layout: any CacheLayout, name: String, keepsEntries: Bool) {
+        (self.layout, self.name, self.keepsEntries) = (layout, name, keepsEntries)
+    }
+
+    /// A damaged index is an empty one, which an export replaces.
+    private func index() async throws -> CacheIndex {
+        try await flights.run(nil) {
+            if let known = state.withLock({ $0.known }) { return known }
+            var index = CacheIndex()
+            if keepsEntries, let root = try? layout.root() {
+                let bytes = try await document(root)
+                index = CacheIndex(try? ManifestDocument(bytes, contentType: nil)) ?? index
+            }
+            state.withLock { $0.known = index }
+            return index
+        }
+    }
+
+    /// Empty when it is missing or damaged.
+    private func document(_ digest: BlobDigest) async throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        try? await layout.read(digest) { piece in
+            bytes += piece
+            guard bytes.count <= Manifest.bytesMax else { throw CacheError("a manifest is too large") }
+        }
+        try Task.checkCancellation()
+        return BlobDigest(of: bytes) == digest ? bytes : []
+    }
+
+    package func manifest(at tag: String) async throws -> [UInt8]? {
+        guard let manifest = try await index()[tag] else { return nil }
+        return try await document(manifest.digest)
+    }
+
+    package func read(_ blob: Descriptor, restart: () throws -> Void, _ take: ([UInt8]) throws -> Void) async throws {
+        try await layout.read(blob.digest, take)
+    }
+
+    package func write(
+        _ blob: Descriptor, mountFrom other: RepositoryName?, replacing: Bool, source: @escaping BlobSource
+    ) async throws {
+        try await flights.run(blob.digest) { try await layout.write(blob, replacing: replacing, source: source) }
+    }
+
+    package func put(_ manifest: EncodedDocument, at tags: [String]) async throws {
+        try await write(manifest.descriptor, mountFrom: nil, replacing: true, source: manifest.source)
+        state.withLock { for tag in tags { $0.added.append(manifest.descriptor, as: tag) } }
+    }
+
+    package func commit() async throws {
+        let added = state.withLock { $0.added }
+        try await layout.update(known: try await index()) { added.followed(by: keepsEntries ? $0 : CacheIndex()) }
+        guard added.manifests.count <= ManifestIndex.manifestsMax else {
+            throw CacheError(
+                "a directory holds \(ManifestIndex.manifestsMax) keys, and this build has \(added.manifests.count): use type=registry"
+            )
+        }
+    }
+}

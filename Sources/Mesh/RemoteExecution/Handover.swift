@@ -1,0 +1,128 @@
+// A stopping node copies the results of running builds to one peer, and its recently used steps if no remote cache has them.
+
+import BlobStore
+import Digests
+import Executor
+import Linux
+import Logging
+import MeshProtocol
+package import NodeState
+import RPC
+import RemoteCaching
+import Solver
+import Stages
+
+package struct Handover: Sendable {
+    /// Steps or layers in one request.
+    private static let batchMax = 1_000
+    /// Of recent steps: what arrives before the deadline is kept.
+    private static let recentBatchMax = 32
+    /// Uncompressed. More would evict the peer's own cache.
+    private static let recentBytesMax: Int64 = 16 << 30
+    private static let announcementTimeMax = Duration.seconds(5)
+    private static let announcementInterval = Duration.milliseconds(50)
+
+    private let host: NodeHost
+    private let links: any NodeLinks
+
+    package init(of host: NodeHost, over links: any NodeLinks) { (self.host, self.links) = (host, links) }
+
+    private var logger: Logger { host.logger }
+
+    /// The first of `peers` that took everything; nil when nothing is in use, or none did. A peer fetches only what it
+    /// lacks, so a second call is cheap.
+    package func sendResultsInUse(to peers: [NodePlace], until deadline: ContinuousClock.Instant, isFinal: Bool) async
+        -> NodePlace?
+    {
+        guard let requests = try? await host.threads.run({ requestsInUse() }), !requests.isEmpty else { return nil }
+        let successor = await send(requests, to: peers, until: deadline, needsAll: true)
+        if successor == nil, isFinal {
+            logger.warning("no peer took over the results of running builds: they may be built again")
+        }
+        return successor
+    }
+
+    /// Returns when every connected client has read the name.
+    package func announce(successor: String) async {
+        logger.notice("results of running builds were handed over", metadata: ["peer": "\(successor)"])
+        host.clients.announce(successor: successor)
+        let deadline = ContinuousClock.now.advanced(by: Self.announcementTimeMax)
+        while !host.clients.areAllInformed, ContinuousClock.now < deadline {
+            guard (try? await Task.sleep(for: Self.announcementInterval)) != nil else { return }
+        }
+    }
+
+    /// Completes the remote cache, or else sends the steps to a peer.
+    package func saveRecentSteps(to peers: [NodePlace], until deadline: ContinuousClock.Instant) async {
+        if await host.surroundings.remoteCache?.writer.flush(until: deadline) == true { return }
+        guard let requests = try? await host.threads.run({ recentRequests() }), !requests.isEmpty else { return }
+        guard let peer = await send(requests, to: peers, until: deadline, needsAll: false) else {
+            return logger.info("no peer took all cached steps")
+        }
+        logger.notice("cached steps were handed over", metadata: ["peer": "\(peer.name)"])
+    }
+
+    private func send(
+        _ requests: [HandoverRequest], to peers: [NodePlace], until deadline: ContinuousClock.Instant, needsAll: Bool
+    ) async -> NodePlace? {
+        for peer in peers where ContinuousClock.now < deadline {
+            do {
+                let desk = try await links.node(at: peer.address).desk
+                for request in requests {
+                    let left = max(ContinuousClock.now.duration(to: deadline), .milliseconds(1))
+                    let lacking = try await CallTimeout.$current.withValue(left) { try await desk.takeOver(request) }
+                    guard lacking.layers.isEmpty || !needsAll && lacking.layers.count < request.layers.count else {
+                        throw NodeTrouble("it could not fetch \(lacking.layers[0])")
+                    }
+                }
+                return peer
+            } catch { logger.info("handover failed", metadata: ["peer": "\(peer.name)", "reason": "\(error)"]) }
+        }
+        return nil
+    }
+
+    /// Layers come first: a peer keeps a step only with its layer.
+    private func requestsInUse() -> [HandoverRequest] {
+        host.clients.resultsInUse.sorted { $0.key < $1.key }.flatMap { buildClass, results in
+            let steps = remembered(Array(results.steps), of: buildClass)
+            let withLayers = layers(of: steps, and: results.layers).parts(of: Self.batchMax).map {
+                HandoverRequest(buildClass: buildClass, steps: RememberedSteps(steps: [:]), layers: $0)
+            }
+            return withLayers
+                + Array(steps).parts(of: Self.batchMax).map { part in
+                    let steps = RememberedSteps(steps: Dictionary(part.map { ($0.key, $0.value) }) { $1 })
+                    return HandoverRequest(buildClass: buildClass, steps: steps, layers: [])
+                }
+        }
+    }
+
+    private func recentRequests() -> [HandoverRequest] {
+        var (requests, counted, bytes) = ([HandoverRequest](), Set<BlobDigest>(), Int64(0))
+        for batch in (host.runner.memory.recent?.latestFirst ?? []).parts(of: Self.recentBatchMax)
+        where bytes < Self.recentBytesMax {
+            for (buildClass, recent) in Dictionary(grouping: batch, by: \.buildClass) {
+                let steps = remembered(recent.map(\.key), of: buildClass)
+                let new = layers(of: steps, and: [:]).filter { counted.insert($0.diffID).inserted }
+                bytes += new.reduce(0) { $0 + min($1.byteCount, Self.recentBytesMax) }
+                if !steps.isEmpty {
+                    requests.append(
+                        HandoverRequest(buildClass: buildClass, steps: RememberedSteps(steps: steps), layers: new))
+                }
+            }
+        }
+        return requests
+    }
+
+    private func remembered(_ steps: [StageDigest], of buildClass: String) -> [StageDigest: StatedStep] {
+        host.runner.memory.local.remembered(steps, by: host.surroundings.scope(buildClass))
+    }
+
+    /// - Parameter others: sizes by diff ID.
+    private func layers(of steps: [StageDigest: StatedStep], and others: [BlobDigest: Int64]) -> [ShippedLayer] {
+        var sizes = others
+        for layer in steps.values.compactMap(\.step.layer) { sizes[layer.diffID] = layer.byteCount }
+        return sizes.filter { host.store.layers.contains($0.key) }.map {
+            ShippedLayer(diffID: $0.key, blob: nil, byteCount: $0.value, holders: [host.facts.name])
+        }
+    }
+}

@@ -1,0 +1,114 @@
+// A client's view of its nodes' remote cache: nodes look steps up and fetch layers, with their own credentials.
+
+package import BlobExchange
+package import Digests
+import Fetching
+package import Images
+import MeshProtocol
+package import NodeState
+package import PeerConnections
+import RPC
+package import Reports
+package import Solver
+package import Stages
+import Synchronization
+
+package final class MeshCacheReader: RemoteStepLookup, CachedLayers {
+    private struct Layer {
+        let step: StageDigest
+        let blob: Descriptor
+        let repository: RepositoryName?
+        /// The node that fetched it last.
+        var holder: NodePlace?
+    }
+
+    private struct State {
+        var layers: [BlobDigest: Layer] = [:]
+        /// From then on the build plans without the cache. Nodes still read it, with the layer, before they run a step.
+        var hasFailed = false
+    }
+
+    /// Steps in one request, which must be answered within the timeout of its RPC.
+    private static let queryMax = 256
+    private static let attemptsMax = 2
+
+    private let nodes: MeshNodes
+    private let links: PeerLinks
+    private let peers: PeerLayers
+    private let buildClass: String
+    private let verdicts: StepVerdicts
+    private let state = Mutex(State())
+
+    package init(_ nodes: MeshNodes, links: PeerLinks, peers: PeerLayers, buildClass: String, verdicts: StepVerdicts) {
+        (self.nodes, self.links, self.peers) = (nodes, links, peers)
+        (self.buildClass, self.verdicts) = (buildClass, verdicts)
+    }
+
+    package func lookUp(_ steps: [StageDigest], beside found: [NodeMemory]) async -> [[StageDigest: RememberedStep]] {
+        guard let node = nodes.cacheReaders(acceptingWork: false).randomElement(), !state.withLock({ $0.hasFailed })
+        else { return [] }
+        var hits: [StageDigest: RememberedStep] = [:]
+        for part in steps.filter({ step in found.allSatisfy { $0.steps[step] == nil } }).parts(of: Self.queryMax) {
+            guard let answer = await ask(node, for: part, restores: false) else { break }
+            for step in part {
+                guard let stated = answer.steps[step], verdicts.refusal(of: stated, as: step, from: node.name) == nil
+                else { continue }
+                hits[step] = stated.step
+                guard let blob = answer.blobs.first(where: { $0.diffID == stated.step.layer?.diffID }) else { continue }
+                let layer = Layer(
+                    step: step, blob: Descriptor(mediaType: .dockerLayerGzip, digest: blob.blob, size: blob.byteCount),
+                    repository: try? RepositoryName(answer.repository))
+                state.withLock { $0.layers[blob.diffID] = $0.layers[blob.diffID] ?? layer }
+            }
+        }
+        return [hits]
+    }
+
+    package func knows(_ diffID: BlobDigest) -> Bool { state.withLock { $0.layers[diffID] != nil } }
+
+    package func blob(of diffID: BlobDigest) -> (descriptor: Descriptor, repository: RepositoryName?)? {
+        state.withLock { $0.hasFailed ? nil : $0.layers[diffID] }.map { ($0.blob, $0.repository) }
+    }
+
+    /// Has the node at `address` fetch those of the layers that the cache has, and gives the others.
+    func restore(_ diffIDs: [BlobDigest], at address: PeerAddress) async -> [BlobDigest] {
+        let steps = state.withLock { state in state.hasFailed ? [] : diffIDs.compactMap { state.layers[$0]?.step } }
+        guard !steps.isEmpty, let node = nodes.cacheReaders(acceptingWork: true).first(where: { $0.address == address })
+        else { return diffIDs }
+        let restored = Set(await ask(node, for: steps, restores: true)?.blobs.map(\.diffID) ?? [])
+        for diffID in diffIDs where restored.contains(diffID) {
+            state.withLock { $0.layers[diffID]?.holder = node }
+            peers.note([node.name], have: diffID)
+        }
+        return diffIDs.filter { !restored.contains($0) }
+    }
+
+    package func restoreOnNode(_ diffID: BlobDigest) async {
+        guard let layer = state.withLock({ $0.layers[diffID] }) else { return }
+        let readers = nodes.cacheReaders(acceptingWork: true)
+        // Builds that need the same layer choose the same node.
+        let ranked = RendezvousHash(readers.map { ($0.name, 1) }).indices(for: diffID.rawBytes, count: Self.attemptsMax)
+            .map { readers[$0] }
+        for node in [layer.holder].compactMap(\.self) + ranked where await restore([diffID], at: node.address).isEmpty {
+            return
+        }
+    }
+
+    package func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
+        guard knows(layer.diffID) else { return false }
+        await restoreOnNode(layer.diffID)
+        if try await peers.bring(layer, report: report) { return true }
+        try Task.checkCancellation()
+        state.withLock { $0.hasFailed = true }
+        return false
+    }
+
+    private func ask(_ node: NodePlace, for steps: [StageDigest], restores: Bool) async -> RememberedSteps? {
+        var query = StepQuery(steps: steps, buildClass: buildClass)
+        (query.asksRemoteCache, query.restores) = (true, restores)
+        guard let desk = try? await links.node(at: node.address).desk else { return nil }
+        return try? await CallTimeout.$current.withValue(restores ? NodeDesk.layersTime : nil) {
+            try await desk.remembered(query)
+        }
+    }
+}

@@ -1,0 +1,24 @@
+// A node's answer to a client that asks for steps of its remote cache.
+
+import BlobStore
+import Digests
+import Images
+import MeshProtocol
+import RemoteCaching
+import Stages
+
+extension NodeCache {
+    func answer(_ query: StepQuery, by scope: StepScope, on host: NodeHost) async -> RememberedSteps {
+        var hits = await lookUp(query.steps, by: scope)
+        if query.restores {
+            hits = host.facts.unpacksLayers ? await host.store.pins.serving { await restore(hits, by: scope) } : []
+        }
+        var answer = RememberedSteps(steps: Dictionary(hits.map { ($0.key, $0.result) }) { $1 })
+        answer.repository = repository?.description ?? ""
+        answer.blobs = hits.compactMap { hit in
+            guard let layer = hit.result.step.layer, let blob = hit.blob else { return nil }
+            return LayerBlob(diffID: layer.diffID, blob: blob.digest, byteCount: blob.size)
+        }
+        return answer
+    }
+}
