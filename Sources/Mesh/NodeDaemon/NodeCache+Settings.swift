@@ -38,12 +38,12 @@ extension NodeCache {
 }
 
 extension MetricsPage {
-    mutating func add(remoteCache writer: CacheWriter) {
-        gauge("weft_remote_cache_pending", "Writes to the remote cache that wait or run.", Double(writer.pendingCount))
+    mutating func add(remoteCache writer: CacheWriter?) {
+        gauge("weft_remote_cache_pending", "Writes to the remote cache that wait or run.", Double(writer?.pendingCount ?? 0))
         for outcome in CacheCounts.Outcome.allCases {
             counter(
                 "weft_remote_cache_total", "Lookups and writes of steps in the remote cache, and its errors.",
-                Double(writer.counts[outcome]), ["outcome": outcome.rawValue])
+                Double(writer?.counts[outcome] ?? 0), ["outcome": outcome.rawValue])
         }
     }
 }

@@ -73,7 +73,7 @@ struct NodeMetrics: HTTPService {
         addClaims(to: &page)
         addBytes(to: &page)
         addUploads(to: &page)
-        if let cache = sources.host.surroundings.remoteCache { page.add(remoteCache: cache.writer) }
+        page.add(remoteCache: sources.host.surroundings.remoteCache?.writer)
         page.add(sources.registry.counters)
         for (name, listener) in sources.listeners { page.add(listener, named: name) }
         page.add(sources.distrust)
