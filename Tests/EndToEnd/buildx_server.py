@@ -108,10 +108,9 @@ def test_the_rest_is_refused_by_name(world):
     buildx.fails(directory, says=['does not support the frontend', frontend])
     # Docker's own frontend, as a mirror has it. This registry has none.
     directory.write({'Dockerfile': f'# syntax={buildx.registry.host}/docker/dockerfile:1\n{plain}'})
-    cache = f'type=registry,ref={buildx.registry.host}/cache:1'
-    run, image = buildx.attempt(directory, f'--cache-from={cache}', f'--cache-to={cache}')
-    assert image and 'cache-from and cache-to are ignored' in run.errors, run
-    assert image['/Dockerfile'].data == Path(directory.path('Dockerfile')).read_bytes() and not buildx.registry.tags('cache')
+    run, image = buildx.attempt(directory, '--cache-to=type=inline')
+    assert image and 'is ignored' in run.errors and 'type=registry' in run.errors, run
+    assert image['/Dockerfile'].data == Path(directory.path('Dockerfile')).read_bytes()
 
 
 def test_no_name_selects_an_image_of_the_store(world):

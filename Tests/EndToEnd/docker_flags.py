@@ -182,9 +182,9 @@ def test_other_flags_are_refused_by_name_or_ignored_with_a_warning(world):
     for flag in '--sbom=true', '--check', '--call=outline':
         builder.fails(directory, '--push', '-t', builder.name('refused'), flag, says=[flag.partition('=')[0]])
     assert builder.registry.tags('app') == []
-    cache = f'type=registry,ref={builder.name("cache")}'
-    run = builder.build(directory, '--push', '-t', builder.name('1'), '--cache-from', cache, f'--cache-to={cache}')
-    assert '--cache-from' in run.errors and '--cache-to' in run.errors and builder.registry.tags('app') == ['1'], run
+    run = builder.build(directory, '--push', '-t', builder.name('1'), '--cache-from', 'type=gha', '--cache-to=type=inline')
+    assert all(text in run.errors for text in ('--cache-from is ignored', '--cache-to is ignored', 'type=registry')), run
+    assert builder.registry.tags('app') == ['1'], run
 
 
 def test_errors_name_the_line_and_publish_nothing(world):

@@ -2,7 +2,8 @@
 
 A seed builds a project, makes one edit, builds again (warm), and compares with a build of the edited files that shares no
 store, repo or git repository with it (cold). WEFT_SEEDS=N runs N seeds from WEFT_FIRST_SEED on; WEFT_SEED=N,… runs those.
-`DirectoryTrial` does the same with `weft docker build` and a directory without git.
+`DirectoryTrial` does the same with `weft docker build` and a directory without git, and `RemoteCacheTrial` with a remote
+cache in place of the warm store.
 """
 import collections
 import concurrent.futures
@@ -21,11 +22,14 @@ from image_contents import Entry, ImageReader, differences
 from random_directories import RandomDirectory, write_directory
 from random_dockerfiles import push_bases
 from random_projects import RandomProject
-from tiers import long
+from remote_cache_world import DAMAGED, UNFETCHED, UNREADABLE, UNWRITABLE, LocalCache, RegistryCache, damage_at_random
+from services import Registry
+from tiers import long, slow
 from world import Project, busybox
 
 STANDARD_SEEDS, LONG_SEEDS = 50, 400
 STANDARD_DIRECTORY_SEEDS, LONG_DIRECTORY_SEEDS = 30, 200
+SLOW_REMOTE_SEEDS, LONG_REMOTE_SEEDS = 10, 50
 # Shares of the seeds. Below them the generator has decayed, and a pass says little.
 VALID_SHARE_MIN, CHANGED_SHARE_MIN = 0.9, 0.55
 FAILURES_SHOWN_MAX = 8
@@ -215,19 +219,21 @@ class DirectoryTrial(Trial):
         return ['weft docker build', *['settled before the first build'] * self.settles_before,
                 *['settled after the edit'] * self.settles_after]
 
-    def build(self, directory, store, old, new, settles=False):
+    def build(self, directory, store, old, new, settles=False, flags=()):
         write_directory(directory, old, new)
         time.sleep(SETTLE_SECONDS * settles)
         tag = f'{self.seed}-{os.path.basename(self.unique("build"))}'
+        # A push to a repository that has a layer would not fetch it from a remote cache.
+        name = f'directories-{tag}' if flags else 'directories'
         run = self.world.run(
             SimpleNamespace(folder=directory), 'docker', 'build', *new['flags'].data.decode().splitlines(), '--network=none',
-            '--push', f'--tag={self.registry.host}/directories:{tag}', 'context', store=store, home=f'{store}-home')
+            *flags, '--push', f'--tag={self.registry.host}/{name}:{tag}', 'context', store=store, home=f'{store}-home')
         if run.code not in (0, 1):
             raise Violation(f'weft crashed\n{run}')
         if run.code:
             return Build(None, None, None, run)
-        return Build({'app': self.reader.from_registry(self.registry, 'directories', tag)},
-                     self.registry.manifest('directories', tag)[0]['config']['digest'], None, run)
+        return Build({'app': self.reader.from_registry(self.registry, name, tag)},
+                     self.registry.manifest(name, tag)[0]['config']['digest'], None, run)
 
     def cold(self):
         return self.build(self.unique('project'), self.unique('store'), {}, self.after)
@@ -243,6 +249,49 @@ class DirectoryTrial(Trial):
         if self.undoes and (undone := self.build(*place, self.after, self.before)).images != first.images:
             raise Violation('\n'.join(['undoing the edit did not give the first image',
                                        *differences(undone.images or {}, first.images or {})]))
+
+
+class RemoteCacheTrial(DirectoryTrial):
+    """Every build has an empty store. Keys that depend on file times differ between runs, and so may the damaged entries."""
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.is_local, self.is_min = self.random.random() < 0.5, self.random.random() < 0.3
+        self.damaged_share = self.random.choice([0, 0.2, 0.5])
+
+    def mode(self):
+        return ['type=local' if self.is_local else 'type=registry', 'mode=min' if self.is_min else 'mode=max',
+                f'{self.damaged_share:.0%} damaged']
+
+    def check(self):
+        if self.is_local:
+            return self.check_through(LocalCache(self.unique('cache')))
+        # A registry has one file for a blob, whichever seeds use it.
+        registry = Registry(self.unique('registry'))
+        try:
+            registry.start()
+            return self.check_through(RegistryCache(registry))
+        finally:
+            registry.stop()
+
+    def check_through(self, cache):
+        def warm(tree):
+            build = self.build(self.unique('project'), self.unique('store'), {}, tree,
+                               flags=[cache.read, cache.write_min if self.is_min else cache.write])
+            if not self.damaged_share and any(text in build.run.all for text in (DAMAGED, UNFETCHED, UNREADABLE, UNWRITABLE)):
+                raise Violation(f'a warning about a sound cache\n{build.run}')
+            return build
+
+        first = warm(self.before)
+        self.make_edit(first)
+        damage_at_random(cache, self.random, self.damaged_share)
+        self.compare(first, warm(self.after), self.cold())
+        undone = warm(self.before)
+        if undone.images != first.images:
+            raise Violation('\n'.join(['undoing the edit did not give the first image', str(undone.run),
+                                       *differences(undone.images or {}, first.images or {})]))
+        if not self.damaged_share and first.images and 'Building step' in undone.run.errors:
+            raise Violation(f'undoing the edit did not reuse every step\n{undone.run}')
 
 
 def seeds(count, skipped=0):
@@ -296,3 +345,13 @@ def test_warm_builds_of_directories_equal_cold_builds(world):
 @long
 def test_warm_builds_of_directories_equal_cold_builds_for_more_seeds(world):
     check_seeds(world, seeds(LONG_DIRECTORY_SEEDS, skipped=STANDARD_DIRECTORY_SEEDS), DirectoryTrial)
+
+
+@slow
+def test_builds_from_a_remote_cache_equal_cold_builds(world):
+    check_seeds(world, seeds(SLOW_REMOTE_SEEDS), RemoteCacheTrial)
+
+
+@long
+def test_builds_from_a_remote_cache_equal_cold_builds_for_more_seeds(world):
+    check_seeds(world, seeds(LONG_REMOTE_SEEDS, skipped=SLOW_REMOTE_SEEDS), RemoteCacheTrial)

@@ -1,0 +1,172 @@
+"""A remote cache that is missing, damaged or unwritable is a warning and a miss, and an export repairs it."""
+import shutil
+from pathlib import Path
+
+from buildx_world import Buildx, Server
+from docker_world import Builder
+from registry_proxy import error, start_proxy
+from remote_cache_world import (
+    ALL,
+    BLOB_DAMAGES,
+    DAMAGED,
+    EMPTY,
+    IGNORED,
+    MANIFEST_DAMAGES,
+    STEPS,
+    UNFETCHED,
+    UNREADABLE,
+    UNWRITABLE,
+    LocalCache,
+    RegistryCache,
+    both_kinds,
+    build,
+    check_run,
+    corrupt,
+    job,
+    ran,
+    step,
+)
+from tiers import long, slow
+
+CHAIN = f'{step("deps")}COPY source /\n{step("app", "cat /deps /source > /seen")}'
+
+
+@slow
+def test_other_types_and_malformed_values_are_ignored(world):
+    builder = Builder(world)
+    directory, cache = builder.directory('FROM scratch\nCOPY Dockerfile /\n'), RegistryCache(builder.registry)
+    for flag in ('--cache-from=type=gha', '--cache-to=type=s3', '--cache-from=type=azblob', '--cache-to=type=inline',
+                 '--cache-from=type=registry', '--cache-to=type=local', f'--cache-to={builder.registry.host}/UPPER',
+                 f'{cache.write_min},mode=most'):
+        run = build(builder, directory, flag, runs='', warns=[IGNORED])
+        assert 'type=registry' in run.errors, run
+    assert not cache.tags()
+
+
+def test_a_cache_that_refuses(world):
+    builder, locked, good = Builder(world), RegistryCache(world.registry(locked=True)), RegistryCache(world.registry())
+    directory = builder.directory(CHAIN, {'source': '1'})
+    job(builder, directory, *locked.both, *good.both, runs='app deps', warns=[UNREADABLE, UNWRITABLE])
+    job(builder, directory, good.read, LocalCache(directory.path('source/cache')).write, runs='', warns=[UNWRITABLE])
+    good.registry.read_only()
+    directory.write({'source': '2'})
+    job(builder, directory, locked.read, *good.both, runs='app', warns=[UNREADABLE, UNWRITABLE])
+
+
+@long
+def test_a_registry_that_is_down(world):
+    builder, cache = Builder(world), RegistryCache(world.registry())
+    cache.registry.stop()
+    job(builder, builder.directory(STEPS, {'source': '1'}), *cache.both, runs=ALL, warns=[UNREADABLE, UNWRITABLE])
+
+
+@long
+def test_an_export_that_is_cut_short_is_completed_later(world):
+    builder, proxy = Builder(world), start_proxy(world)
+    cache, directory = RegistryCache(proxy.registry, host=proxy.host), builder.directory(STEPS, {'source': '1'})
+    proxy.handle = lambda request: request in proxy.seen('PUT', 'manifests')[2:] and error(403, 'DENIED', 'over the quota')
+    job(builder, directory, cache.write, runs=ALL, warns=[UNWRITABLE])
+    proxy.handle = lambda request: None
+    second = job(builder, directory, *cache.both, runs=None).image
+    assert second['/seen'].data == second['/deps'].data + b'1'
+    assert job(builder, directory, cache.read, runs='').image == second
+
+
+@slow
+def test_a_build_that_fails_exports_nothing(world):
+    builder, caches, locked = Builder(world), both_kinds(world), world.registry(locked=True)
+    flags = [cache.write for cache in caches]
+    builder.fails(builder.directory(step('deps') + 'RUN exit 3\n'), *flags, says=['exit code 3'])
+    builder.fails(builder.directory(step('deps')), *flags, '--push', '-t', f'{locked.host}/app', says=[locked.host])
+    assert [cache.manifests() for cache in caches] == [[], []]
+
+
+@long
+def test_damaged_entries(world):
+    builder = Builder(world)
+    directory = builder.directory(step('app'))
+    for cache in both_kinds(world):
+        job(builder, builder.directory(step('other')), cache.write, runs='other')
+        other = cache.manifests()[0]
+        job(builder, directory, cache.write, runs='app')
+        for name, damage in MANIFEST_DAMAGES.items():
+            cache.rewrite(lambda manifest, damage=damage, other=other: manifest['layers'] == other['layers']
+                          or damage(manifest, other))
+            run, repaired = builder.with_empty_store().attempt(directory, *cache.both)
+            assert repaired and ran(run) == 'app' and (DAMAGED in run.all or name == 'another entry'), (name, run)
+            assert job(builder, directory, cache.read, runs='').image == repaired, name
+
+
+def check_damaged_layer(world, builder, cache, damage, source):
+    """With the first source the push needs the layer; with another, a step does."""
+    directory = builder.directory(CHAIN, {'source': '1'})
+    job(builder, directory, cache.write, runs='app deps')
+    damage(cache.layer_of('deps'))
+    directory.write({'source': source})
+    # The first registry has the image's layers, and so would need none.
+    elsewhere = Builder(world)
+    repaired = job(elsewhere, directory, *cache.both, runs='app deps', warns=[UNFETCHED]).image
+    assert repaired['/seen'].data == repaired['/deps'].data + source.encode()
+    assert job(builder, directory, cache.read, runs='').image == repaired
+
+
+def test_a_corrupt_layer(world):
+    check_damaged_layer(world, Builder(world), RegistryCache(world.registry()), corrupt, '2')
+
+
+@long
+def test_damaged_layers_of_every_kind(world):
+    builder = Builder(world)
+    for damage in BLOB_DAMAGES.values():
+        for source in '12':
+            for cache in both_kinds(world):
+                check_damaged_layer(world, builder, cache, damage, source)
+            shutil.rmtree(cache.name)
+
+
+@long
+def test_a_layer_that_is_built_again_with_the_same_digest_is_repaired(world):
+    """docker-registry never replaces the bytes of a blob that it has, so there the layer is only lost."""
+    builder = Builder(world)
+    directory = builder.directory('FROM scratch\nCOPY source /\n', {'source': 'text'})
+    for cache, damage in zip(both_kinds(world), (Path.unlink, corrupt), strict=True):
+        flags = [*cache.both, '--build-arg=SOURCE_DATE_EPOCH=1', '--output=type=tar,dest=-']
+        first = builder.with_empty_store().build(directory, *flags)
+        [digest] = cache.layers()
+        damage(cache.blob_path(digest))
+        for warns in [UNFETCHED], []:
+            check_run(run := builder.with_empty_store().build(directory, *flags), '', warns)
+            assert run.data == first.data
+        cache.check_format()
+
+
+def test_a_damaged_index_of_a_directory(world):
+    builder, cache = Builder(world), LocalCache(world.path('cache'))
+    directory = builder.directory(step('app'))
+    job(builder, directory, cache.write, runs='app')
+    cache.index.write_text('{"manifests": [')
+    job(builder, directory, *cache.both, runs='app', warns=[UNREADABLE])
+    job(builder, directory, cache.read, runs='')
+
+
+@long
+def test_a_host_does_not_depend_on_layers_that_it_never_fetched(world):
+    builder, cache = Builder(world), LocalCache(world.path('cache'))
+    directory = builder.directory(CHAIN, {'source': '1'})
+    job(builder, directory, *cache.both, runs='app deps', warns=[EMPTY])
+    build(builder, directory, cache.read, runs='')
+    shutil.rmtree(cache.name)
+    directory.write({'source': '2'})
+    found = build(builder, directory, runs=None).image
+    assert found['/seen'].data == found['/deps'].data + b'2'
+
+
+@long
+def test_a_lost_layer_through_the_server(world):
+    for cache in both_kinds(world):
+        first, second, third = (Buildx(world, Server(world).create) for _ in range(3))
+        directory = first.directory(CHAIN, {'source': '1'})
+        build(first, directory, cache.write, runs='app deps')
+        cache.layer_of('deps').unlink()
+        repaired = build(second, directory, *cache.both, runs='app deps', warns=[UNFETCHED]).image
+        assert build(third, directory, cache.read, runs='').image == repaired
