@@ -365,7 +365,7 @@ let modules: [Target] = [
             "StapelStages", .system,
         ]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
-    tests(of: "Mirroring", with: ["Digests", "Layers", "Linux", .system]),
+    tests(of: "Mirroring", with: ["Digests", "Layers", "Linux", "Wire", .system]),
     tests(of: "BlobStore", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
     tests(of: "Sandbox", with: ["CLinux", "Digests", "GoCompat", "Images", "Layers", "Linux", "Stages", .system]),
     tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
@@ -431,7 +431,7 @@ let modules: [Target] = [
         ]),
     tests(of: "BuildKitSession", with: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", .system]),
     tests(of: "GRPC", with: ["GoCompat", "HTTPMessages", "Transport", .httpTypes, .logging, .nioCore, .nioPosix]),
-    tests(of: "DockerFlags", with: ["Images", "Projects", "Stages"]),
+    tests(of: "DockerFlags", with: ["Digests", "Images", "Projects", "Stages"]),
     tests(
         of: "DockerOutputs",
         with: [
@@ -450,6 +450,8 @@ let modules: [Target] = [
             "Registry", "RegistryServer", "RemoteExecution", "Reports", "Scheduling", "Settings", "Solver", "Stages",
             "TLS", "Tasks", "TestSupport", "Transport", .httpTypes, .logging, .system,
         ], swiftSettings: .house),
+    tests(
+        of: "RemoteCaching", with: ["BlobStore", "Digests", "Executor", "Images", "Mirroring", "Stages"], inputs: true),
     tests(of: "Settings", with: ["Images"], inputs: true),
     tests(of: "HTTPMessages"),
     .target(name: "LinkTesting", dependencies: ["TLS"], path: "Tests/LinkTesting", swiftSettings: .house),
@@ -487,8 +489,8 @@ let modules: [Target] = [
             "BlobStore", "BuildKitServer", "BuildKitSession", "BuildRecords", "Digests", "DockerFlags", "DockerOutputs",
             "DockerfileStages", "Dockerfiles", "Etcd", "FileTrees", "GRPC", "Git", "GoCompat", "Gossip", "HTTP2",
             "HTTPMessages", "Images", "Layers", "LinkTesting", "Linux", "LockServer", "Locks", "MeshProtocol",
-            "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "Reports", "Settings", "Stages", "TLS",
-            "Templates", .httpTypes, .system,
+            "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "RemoteCaching", "Reports", "Settings",
+            "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),

@@ -17,6 +17,7 @@ import Testing
         ("--build-arg=A=b=c .", "--build-arg=A=b=c -- ."), ("--label --help .", "--label=--help -- ."),
         ("--label -- .", "--label=-- -- ."), ("-- -t --", "-- -t --"), ("--sbom=true -h --what", "--help"),
         ("--help", "--help"), ("--label=\u{301} .", "--label=\u{301} -- ."),
+        ("--cache-from a --cache-from b .", "--cache-from=a --cache-from=b -- ."), ("--cache-to= .", "-- ."),
     ])
     func `is spelled in one way`(line: String, canonical: String) throws {
         #expect(try read(line).canonical.joined(separator: " ") == canonical)
@@ -32,7 +33,7 @@ import Testing
         #expect(error?.description.contains(message) == true, "\(error?.description ?? "")")
     }
 
-    @Test(arguments: ["--cache-from a --cache-from b", "--builder b", "--rm", "--memory 2g", "--compress=1"])
+    @Test(arguments: ["--builder a --builder b", "--builder b", "--rm", "--memory 2g", "--compress=1"])
     func `drops an ignored flag and its value with one warning`(flags: String) throws {
         let arguments = try read(flags + " .")
         #expect(arguments.canonical == ["--", "."])

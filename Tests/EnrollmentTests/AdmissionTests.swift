@@ -68,6 +68,7 @@ import Testing
               - {name: ci, publish: ['shop/**', '*'], memory: 1GiB, time: 90m, network: host, users: auto}
               - {name: default, reuse: [ci], processes: 100}
             uploads: [{registry: r.example.com}, {registry: '10.0.0.9:5000', classes: [ci], plainHTTP: true}]
+            cache: {repo: '10.0.0.9:5000/cache', plainHTTP: true, mounts: false}
             ledger:
               voters: [a]
               repos: [{name: r.example.com, aliases: ['10.0.0.9:5000']}]
@@ -75,6 +76,11 @@ import Testing
         let values = SharedConfig.values(of: first)
         #expect(Set(values.keys) == Set(SharedConfig.keys))
         #expect(try Self.settings(ConfigText(.node, values: values).text(heading: "")) == first)
+    }
+
+    @Test func `gets no remote cache that has credentials`() throws {
+        let first = try Self.settings("cache: {repo: r.example.com/cache, dockerConfig: /d}")
+        #expect(SharedConfig.values(of: first)["cache.repo"] == nil)
     }
 
     @Test func `gets no upload rule that has credentials`() throws {

@@ -1,5 +1,6 @@
 // Manifests, indexes, configs and names of images: what was read and written is read as the same, and written alike.
 import Images
+import RemoteCaching
 
 func checkManifest(_ bytes: [UInt8]) throws(BrokenProperty) {
     try checkDocument(bytes)
@@ -21,6 +22,7 @@ private func checkDocument(_ bytes: [UInt8]) throws(BrokenProperty) {
     case .image(let manifest):
         encoded = manifest.encoded()
         _ = try? manifest.checkIsImage()
+        _ = CacheEntry(manifest)
     case .index(let index):
         encoded = index.encoded()
         _ = try? index.manifest(for: Platform(os: "linux", architecture: "arm", variant: "v7"))

@@ -1,4 +1,4 @@
-// Golden values of what protocol version 7 says about cache mounts.
+// Golden values of what protocol version 7 says about cache mounts, and of the fields for remote caches.
 import Digests
 import MeshProtocol
 import RPC
@@ -35,6 +35,21 @@ extension GoldenMessages {
             ("cache.report", RememberedSteps(steps: [:], caches: report)),
             ("cache.outcome", StageOutcome.lacksCache(message: "a")),
             ("cache.transfer", CacheTransfer(buildClass: "ci", directory: blob, need: need, history: [5])),
+        ]
+    }
+
+    static var remoteCache: [(String, any Message)] {
+        var card = lockingCard
+        card.hasRemoteCache = true
+        var lookup = StepQuery(steps: [], buildClass: "ci")
+        lookup.asksRemoteCache = true
+        var restore = lookup
+        restore.restores = true
+        var answer = RememberedSteps(steps: [:])
+        answer.repository = "r.test/c"
+        answer.blobs = [LayerBlob(diffID: blob, blob: BlobDigest(of: [2]), byteCount: 3)]
+        return [
+            ("remote.card", card), ("remote.lookup", lookup), ("remote.restore", restore), ("remote.answer", answer),
         ]
     }
 }

@@ -6,6 +6,7 @@ import Linux
 import SystemPackage
 import TestSupport
 import Testing
+import Wire
 
 @testable import Mirroring
 
@@ -118,6 +119,61 @@ import Testing
             }
         }
         #expect(try facts("target") == before)
+    }
+
+    private func packed(beside others: [ContentPack] = []) throws -> (pack: ContentPack, bytes: [UInt8]) {
+        let listing = try scan("source")
+        let (pack, request) = ContentPack.rest(of: listing, beside: others)
+        let reader = try ContentReader(listing, at: directory("source"), request: request)
+        var bytes: [UInt8] = []
+        while let piece = try reader.next() { bytes += piece }
+        #expect(pack.byteCount == Int64(bytes.count))
+        return (pack, bytes)
+    }
+
+    @Test(arguments: [false, true]) func `is made from packs that have each content once`(isReversed: Bool) throws {
+        try shell(Self.tree + "; cp large twin")
+        let old = try packed()
+        try shell("echo TWO > a/b/two; cp a/b/two a/copy; mv large moved")
+        let new = try packed(beside: [old.pack])
+        #expect(old.bytes.count == 700_012 && new.bytes.count == 4)
+        let update = try self.update().update
+        for (pack, bytes) in isReversed ? [new, old] : [old, new] {
+            #expect(update.wants(anyOf: pack) && !update.isComplete)
+            try update.take(pack, from: ByteSource(bytes))
+            #expect(!update.wants(anyOf: pack))
+        }
+        var index = ContentIndex()
+        try update.apply(to: directory("target"), index: &index)
+        #expect(try facts("target") == facts("source"))
+    }
+
+    @Test(arguments: ["bad\n", "ne", ""]) func `refuses a pack that is wrong or short`(text: String) throws {
+        try shell("echo new > file")
+        let (pack, update) = (try packed().pack, try self.update().update)
+        #expect(throws: MirrorError.self) { try update.take(pack, from: ByteSource(Array(text.utf8))) }
+    }
+
+    @Test(arguments: [("rm a", true), ("rm a b", false), ("rm c", false)])
+    func `keeps a pack while it uses more than half`(edit: String, isKept: Bool) throws {
+        try shell("echo 1 > a; echo 2 > b; echo 333 > c")
+        let pack = try packed().pack
+        try shell(edit)
+        let listing = try scan("source")
+        #expect(ContentPack.areMostlyUsed([pack], by: listing) == [isKept])
+    }
+
+    @Test func `reads the index of a pack only when it is whole`() throws {
+        func decoded(_ bytes: ArraySlice<UInt8>) -> ContentPack? {
+            var reader = ByteReader(bytes, varints: .canonical)
+            return try? ContentPack(from: &reader)
+        }
+        try shell(Self.tree)
+        let pack = try packed().pack
+        var bytes: [UInt8] = []
+        pack.write(to: &bytes)
+        #expect(decoded(bytes[...]) == pack)
+        for count in bytes.indices { #expect(decoded(bytes[..<count]) == nil) }
     }
 
     @Test func `reads a file again that was rewritten with its size and time`() throws {

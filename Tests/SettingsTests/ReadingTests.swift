@@ -32,8 +32,8 @@ import Testing
                     name: "default", network: .nat, users: .own, publish: [all], memory: 8 << 30, processes: 4_096,
                     time: .seconds(3_600), reuse: [])
             ],
-            uploads: [], administrators: [], ledger: nil, repoNames: RepoNames(groups: []), locks: nil, metrics: nil,
-            dashboard: nil,
+            uploads: [], cache: nil, administrators: [], ledger: nil, repoNames: RepoNames(groups: []), locks: nil,
+            metrics: nil, dashboard: nil,
             records: RecordSettings(size: nil, age: .seconds(30 * 86_400)),
             log: LogSettings(level: .info, format: .text), drainTimeout: .seconds(60))
         #expect(node == expected)

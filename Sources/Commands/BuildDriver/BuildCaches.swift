@@ -1,5 +1,4 @@
 // The remote caches of one build: those of its flags, and that of its mesh's nodes.
-
 import BlobExchange
 import BuildInputs
 import CommandSupport
@@ -60,7 +59,9 @@ struct BuildCaches: Sendable {
         var fetcher = fetcher
         (fetcher.remoteCaches, lookups) = (readers, readers)
         var runner = environment.host.runner(inputs, fetcher)
-        local = mesh != nil || readers.isEmpty && exports.isEmpty ? nil : LocalSteps(imports, runner: runner)
+        local =
+            mesh != nil || readers.isEmpty && exports.isEmpty
+            ? nil : LocalSteps(imports, exports: exports, runner: runner)
         runner.memory.remote = local
         (self.fetcher, self.runner, self.inputs) = (fetcher, runner, inputs)
         (self.mesh, self.environment) = (mesh, environment)

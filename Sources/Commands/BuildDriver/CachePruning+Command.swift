@@ -1,5 +1,4 @@
 // Joins the flags of `weft cache prune` to a registry and its way of deleting.
-
 import FoundationEssentials
 import Registry
 package import RegistryCleanup

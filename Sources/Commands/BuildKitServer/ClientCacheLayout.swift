@@ -1,5 +1,4 @@
 // The directory of a client's `type=local` cache, reached through its session.
-
 import BuildKitSession
 import Digests
 import DockerFlags

@@ -1,5 +1,4 @@
 // The caches that `--cache-from` and `--cache-to` name (RemoteCache.md). A value that is not understood is a warning.
-
 import CommandSupport
 package import Digests
 import Dockerfiles

@@ -13,7 +13,7 @@ package enum DockerFlagTable {
         DockerFlag("--annotation", nil, .list), DockerFlag("--add-host", nil, .list),
         DockerFlag("--network", nil, .single), DockerFlag("--build-context", nil, .list),
         DockerFlag("--no-cache", nil, .boolean), DockerFlag("--no-cache-filter", nil, .list),
-        DockerFlag("--cache-from", nil, .nonEmptyList), DockerFlag("--cache-to", nil, .nonEmptyList),
+        DockerFlag("--cache-from", nil, .list), DockerFlag("--cache-to", nil, .list),
         DockerFlag("--pull", nil, .boolean), DockerFlag("--push", nil, .boolean), DockerFlag("--load", nil, .boolean),
         DockerFlag("--output", "o", .list), DockerFlag("--iidfile", nil, .single),
         DockerFlag("--metadata-file", nil, .single), DockerFlag("--progress", nil, .single),

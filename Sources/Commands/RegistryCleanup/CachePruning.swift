@@ -1,5 +1,4 @@
 // Deletes the least recently used entries of the remote caches in one repository.
-
 import Digests
 package import Images
 import Publishing

@@ -1,5 +1,4 @@
 // The index of a stream that holds file contents one after the other, each once.
-
 import Digests
 package import Wire
 

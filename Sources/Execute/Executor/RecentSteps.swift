@@ -1,5 +1,4 @@
 // The steps that a node has used since its start.
-
 import BlobStore
 package import Digests
 import Synchronization

@@ -1,9 +1,11 @@
 // What running steps ask of a remote cache, and tell it.
-
 package import Digests
 package import Stages
 
 package protocol RemoteStepCache: Sendable {
+    /// As for `CacheCopy.noteAudience`.
+    var mountAudience: BlobDigest? { get }
+
     /// A result whose layer is in the store, or can be fetched by the runner.
     func find(_ keys: [StageDigest], by scope: StepScope, where fits: (RememberedStep) -> Bool) async
         -> (key: StageDigest, result: StatedStep)?
@@ -24,9 +26,7 @@ package struct MountUse: Sendable {
     package var request: CacheRequest
     /// `CacheUse.step` of each.
     package var steps: Set<BlobDigest>
-    /// The first step began with an empty directory.
-    package var wasCreated: Bool
-    /// The same because of `--no-cache`.
+    /// `--no-cache` made the first step begin with an empty directory.
     package var wasEmptied: Bool
     /// The copy came from a remote cache.
     package var wasRestored: Bool
@@ -36,7 +36,6 @@ package struct MountUse: Sendable {
     package mutating func add(_ later: MountUse) {
         request = later.request
         steps.formUnion(later.steps)
-        wasCreated = wasCreated || later.wasCreated
         wasEmptied = wasEmptied || later.wasEmptied
         wasRestored = wasRestored || later.wasRestored
         hasDependents = hasDependents || later.hasDependents

@@ -1,5 +1,4 @@
 // Sets up a node's remote cache from its config, with its log lines and metrics.
-
 import BlobStore
 import CommandSupport
 import Executor
@@ -39,7 +38,9 @@ extension NodeCache {
 
 extension MetricsPage {
     mutating func add(remoteCache writer: CacheWriter?) {
-        gauge("weft_remote_cache_pending", "Writes to the remote cache that wait or run.", Double(writer?.pendingCount ?? 0))
+        gauge(
+            "weft_remote_cache_pending", "Writes to the remote cache that wait or run.",
+            Double(writer?.pendingCount ?? 0))
         for outcome in CacheCounts.Outcome.allCases {
             counter(
                 "weft_remote_cache_total", "Lookups and writes of steps in the remote cache, and its errors.",

@@ -1,5 +1,4 @@
 // One remote cache: reads and checks its entries, writes them, and moves their blobs to and from the store.
-
 import BlobStore
 import Digests
 import Fetching
@@ -8,6 +7,7 @@ import Linux
 import Publishing
 import Registry
 import Reports
+import Stages
 import Synchronization
 import Tasks
 
@@ -47,22 +47,23 @@ package final class CacheEndpoint: Sendable {
 
     /// The entry that a write would replace. Docker's registry answers 500 for a manifest that is damaged on its disk.
     func existing(_ key: StageDigest, of buildClass: String) async throws -> CacheEntry? {
-        do { return try await read(key, of: buildClass) } catch let error as RegistryError where error.status == 500 {
-            return nil
-        }
+        do {
+            return try await read(key, of: buildClass)
+        } catch  where error is DamagedIndex || (error as? RegistryError)?.status == 500 { return nil }
     }
 
     /// Nil when the entry is absent, damaged or not trusted.
     private func read(_ key: StageDigest, of buildClass: String) async throws -> CacheEntry? {
         let tag = CacheTag.of(key, buildClass: buildClass, scope: storage.scope)
-        let timeout = CacheError("it did not answer within \(Self.readTimeout.components.seconds) s")
+        let timeout = CacheError("a lookup, with its retries, took more than \(Self.readTimeout.components.seconds) s")
         let bytes = try await Deadline.within(Self.readTimeout, otherwise: timeout) { [storage] in
             try await storage.manifest(at: tag)
         }
         guard let bytes else { return nil }
         guard case .image(let manifest)? = try? ManifestDocument(bytes, contentType: nil),
             let entry = CacheEntry(manifest),
-            entry.buildClass == buildClass, entry.keys.contains(key)
+            entry.buildClass == buildClass, entry.keys.contains(key),
+            entry.results.allSatisfy({ $0.step.refreshedAt / 1_000 < host.now() + CacheEntry.clockSkewMax })
         else {
             host.warn("the cache \(name) has a damaged entry, which counts as a miss")
             return nil

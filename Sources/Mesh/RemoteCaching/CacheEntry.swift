@@ -1,5 +1,4 @@
 // One entry of a remote cache, and its form as an OCI image (RemoteCache.md#format).
-
 package import Digests
 import Executor
 package import Images
@@ -55,6 +54,8 @@ package struct CacheEntry: Equatable, Sendable {
     static let version = "weft-cache 1"
     /// Seconds after which a use is recorded again. Each time leaves an untagged manifest behind.
     static let useInterval: Int64 = 6 * 3_600
+    /// Seconds by which a writer's clock may be ahead. An entry with a later time could not be replaced or pruned.
+    static let clockSkewMax: Int64 = 86_400
     /// Of a result or a mount.
     static let keysMax = 32
     static let resultsMax = 64

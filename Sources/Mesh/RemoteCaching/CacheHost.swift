@@ -1,5 +1,4 @@
 // What the remote caches of one build or one node share.
-
 package import BlobStore
 package import Digests
 package import Executor

@@ -1,14 +1,16 @@
 // Decides which entries of a remote cache are deleted: the least recently used first.
-
 package import Digests
 package import Images
 
 package struct CacheLimits: Sendable {
     /// Unix seconds.
     let usedSince: Int64
+    let now: Int64
     let bytes: Int64
 
-    package init(usedSince: Int64?, bytes: Int64?) { (self.usedSince, self.bytes) = (usedSince ?? .min, bytes ?? .max) }
+    package init(usedSince: Int64?, bytes: Int64?, now: Int64) {
+        (self.usedSince, self.bytes, self.now) = (usedSince ?? .min, bytes ?? .max, now)
+    }
 }
 
 package struct PrunePlan: Sendable {
@@ -35,18 +37,30 @@ package struct PrunePlan: Sendable {
     package private(set) var deletedBytes: Int64 = 0
 
     package init(_ entries: [Entry], _ limits: CacheLimits) {
-        var counted: Set<BlobDigest> = []
-        for entry in entries.sorted(by: {
+        let newestFirst = entries.sorted {
             ($1.usedAt, $0.blobs.count, $0.manifest) < ($0.usedAt, $1.blobs.count, $1.manifest)
-        }) {
-            let bytes = entry.blobs.filter { counted.insert($0.digest).inserted }.reduce(0) { $0 + $1.size }
-            if deleted.isEmpty, entry.usedAt >= limits.usedSince, bytes <= limits.bytes - keptBytes {
-                kept.append(entry.manifest)
-                keptBytes += bytes
-            } else {
-                deleted.append(entry.manifest)
-                deletedBytes += min(bytes, .max - deletedBytes)
+        }
+        var counted: Set<BlobDigest> = []
+        func newBytes(_ entry: Entry) -> Int64 {
+            entry.blobs.filter { !counted.contains($0.digest) }.reduce(0) { $0 + $1.size }
+        }
+        var dropped: [Entry] = []
+        // An entry that does not fit leaves the rest of the budget to older ones.
+        for entry in newestFirst {
+            guard entry.usedAt >= limits.usedSince, entry.usedAt < limits.now + CacheEntry.clockSkewMax,
+                newBytes(entry) <= limits.bytes - keptBytes
+            else {
+                dropped.append(entry)
+                continue
             }
+            kept.append(entry.manifest)
+            keptBytes += newBytes(entry)
+            counted.formUnion(entry.blobs.map(\.digest))
+        }
+        for entry in dropped {
+            deleted.append(entry.manifest)
+            deletedBytes += min(newBytes(entry), .max - deletedBytes)
+            counted.formUnion(entry.blobs.map(\.digest))
         }
     }
 }

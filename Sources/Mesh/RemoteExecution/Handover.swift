@@ -1,5 +1,4 @@
 // A stopping node copies the results of running builds to one peer, and its recently used steps if no remote cache has them.
-
 import BlobStore
 import Digests
 import Executor
@@ -52,9 +51,15 @@ package struct Handover: Sendable {
         }
     }
 
-    /// Completes the remote cache, or else sends the steps to a peer.
+    /// Completes the remote cache, or else sends the steps to a worker.
     package func saveRecentSteps(to peers: [NodePlace], until deadline: ContinuousClock.Instant) async {
-        if await host.surroundings.remoteCache?.writer.flush(until: deadline) == true { return }
+        // A voter's small disk is its ledger's, too.
+        let workers = Set(await host.surroundings.rows().filter { $0.slots > 0 && !$0.isDraining }.map(\.name))
+        let peers = peers.filter { workers.contains($0.name) }
+        let spare = peers.isEmpty ? .zero : ContinuousClock.now.duration(to: deadline) / 3
+        if await host.surroundings.remoteCache?.writer.flush(until: deadline - spare) == true || peers.isEmpty {
+            return
+        }
         guard let requests = try? await host.threads.run({ recentRequests() }), !requests.isEmpty else { return }
         guard let peer = await send(requests, to: peers, until: deadline, needsAll: false) else {
             return logger.info("no peer took all cached steps")

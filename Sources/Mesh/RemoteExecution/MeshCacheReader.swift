@@ -1,5 +1,4 @@
 // A client's view of its nodes' remote cache: nodes look steps up and fetch layers, with their own credentials.
-
 package import BlobExchange
 package import Digests
 import Fetching
@@ -45,11 +44,10 @@ package final class MeshCacheReader: RemoteStepLookup, CachedLayers {
     }
 
     package func lookUp(_ steps: [StageDigest], beside found: [NodeMemory]) async -> [[StageDigest: RememberedStep]] {
-        guard let node = nodes.cacheReaders(acceptingWork: false).randomElement(), !state.withLock({ $0.hasFailed })
-        else { return [] }
+        guard !state.withLock({ $0.hasFailed }) else { return [] }
         var hits: [StageDigest: RememberedStep] = [:]
         for part in steps.filter({ step in found.allSatisfy { $0.steps[step] == nil } }).parts(of: Self.queryMax) {
-            guard let answer = await ask(node, for: part, restores: false) else { break }
+            guard let (node, answer) = await askAnyNode(for: part) else { break }
             for step in part {
                 guard let stated = answer.steps[step], verdicts.refusal(of: stated, as: step, from: node.name) == nil
                 else { continue }
@@ -101,6 +99,13 @@ package final class MeshCacheReader: RemoteStepLookup, CachedLayers {
         try Task.checkCancellation()
         state.withLock { $0.hasFailed = true }
         return false
+    }
+
+    private func askAnyNode(for steps: [StageDigest]) async -> (NodePlace, RememberedSteps)? {
+        for node in nodes.cacheReaders(acceptingWork: false).shuffled().prefix(Self.attemptsMax) {
+            if let answer = await ask(node, for: steps, restores: false) { return (node, answer) }
+        }
+        return nil
     }
 
     private func ask(_ node: NodePlace, for steps: [StageDigest], restores: Bool) async -> RememberedSteps? {

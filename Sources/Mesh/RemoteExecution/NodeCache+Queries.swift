@@ -1,5 +1,4 @@
 // A node's answer to a client that asks for steps of its remote cache.
-
 import BlobStore
 import Digests
 import Images

@@ -1,5 +1,4 @@
 // The files of an OCI image layout (image-spec, image-layout.md): oci-layout, index.json and blobs.
-
 import BlobStore
 package import Digests
 import Glibc
@@ -13,6 +12,7 @@ package import SystemPackage
 package struct LayoutDirectory: Sendable {
     /// The annotation with an entry's tag.
     package static let nameKey = ImageDocuments.referenceKey
+    private static let lockTimeMax = Duration.seconds(60)
 
     package let path: FilePath
 
@@ -28,6 +28,15 @@ package struct LayoutDirectory: Sendable {
     package func path(of blob: BlobDigest) -> FilePath { blobs.appending(blob.hex) }
 
     package func contains(_ blob: Descriptor) -> Bool { Self.size(path(of: blob.digest)) == blob.size }
+
+    /// - Parameter time: Unix seconds.
+    package func blobs(writtenBefore time: Int64) -> [BlobDigest] {
+        ((try? Directory(blobs).names()) ?? []).compactMap { BlobDigest(hex: String(decoding: $0, as: UTF8.self)) }
+            .filter {
+                var status = stat()
+                return unsafe stat(path(of: $0).string, &status) == 0 && status.st_mtim.tv_sec < time
+            }
+    }
 
     /// Its parent must exist.
     package func create() throws {
@@ -50,9 +59,16 @@ package struct LayoutDirectory: Sendable {
     }
 
     /// Excludes other writers, on a file system that has locks.
-    package func withLock<Value>(_ body: () throws -> Value) rethrows -> Value {
+    package func withLock<Value>(_ body: () throws -> Value) throws -> Value {
         let lock = try? Flock(directory: blobs)
-        try? lock?.wait()
+        let deadline = ContinuousClock.now + Self.lockTimeMax
+        while (try? lock?.take()) == false {
+            try Task.checkCancellation()
+            guard .now < deadline else {
+                throw PublishingError("another process has held the lock of \(blobs) for a minute")
+            }
+            BlockingThreads.pause()
+        }
         defer { lock?.release() }
         return try body()
     }

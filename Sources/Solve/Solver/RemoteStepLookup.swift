@@ -1,5 +1,4 @@
 // How a coordinator asks a remote cache for the steps of an image.
-
 package import Digests
 package import Stages
 

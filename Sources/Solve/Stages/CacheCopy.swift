@@ -25,8 +25,8 @@ package struct CacheCopy: Hashable, Sendable {
     package var moveTime: Int64 = 0
 
     package static let writesMax = 4_096
-    /// Marks a copy that a step with a secret or an SSH agent wrote to. As a write it moves with the copy.
-    package static let secretWrite = BlobDigest(of: Array("weft-write-with-secrets".utf8))
+    /// Marks a copy that must not go to a remote cache. As a write it moves with the copy.
+    package static let privateWrite = BlobDigest(of: Array("weft-private-write".utf8))
 
     package init(writes: [BlobDigest] = [], missing: [BlobDigest] = [], generation: Int64 = 0) {
         (self.writes, self.missing, self.generation) = (writes, missing, generation)
@@ -48,10 +48,25 @@ package struct CacheCopy: Hashable, Sendable {
     package mutating func add(_ ids: [BlobDigest]) {
         var added: Set<BlobDigest> = []
         // The mark must not age out.
-        let new = (ids + writes.filter { $0 == Self.secretWrite }).filter {
+        let new = (ids + writes.filter { $0 == Self.privateWrite }).filter {
             !missing.contains($0) && added.insert($0).inserted
         }
         writes = (writes.filter { !added.contains($0) } + new).suffix(Self.writesMax)
+    }
+
+    /// Called before a step uses the copy. It can be exported only if it began for an audience, and all its writers had that.
+    ///
+    /// - Parameter audience: stands for the remote caches that may get the step's files; nil for none.
+    package mutating func noteAudience(_ audience: BlobDigest?, isNew: Bool, isWritten: Bool) {
+        if let audience, isNew || writes.contains(audience) {
+            add([audience])
+        } else if isWritten {
+            add([Self.privateWrite])
+        }
+    }
+
+    package func mayBeExported(to audience: BlobDigest) -> Bool {
+        writes.contains(audience) && !writes.contains(Self.privateWrite)
     }
 
     package mutating func keepWrites(where isKept: (BlobDigest) -> Bool) { writes.removeAll { !isKept($0) } }

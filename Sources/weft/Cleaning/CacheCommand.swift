@@ -1,5 +1,4 @@
 // `weft cache prune`: keeps a remote cache within an age and a size.
-
 import ArgumentParser
 import BuildDriver
 import CommandSupport
@@ -71,7 +70,8 @@ struct CacheCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let plan = try await prune(CacheLimits(usedSince: olderThan.map { Clock.seconds - $0 + 1 }, bytes: budget))
+            let plan = try await prune(
+                CacheLimits(usedSince: olderThan.map { Clock.seconds - $0 + 1 }, bytes: budget, now: Clock.seconds))
             let row = Row(
                 dryRun: dryRun, deletedEntries: plan.deleted.count, deletedBytes: plan.deletedBytes,
                 keptEntries: plan.kept.count, keptBytes: plan.keptBytes)

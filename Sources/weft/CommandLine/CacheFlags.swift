@@ -1,5 +1,4 @@
 // The flags that name remote caches.
-
 import ArgumentParser
 import DockerFlags
 

@@ -1,6 +1,6 @@
 // Makes a copy of a cache mount on this host that equals another node's.
 import BlobStore
-import Digests
+package import Digests
 import Layers
 import Linux
 package import Mirroring
@@ -33,10 +33,13 @@ package final class CacheReceiver {
     package let update: TreeUpdate
 
     /// - Parameter header: `FrozenCopy.header`.
-    package convenience init(_ request: CacheRequest, header: [UInt8], listing: [UInt8], into caches: HostCaches) throws
-    {
+    /// - Parameter audience: for a copy from a remote cache, where it may go from here.
+    package convenience init(
+        _ request: CacheRequest, header: [UInt8], listing: [UInt8], into caches: HostCaches, audience: BlobDigest? = nil
+    ) throws {
         var reader = ByteReader(header[...], varints: .canonical)
-        let entry = try CacheCopies.Entry(from: &reader)
+        var entry = try CacheCopies.Entry(from: &reader)
+        entry.copy.noteAudience(audience, isNew: true, isWritten: false)
         guard entry.copy.covers(request.need.writes), entry.copy.generation >= request.need.generation else {
             throw CacheUnavailable("it offered another copy")
         }

@@ -3,7 +3,7 @@ import BlobStore
 import Layers
 package import Mirroring
 import Sandbox
-import Stages
+package import Stages
 import Synchronization
 import Tasks
 
@@ -17,7 +17,7 @@ package final class FrozenCopy: Sendable {
         (self.entry, self.listing, self.lease) = (entry, listing, lease)
     }
 
-    package var mayBeExported: Bool { !entry.copy.writes.contains(CacheCopy.secretWrite) }
+    package var state: CacheCopy { entry.copy }
 
     /// For `CacheReceiver`.
     package var header: [UInt8] { entry.encoded }

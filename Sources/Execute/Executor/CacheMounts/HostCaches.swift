@@ -129,9 +129,9 @@ package final class HostCaches: Sendable {
 
     private func hasCopy(for request: CacheRequest) -> Bool { (try? candidates(request))?.isEmpty == false }
 
-    /// False when a step with secrets wrote to the copy. Unlike `FrozenCopy.mayBeExported`, this reads none of its files.
-    package func mayExport(_ request: CacheRequest) -> Bool {
-        (try? candidates(request))?.contains { !$0.copy.writes.contains(CacheCopy.secretWrite) } == true
+    /// The answer may change until the copy is frozen.
+    package func mayExport(_ request: CacheRequest, to audience: BlobDigest) -> Bool {
+        (try? candidates(request))?.contains { $0.copy.mayBeExported(to: audience) } == true
     }
 
     private func candidates(_ request: CacheRequest) throws -> [CacheCopies.Entry] {
@@ -155,7 +155,8 @@ package final class HostCaches: Sendable {
     ///   - write: nil for a read-only mount.
     ///   - step: nil for a client that states no needs.
     func mount(
-        _ request: CacheRequest, as mount: CacheMounts.Request, write: BlobDigest?, step: BlobDigest?
+        _ request: CacheRequest, as mount: CacheMounts.Request, write: BlobDigest?, step: BlobDigest?,
+        audience: BlobDigest? = nil
     ) async throws -> Mounted {
         let mounts = try copies.mounts()
         var hasSurplus = false
@@ -164,6 +165,7 @@ package final class HostCaches: Sendable {
                 defer { hasSurplus = !record.surplus(now: NodeRunner.unixMilliseconds).isEmpty }
                 let mounted = try lease(request, as: mount, step: step, of: &record, in: mounts)
                 if let mounted {
+                    record[mounted.place]?.copy.noteAudience(audience, isNew: mounted.isNew, isWritten: write != nil)
                     record.noteUse(
                         of: mounted.place, need: request.need, write: write, step: step,
                         now: NodeRunner.unixMilliseconds)

@@ -48,13 +48,9 @@ struct StepCaches {
             let copy = try await host.mount(
                 cache.request, as: cache.mount,
                 write: cache.isWritable ? order.cacheWrite ?? CopyStore.randomID() : nil,
-                step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step)
+                step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step,
+                audience: order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience)
             caches[id]?.copy = copy
-            if cache.isWritable, order.work.hasSecrets || !order.work.sshAgents.isEmpty {
-                try host.copies.update(cache.request.key, directory: nil) {
-                    $0[copy.place]?.copy.add([CacheCopy.secretWrite])
-                }
-            }
             let state = copy.isNew ? "empty" : caches[id]?.arrival ?? "warm"
             let loss = copy.isComplete ? "" : ", without the lost files of earlier steps"
             report(
@@ -92,8 +88,7 @@ struct StepCaches {
         return MountUse(
             copy: copy.place,
             request: CacheRequest(buildClass: buildClass, directory: cache.request.directory, need: left),
-            steps: [cache.mounted.use.step], wasCreated: copy.isNew,
-            wasEmptied: copy.isNew && order.ignoresCache && need.generation > 0,
+            steps: [cache.mounted.use.step], wasEmptied: copy.isNew && order.ignoresCache && need.generation > 0,
             wasRestored: cache.isRestored, hasDependents: !need.writes.isEmpty)
     }
 }

@@ -1,5 +1,4 @@
 // Writes a finished build's steps and cache mounts to the cache of one `--cache-to`.
-
 import Digests
 import Executor
 import Fetching
@@ -31,16 +30,19 @@ package final class CacheExport: Sendable {
     private var cache: CacheEndpoint { target.endpoint }
     private var host: CacheHost { cache.host }
 
-    /// A failure is a warning.
+    /// A failure is a warning, and what was written until then counts.
     package func run(_ used: UsedSteps, _ local: LocalSteps?) async {
+        async let mountProblems = target.hasMounts ? exportMounts(used, local) : []
+        var problems: [String] = []
         do {
-            async let problems = target.hasMounts ? exportMounts(used, local) : []
             _ = try await mapBounded(used.steps.keys.sorted(), atOnce: Self.writesAtOnce) { [self] in
                 try await export(used.lineage(of: $0, hasAllSteps: target.hasAllSteps))
             }
-            for problem in await problems { warn(problem) }
-            try await cache.storage.commit()
-        } catch { warn("\(error)") }
+        } catch { problems.append("\(error)") }
+        problems += await mountProblems
+        do { try await cache.storage.commit() } catch { problems.append("\(error)") }
+        // Later ones mostly have the same cause.
+        if let first = problems.first { warn(first) }
     }
 
     private func warn(_ problem: String) {
@@ -98,14 +100,16 @@ package final class CacheExport: Sendable {
 
     /// Gives what went wrong.
     private func exportMounts(_ used: UsedSteps, _ local: LocalSteps?) async -> [String] {
-        guard let local else { return [] }
+        guard let local, let audience = local.mountAudience else { return [] }
+        let export = MountExport(cache: cache, caches: local.caches, audience: audience)
         var problems: [String] = []
         for (id, mounts) in Dictionary(grouping: used.mounts, by: \.id) {
-            // A copy that the host had before may hold the files of other projects.
-            let own = local.mounts.filter { $0.request.need.cache == id && ($0.wasCreated || $0.wasRestored) }
+            let own = local.mounts.filter {
+                $0.request.need.cache == id && ($0.wasEmptied || local.caches.mayExport($0.request, to: audience))
+            }
             do {
                 for use in own {
-                    try await MountExport(cache: cache, caches: local.caches).export(use, patience: Self.mountPatience)
+                    try await export.export(use, patience: Self.mountPatience)
                 }
                 if own.isEmpty { for mount in mounts { try await carryOver(mount) } }
             } catch { problems.append("a cache mount is left out: \(error)") }

@@ -1,5 +1,4 @@
 // The caches of a build's `--cache-from`: looks steps up in them, and fetches a layer when it is read.
-
 package import Digests
 import Fetching
 package import Images

@@ -1,5 +1,4 @@
 // Connects the steps of a build without a mesh to its caches, and records what they did for the export.
-
 package import Digests
 package import Executor
 package import Stages
@@ -14,11 +13,14 @@ package final class LocalSteps: RemoteStepCache {
     }
 
     private let imports: CacheImports
+    package let mountAudience: BlobDigest?
     let caches: HostCaches
     private let memory: StepMemory
     private let state = Mutex(State())
 
-    package init(_ imports: CacheImports, runner: NodeRunner) {
+    package init(_ imports: CacheImports, exports: [NamedCache], runner: NodeRunner) {
+        let targets = exports.filter(\.hasMounts).map(\.endpoint)
+        mountAudience = targets.isEmpty ? nil : MountExport.audience(of: targets)
         (self.imports, caches, memory) = (imports, runner.hostCaches, runner.memory.local)
     }
 
@@ -37,7 +39,7 @@ package final class LocalSteps: RemoteStepCache {
 
     package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
         for source in imports.sources where source.hasMounts {
-            let mounts = MountImport(cache: source.endpoint, buildClass: source.buildClass)
+            let mounts = MountImport(cache: source.endpoint, buildClass: source.buildClass, audience: mountAudience)
             if let restored = await mounts.restore(request, for: step, into: caches) { return restored }
         }
         return nil

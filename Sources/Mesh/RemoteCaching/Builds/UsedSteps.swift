@@ -1,5 +1,4 @@
 // The results that a finished build used, and how they depend on each other.
-
 package import Digests
 package import Solver
 package import Stages

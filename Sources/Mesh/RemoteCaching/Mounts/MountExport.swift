@@ -1,5 +1,4 @@
 // Writes a cache mount to a remote cache, and uploads only the contents that its last entry lacks.
-
 import BlobStore
 import Digests
 import Executor
@@ -17,19 +16,32 @@ struct MountExport: Sendable {
 
     let cache: CacheEndpoint
     let caches: HostCaches
+    let audience: BlobDigest
+
+    /// The caches of one repository have the same readers.
+    static func audience(of caches: [CacheEndpoint]) -> BlobDigest {
+        let places = Set(caches.map { $0.storage.repository?.description ?? $0.name }).sorted()
+        return BlobDigest(of: Array((["weft-audience"] + places).joined(separator: "\n").utf8))
+    }
 
     private var host: CacheHost { cache.host }
 
     /// Throws `CacheUnavailable` if steps use the copy for longer than `patience`, in milliseconds.
     func export(_ use: MountUse, patience: Int64) async throws {
         let (buildClass, mount) = (use.request.buildClass, use.request.need.cache)
-        guard caches.mayExport(use.request) else { return }
+        let isAllowed = caches.mayExport(use.request, to: audience)
+        guard isAllowed || use.wasEmptied else { return }
         let steps: [BlobDigest?] = use.steps.sorted().prefix(CacheEntry.keysMax - 1).map(Optional.some) + [nil]
         var summary = MountSummary(
             keys: steps.map { MountSummary.key(of: mount, step: $0) }, directory: use.request.directory)
         let own = try await cache.existing(summary.keys[0], of: buildClass)
         let latest = try await cache.existing(MountSummary.key(of: mount, step: nil), of: buildClass)
         summary.epoch = (latest?.mount?.epoch ?? 0) + (use.wasEmptied ? 1 : 0)
+        guard isAllowed else {
+            // An entry without blobs only ends the earlier epoch.
+            if own ?? latest != nil { try await cache.put(CacheEntry(buildClass: buildClass, mount: summary)) }
+            return
+        }
         // An emptied mount must leave none of the old files in the cache.
         let packs = await packs(of: use.wasEmptied ? nil : own ?? latest)
         guard let (entry, added) = try await snapshot(use, patience, summary, earlier: own?.mount, packs) else {
@@ -63,7 +75,9 @@ struct MountExport: Sendable {
         let runs = CacheHistory(encoded: history)?.steps.filter { use.steps.contains($0.name) } ?? []
         summary.measure(copy.listing.usage, runs, earlier: earlier, now: host.now())
         // After a restore the entry must record what that saved, however little.
-        guard copy.mayBeExported, summary.paysOff || use.wasRestored || use.wasEmptied || use.hasDependents else {
+        guard copy.state.mayBeExported(to: audience),
+            summary.paysOff || use.wasRestored || use.wasEmptied || use.hasDependents
+        else {
             return nil
         }
         var kept = zip(packs, ContentPack.areMostlyUsed(packs.map(\.0), by: copy.listing)).filter(\.1).map(\.0)

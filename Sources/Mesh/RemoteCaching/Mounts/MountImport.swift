@@ -1,5 +1,4 @@
 // Restores a cache mount from a remote cache.
-
 import BlobStore
 import Digests
 import Executor
@@ -12,6 +11,7 @@ import Tasks
 struct MountImport {
     let cache: CacheEndpoint
     let buildClass: String
+    var audience: BlobDigest?
 
     /// The entry that the step exported last, then that of any step: unrelated projects often share a mount's ID.
     func entries(of mount: BlobDigest, for step: BlobDigest) async -> [CacheEntry] {
@@ -26,7 +26,7 @@ struct MountImport {
         name: String, bytes: Int64
     )? {
         for entry in await entries(of: request.need.cache, for: step) {
-            guard let mount = entry.mount, mount.directory == request.directory,
+            guard let mount = entry.mount, !entry.blobs.isEmpty, mount.directory == request.directory,
                 mount.paysOff || !request.need.writes.isEmpty
             else { continue }
             do {
@@ -46,7 +46,8 @@ struct MountImport {
         let (index, store) = (try await MountIndex.fetch(entry, from: cache), cache.host.store)
         let receiver: CacheReceiver
         do {
-            receiver = try CacheReceiver(request, header: index.header, listing: index.listing, into: caches)
+            receiver = try CacheReceiver(
+                request, header: index.header, listing: index.listing, into: caches, audience: audience)
         } catch is CacheUnavailable { return nil }
         try await receiver.requireSpace()
         let packs = zip(index.packs, entry.blobs.dropFirst()).filter { receiver.update.wants(anyOf: $0.0) }

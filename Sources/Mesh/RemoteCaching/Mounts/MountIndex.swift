@@ -1,5 +1,4 @@
 // The first blob of a cache mount's entry, which lists its files and says which of the other blobs has each content.
-
 import BlobStore
 import Images
 import Layers

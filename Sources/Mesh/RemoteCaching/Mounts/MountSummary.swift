@@ -1,5 +1,4 @@
 // What an entry says about a cache mount, and whether restoring it pays off (RemoteCache.md#cache-mounts).
-
 import BlobStore
 import Digests
 

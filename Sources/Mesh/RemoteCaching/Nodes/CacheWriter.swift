@@ -1,5 +1,4 @@
 // Carries out a node's writes to its remote cache, in the background.
-
 import BlobStore
 import Digests
 import Executor
@@ -37,7 +36,7 @@ package final class CacheWriter: Sendable {
 
     init(_ cache: CacheEndpoint, memory: StepMemory, mounts: HostCaches, counts: CacheCounts) {
         (self.cache, self.memory, self.counts) = (cache, memory, counts)
-        self.mounts = MountExport(cache: cache, caches: mounts)
+        self.mounts = MountExport(cache: cache, caches: mounts, audience: MountExport.audience(of: [cache]))
     }
 
     private var host: CacheHost { cache.host }
@@ -72,7 +71,7 @@ package final class CacheWriter: Sendable {
         while queue.withLock({ $0.count > 0 && !$0.hasFlushFailed }), .now < deadline,
             await Ticks.next(Self.pollInterval)
         {}
-        return pendingCount == 0
+        return queue.withLock { $0.count == 0 && !$0.hasDropped }
     }
 
     private func work() async {

@@ -1,5 +1,4 @@
 // A node's remote cache: read when no peer has a step, and written behind the build.
-
 package import Digests
 package import Executor
 package import Images
@@ -30,6 +29,7 @@ package final class NodeCache: RemoteStepCache {
         writer = CacheWriter(cache, memory: memory, mounts: runner.hostCaches, counts: counts)
     }
 
+    package var mountAudience: BlobDigest? { mounts == nil ? nil : MountExport.audience(of: [cache]) }
     package var repository: RepositoryName? { cache.storage.repository }
 
     /// For each key, the result of the first class of `scope` that has one. No layer is fetched.
@@ -80,7 +80,8 @@ package final class NodeCache: RemoteStepCache {
 
     package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
         guard let mounts else { return nil }
-        return await MountImport(cache: cache, buildClass: request.buildClass).restore(request, for: step, into: mounts)
+        return await MountImport(cache: cache, buildClass: request.buildClass, audience: mountAudience).restore(
+            request, for: step, into: mounts)
     }
 
     package func note(_ use: MountUse) { if mounts != nil { writer.add(use) } }

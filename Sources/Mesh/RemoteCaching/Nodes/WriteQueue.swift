@@ -1,5 +1,4 @@
 // Decides when a node writes each step and cache mount to its remote cache, and when it retries.
-
 import BlobStore
 import Digests
 import Executor
@@ -53,17 +52,18 @@ struct WriteQueue: Sendable {
     private var isFlushing = false
     /// Whether a write has failed since `flush`.
     private(set) var hasFlushFailed = false
+    private(set) var hasDropped = false
 
     var count: Int { waiting.count + running.count }
 
     mutating func add(_ work: Work, as key: Key, now: Duration) {
-        guard waiting.count < Self.jobsMax else { return }
+        guard waiting.count < Self.jobsMax else { return hasDropped = true }
         var job = waiting[key] ?? Job(key: key, work: work, dueAt: now)
         switch (job.work, work) {
         case (.mount(var use), .mount(let later)):
             use.add(later)
             job.work = .mount(use)
-            if waiting[key] == nil { job.dueAt = max(now + Self.mountDelay, written[key]?.until ?? now) }
+            if waiting[key] == nil, !isFlushing { job.dueAt = max(now + Self.mountDelay, written[key]?.until ?? now) }
         case (_, .step(let step)) where written[key].map { $0.step == step && now < $0.until } == true: return
         default: job.work = work
         }
@@ -90,7 +90,7 @@ struct WriteQueue: Sendable {
             job.failures += 1
             // A job that always fails leaves more and more time to the others.
             job.dueAt = now + Self.retryTime * job.failures
-            guard job.failures < Self.attemptsMax else { return }
+            guard job.failures < Self.attemptsMax else { return hasDropped = true }
         }
         if let later = waiting.updateValue(job, forKey: job.key) { add(later.work, as: job.key, now: now) }
     }

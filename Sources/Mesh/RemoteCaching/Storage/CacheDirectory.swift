@@ -1,5 +1,4 @@
 // The OCI layout of a `type=local` cache on this host.
-
 package import Digests
 package import Images
 import Linux
@@ -9,6 +8,9 @@ package import SystemPackage
 import Tasks
 
 package struct CacheDirectory: CacheLayout {
+    /// Seconds. A younger blob that no index reaches may belong to a running export.
+    private static let exportTimeMax: Int64 = 6 * 3_600
+
     private let directory: LayoutDirectory
     private let tag: String
     private let created = OnceValue<Void>()
@@ -28,6 +30,7 @@ package struct CacheDirectory: CacheLayout {
     }
 
     package func root() throws -> BlobDigest? {
+        guard directory.hasIndex else { return nil }
         let roots = try directory.entries()
         let name = name(among: roots)
         return roots.first { $0.layoutName == name }?.digest
@@ -61,7 +64,8 @@ package struct CacheDirectory: CacheLayout {
 
     /// Prunes the caches of all tags as one.
     package func prune(_ limits: CacheLimits, isDryRun: Bool) throws -> PrunePlan {
-        try directory.withLock {
+        guard directory.hasIndex else { return PrunePlan([], limits) }
+        return try directory.withLock {
             let roots = try directory.entries()
             let entries = Set(roots.compactMap(index).flatMap(\.manifests).map(\.digest)).compactMap {
                 PrunePlan.Entry($0, try? directory.document($0))
@@ -74,7 +78,7 @@ package struct CacheDirectory: CacheLayout {
                 return try write(
                     CacheIndex(manifests: manifests.filter { kept.contains($0.digest) }), as: root.layoutName ?? tag)
             }
-            try replace(roots, with: pruned)
+            try replace(roots, with: pruned, orphans: directory.blobs(writtenBefore: limits.now - Self.exportTimeMax))
             return plan
         }
     }
@@ -97,12 +101,12 @@ package struct CacheDirectory: CacheLayout {
             annotations: [LayoutDirectory.nameKey: name])
     }
 
-    /// Deletes the blobs that only the old roots reach. A blob that no root reaches may belong to a running export.
-    private func replace(_ old: [Descriptor], with new: [Descriptor]) throws {
+    /// Deletes the blobs of the old roots, and `orphans`, unless the new roots reach them.
+    private func replace(_ old: [Descriptor], with new: [Descriptor], orphans: [BlobDigest] = []) throws {
         try directory.write(index: new)
         // A foreign document that can't be read may name any blob.
         guard new.allSatisfy({ index(at: $0) != nil || reachable(from: [$0]).isComplete }) else { return }
-        for blob in reachable(from: old).blobs.subtracting(reachable(from: new).blobs) {
+        for blob in reachable(from: old).blobs.union(orphans).subtracting(reachable(from: new).blobs) {
             try? Kernel.remove(try FileName(directory.path(of: blob).string), at: Kernel.workingDirectory)
         }
     }

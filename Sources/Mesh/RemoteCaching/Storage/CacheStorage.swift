@@ -1,5 +1,4 @@
 // Where the manifests and blobs of a remote cache are kept.
-
 package import Images
 package import Registry
 

@@ -1,5 +1,4 @@
 // A remote cache in an OCI layout, where one index lists the manifests of all entries.
-
 package import Digests
 package import Images
 package import Registry
@@ -53,13 +52,17 @@ extension CacheIndex {
     }
 }
 
+struct DamagedIndex: Error, CustomStringConvertible {
+    let description = "its index is damaged, and the next export replaces it"
+}
+
 package final class LayoutStorage: CacheStorage {
     package let name: String
     package let scope = ""
     package let repository: RepositoryName? = nil
     private let layout: any CacheLayout
     private let keepsEntries: Bool
-    private let state = Mutex<(known: CacheIndex?, added: CacheIndex)>((nil, CacheIndex()))
+    private let state = Mutex<(known: CacheIndex??, added: CacheIndex)>((nil, CacheIndex()))
     /// By blob; nil for reading the index.
     private let flights = KeyedFlights<BlobDigest?>()
 
@@ -68,16 +71,17 @@ package final class LayoutStorage: CacheStorage {
         (self.layout, self.name, self.keepsEntries) = (layout, name, keepsEntries)
     }
 
-    /// A damaged index is an empty one, which an export replaces.
-    private func index() async throws -> CacheIndex {
+    /// Nil when it is damaged. Another program's index counts as an empty one.
+    private func index() async throws -> CacheIndex? {
         try await flights.run(nil) {
             if let known = state.withLock({ $0.known }) { return known }
-            var index = CacheIndex()
-            if keepsEntries, let root = try? layout.root() {
-                let bytes = try await document(root)
-                index = CacheIndex(try? ManifestDocument(bytes, contentType: nil)) ?? index
-            }
-            state.withLock { $0.known = index }
+            var index: CacheIndex? = CacheIndex()
+            do {
+                if keepsEntries, let root = try layout.root() {
+                    index = CacheIndex(try ManifestDocument(await document(root), contentType: nil)) ?? index
+                }
+            } catch  where !Task.isCancelled { index = nil }
+            state.withLock { $0.known = .some(index) }
             return index
         }
     }
@@ -94,7 +98,8 @@ package final class LayoutStorage: CacheStorage {
     }
 
     package func manifest(at tag: String) async throws -> [UInt8]? {
-        guard let manifest = try await index()[tag] else { return nil }
+        guard let index = try await index() else { throw DamagedIndex() }
+        guard let manifest = index[tag] else { return nil }
         return try await document(manifest.digest)
     }
 
@@ -115,7 +120,9 @@ package final class LayoutStorage: CacheStorage {
 
     package func commit() async throws {
         let added = state.withLock { $0.added }
-        try await layout.update(known: try await index()) { added.followed(by: keepsEntries ? $0 : CacheIndex()) }
+        try await layout.update(known: try await index() ?? CacheIndex()) {
+            added.followed(by: keepsEntries ? $0 : CacheIndex())
+        }
         guard added.manifests.count <= ManifestIndex.manifestsMax else {
             throw CacheError(
                 "a directory holds \(ManifestIndex.manifestsMax) keys, and this build has \(added.manifests.count): use type=registry"

@@ -1,5 +1,4 @@
 // A remote cache in a repository, with a tag for each key so that writers never merge anything.
-
 package import Images
 package import Registry
 
@@ -36,7 +35,8 @@ package struct RegistryStorage: CacheStorage {
 
     package func put(_ manifest: EncodedDocument, at tags: [String]) async throws {
         // One at a time: each rewrites the repository's link to the manifest in Docker's registry 2.
-        for tag in tags {
+        // The first tag goes last, as an export that finds it looks at no other.
+        for tag in tags.reversed() {
             do {
                 try await client.putManifest(manifest, at: .tag(tag), of: place)
             } catch let error as RegistryError where error.existingManifest != nil && !error.isForbidden {

@@ -1,5 +1,4 @@
 // `cache` of a node's config: the repository of the mesh's remote cache.
-
 package import Images
 
 package struct CacheSettings: Equatable, Sendable {

@@ -1,0 +1,133 @@
+// When a node writes steps and mounts to its remote cache, and when it tries again.
+import Digests
+import Stages
+import Testing
+
+@testable import Executor
+@testable import RemoteCaching
+
+@Suite final class `A node's queue of writes` {
+    private var queue = WriteQueue()
+    private var now = Duration.zero
+
+    private func add(_ name: String, result: String = "result") {
+        queue.add(.step(Sample.step(result)), as: .step(Sample.key(name), .owner), now: now)
+    }
+
+    private func addMount(step: String, wasEmptied: Bool = false) {
+        let place = CacheCopies.Place(directory: Sample.digest("directory"), number: 0)
+        let request = CacheRequest(buildClass: "", directory: place.directory, need: CacheNeed(cache: place.directory))
+        let use = MountUse(
+            copy: place, request: request, steps: [Sample.digest(step)], wasEmptied: wasEmptied,
+            wasRestored: false, hasDependents: false)
+        queue.add(.mount(use), as: .mount(place), now: now)
+    }
+
+    private var isIdle: Bool {
+        var copy = queue
+        return copy.next(now: now) == nil
+    }
+
+    private func take() throws -> WriteQueue.Job {
+        let job = queue.next(now: now)
+        return try #require(job)
+    }
+
+    private func run(_ outcome: WriteQueue.Outcome, taking time: Duration = .zero) throws {
+        let job = try take()
+        now += time
+        queue.finish(job, outcome, now: now)
+    }
+
+    @Test func `writes a step again only after a while, or with another result`() throws {
+        add("a")
+        add("a")
+        try run(.done)
+        add("a")
+        #expect(queue.count == 0)
+        now += WriteQueue.checkInterval
+        add("a")
+        try run(.done)
+        add("a", result: "other")
+        #expect(queue.count == 1)
+    }
+
+    @Test func `does not take a touched step for a written one`() throws {
+        add("a")
+        try run(.touched)
+        #expect(queue.count == 0)
+        add("a")
+        #expect(!isIdle)
+    }
+
+    @Test func `keeps a result that comes during the write of its key`() throws {
+        add("a")
+        let job = try take()
+        add("a", result: "other")
+        #expect(queue.count == 2)
+        #expect(isIdle)
+        queue.finish(job, .done, now: now)
+        #expect(!isIdle)
+    }
+
+    @Test func `rests after a failure`() throws {
+        add("a")
+        try run(.failed)
+        add("b")
+        #expect(isIdle)
+        now += WriteQueue.retryTime
+        try run(.done)
+        try run(.done)
+        #expect(queue.count == 0)
+    }
+
+    @Test func `gives up a write that always fails`() throws {
+        add("a")
+        for attempt in 1...WriteQueue.attemptsMax {
+            try run(.failed)
+            now += WriteQueue.retryTime * attempt
+        }
+        #expect(queue.count == 0)
+    }
+
+    @Test func `merges the uses of a busy mount`() throws {
+        addMount(step: "a", wasEmptied: true)
+        #expect(isIdle)
+        now += WriteQueue.mountDelay
+        let job = try take()
+        addMount(step: "b")
+        queue.finish(job, .busy, now: now)
+        #expect(queue.count == 1)
+        now += WriteQueue.mountDelay
+        guard case .mount(let use) = try take().work else { throw CacheError("it is no mount") }
+        #expect(use.steps == [Sample.digest("a"), Sample.digest("b")])
+        #expect(use.wasEmptied)
+    }
+
+    @Test func `pauses a mount by the time that its export took`() throws {
+        addMount(step: "a")
+        now += WriteQueue.mountDelay
+        try run(.done, taking: .seconds(3))
+        addMount(step: "a")
+        now += .seconds(3 * WriteQueue.mountPauses - 1)
+        #expect(isIdle)
+        now += .seconds(1)
+        #expect(!isIdle)
+    }
+
+    @Test func `makes all due at a flush, and tells of a failure since`() throws {
+        add("a")
+        try run(.failed)
+        addMount(step: "a")
+        queue.flush()
+        try run(.done)
+        #expect(!queue.hasFlushFailed)
+        try run(.failed)
+        #expect(queue.hasFlushFailed)
+    }
+
+    @Test func `is bounded`() {
+        for number in 0...WriteQueue.jobsMax { add("\(number)") }
+        #expect(queue.count == WriteQueue.jobsMax)
+    }
+}
