@@ -57,7 +57,9 @@ package struct CacheDirectory: CacheLayout {
         try directory.withLock {
             let roots = (try? directory.entries()) ?? []
             let name = name(among: roots)
-            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex())
+            var changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex())
+            // A prune may have deleted a blob since the export found it here.
+            changed.manifests.removeAll { !hasBlobs($0) }
             try replace(roots, with: roots.filter { $0.layoutName != name } + [try write(changed, as: name)])
         }
     }
@@ -81,6 +83,11 @@ package struct CacheDirectory: CacheLayout {
             try replace(roots, with: pruned, orphans: directory.blobs(writtenBefore: limits.now - Self.exportTimeMax))
             return plan
         }
+    }
+
+    private func hasBlobs(_ manifest: Descriptor) -> Bool {
+        guard case .image(let image)? = try? directory.document(manifest.digest) else { return false }
+        return ([image.config] + image.layers).allSatisfy(directory.contains)
     }
 
     private func create() throws {
