@@ -84,14 +84,15 @@ import Testing
     @Test func `of builds takes variables from the build's environment`() {
         let modules: Set = [
             "BuildDriver", "BuildInputs", "BuildKitServer", "BuildKitSession", "DockerFlags", "DockerOutputs",
-            "DockerfileFrontend", "Executor", "Fetching", "Publishing", "RemoteExecution",
+            "DockerfileFrontend", "Executor", "Fetching", "Publishing", "RemoteCaching", "RemoteExecution",
         ]
         let readers = Self.files(of: modules).filter {
             !Self.places(of: ["processInfo.environment", "getenv(", "inheritedEnvironment("], in: [$0]).isEmpty
         }
         let ofHost = ["BuildEnvironment", "DefaultStore", "RegistryConfiguration+Host"]
         let neverServed = [
-            "CleanupSession", "ManagedImages+Project", "ProjectIncludes", "ProjectRepository", "UserTerminal",
+            "CachePruning+Command", "CleanupSession", "ManagedImages+Project", "ProjectIncludes", "ProjectRepository",
+            "UserTerminal",
         ]
         #expect(Set(readers.map(\.name)) == Set((ofHost + neverServed).map { $0 + ".swift" }))
     }

@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test func `is the one that stores have recorded`() {
-        #expect(CacheCopy.privateWrite == BlobDigest(of: Array("weft-write-with-secrets".utf8)))
+        #expect(CacheCopy.privateWrite == BlobDigest(of: Array("weft-private-write".utf8)))
     }
 
     @Test func `is set unless all writers had one audience`() {

@@ -154,6 +154,17 @@ capacity:
 #     # Allow plain HTTP if the registry does not speak TLS.
 #     plainHTTP: false
 
+# A remote cache that keeps steps when nodes are gone. Default: none.
+# cache:
+#   # Its repository; the same on all nodes.
+#   repo: registry.example.com/weft-cache
+#   # Directory of a config.json with credentials. Default: ~/.docker.
+#   dockerConfig: /etc/weft/docker
+#   # Allow plain HTTP if the registry does not speak TLS.
+#   plainHTTP: false
+#   # Whether cache mounts go there, too.
+#   mounts: true
+
 # The record of published stages. Set the same `voters` on all nodes. Default: no ledger.
 # ledger:
 #   # The 1, 3, 5 or 7 initial voters (etcd members); change them later with `weft mesh voter`.
