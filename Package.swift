@@ -32,7 +32,7 @@ let modules: [Target] = [
     module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
     module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("Mirroring", in: .content, uses: ["Digests", "Layers", "Linux", "Wire", .system]),
-    module("BlobStore", in: .content, uses: ["CLinux", "Digests", "Layers", "Linux", .system]),
+    module("BlobStore", in: .content, uses: ["CLinux", "Digests", "GoCompat", "Layers", "Linux", "Wire", .system]),
 
     // Network: TLS, HTTP, RPC and the registry client.
     module("HTTPMessages", in: .network, uses: ["GoCompat", .httpTypes]),
@@ -68,7 +68,8 @@ let modules: [Target] = [
     module(
         "BuildInputs", in: .solve,
         uses: [
-            "Digests", "Fetching", "FileTrees", "Git", "GoCompat", "Images", "Linux", "SSH", "Stages", "Tasks", .system,
+            "BlobStore", "Digests", "Fetching", "FileTrees", "Git", "GoCompat", "Images", "Linux", "SSH", "Stages",
+            "Tasks", .system,
         ]),
 
     // Frontend: configurations and Dockerfiles, turned into stages.

@@ -13,7 +13,7 @@ import Testing
 private struct NoInputs: StageInputs {
     struct Absent: Error {}
 
-    func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws { throw Absent() }
+    func snapshot(of stage: StageIndex, _ key: ContextKey) throws -> ContextSnapshot { throw Absent() }
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
         throw Absent()
     }

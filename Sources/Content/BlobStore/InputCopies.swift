@@ -1,4 +1,4 @@
-// The copies of Docker builds' inputs in a store: files that callers sent, and git clones.
+// The copies of Docker builds' inputs in a store: files that callers sent, mirrors of contexts, and git clones.
 import Digests
 import Layers
 package import SystemPackage
@@ -49,12 +49,15 @@ package struct InputCopies: Sendable {
             return names.map { parent + "/" + String(decoding: $0, as: UTF8.self) }
         }
         let directories =
-            kind == .context ? children("run") : [Self.clones] + children(Self.callers).map { $0 + "/" + Self.clones }
+            kind == .context
+            ? children("run") + [ContextMirrors.directoryName]
+            : [Self.clones] + children(Self.callers).map { $0 + "/" + Self.clones }
         return directories.flatMap(children).map { ItemName(kind, $0) }
     }
 
     static func isName(_ item: ItemName) -> Bool {
         let last = item.text.split(separator: "/").last ?? ""
+        if item.text == "\(ContextMirrors.directoryName)/\(last)" { return BlobDigest(hex: last) != nil }
         if item.kind == .context { return last.hasPrefix(contextPrefix + "-") }
         return last.count == 36 && last.drop(while: \.isHexDigit) == ".git"
     }

@@ -201,7 +201,7 @@ package struct NodeRunner: StageRunner {
     /// The files of `key`, in a directory that lives as long as `place`.
     func root(of key: ContextKey, _ order: StageOrder, _ place: StagePlace) throws -> RootDirectory {
         let directory = place.unusedPath("context")
-        try inputs.writeContext(of: order.stage, key, into: directory)
+        try inputs.snapshot(of: order.stage, key).write(into: directory)
         return try RootDirectory(path: directory.string)
     }
 

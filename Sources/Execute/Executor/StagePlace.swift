@@ -21,7 +21,7 @@ final class StagePlace: Sendable {
     private let mounts = Mutex<[FilePath]>([])
     private let others = Mutex<[FilePath]>([])
     /// What is mounted stays in the store as long as it is.
-    private let holds = Mutex<[PinHold]>([])
+    private let holds = Mutex<[any Sendable]>([])
 
     init(in store: Store, mountPoints: MountPoints, users: StepUsers? = nil) throws {
         self.store = store
@@ -78,7 +78,7 @@ final class StagePlace: Sendable {
         try await withOverlay(overlay, at: try users?.path(of: merged.string) ?? merged.string, body)
     }
 
-    func hold(_ pins: PinHold) { holds.withLock { $0.append(pins) } }
+    func hold(_ pins: any Sendable) { holds.withLock { $0.append(pins) } }
 
     func unmountAtEnd(_ target: FilePath) { mounts.withLock { $0.append(target) } }
 

@@ -61,8 +61,10 @@ struct StepMountMaker {
         _ source: ContentSource, _ path: String, _ target: String, writable: Bool, to set: inout StepMountSet
     ) async throws {
         let relative = PathText.relative(path)
-        let root = try await runner.root(
-            of: source, patterns: [relative], order, place, for: place.users, report: report)
+        let root =
+            if let key = source.key(of: [relative]), order.mayReuseFiles { try mirror(of: key) } else {
+                try await runner.root(of: source, patterns: [relative], order, place, for: place.users, report: report)
+            }
         set.roots.append(root)
         var opened = try root.openFile(path)
         if writable, opened.isDirectory {
@@ -72,6 +74,15 @@ struct StepMountMaker {
         }
         set.files.append(opened.handle)
         set.mounts.append(.bind(opened.handle.descriptor, at: target, readOnly: !writable))
+    }
+
+    /// Other steps read the same directory, so nothing may write to it.
+    private func mirror(of key: ContextKey) throws -> RootDirectory {
+        let (files, hold) = try ContextMirrors(runner.store).open(
+            runner.inputs.snapshot(of: order.stage, key), group: [runner.scope.buildClass] + key.encoded,
+            scratch: place.unusedPath("context"))
+        place.hold(hold)
+        return try RootDirectory(path: files.string)
     }
 
     /// Files with the owners that they have on disk: copies are made of those.

@@ -131,7 +131,9 @@ extension NodeHealth {
 
 /// Orders bring their own.
 private struct NoInputs: StageInputs {
-    func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {}
+    func snapshot(of stage: StageIndex, _ key: ContextKey) throws -> ContextSnapshot {
+        throw UsageError("a node has no build context of its own")
+    }
     func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String {
         throw UsageError("a node has no build context of its own")
     }

@@ -33,10 +33,10 @@ package struct ShippedInputs: StageInputs {
 
     package func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String { try context(key).name }
 
-    package func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {
+    package func snapshot(of stage: StageIndex, _ key: ContextKey) throws -> ContextSnapshot {
         let context = try context(key)
         let names = Dictionary(context.entries.map { ($0.path, $0.objectID) }) { first, _ in first }
-        try context.write(from: StoredFiles(blobs: store.blobs, names: names), into: directory)
+        return ContextSnapshot(context, from: StoredFiles(blobs: store.blobs, names: names))
     }
 
     package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
@@ -48,7 +48,7 @@ package struct ShippedInputs: StageInputs {
                 "the request lacks the file that ADD downloads, and nodes do not download it themselves: install "
                     + "this node's version of weft on the host that started the build")
         }
-        try writeContext(of: stage, key, into: directory)
+        try snapshot(of: stage, key).write(into: directory)
         let name = String(decoding: entry.path, as: UTF8.self)
         try HostFolder.setMode(directory.appending(name), FetchedFile.mode)
         return FetchedFile(folder: directory, name: name, digest: entry.digest, modified: entry.modified ?? 0)

@@ -1,4 +1,5 @@
 // What the steps of a build read beside layers, whichever frontend made them: files, secrets and SSH agents.
+package import BlobStore
 import Digests
 package import Fetching
 package import FileTrees
@@ -169,11 +170,11 @@ package final class InputTable: Sendable {
 }
 
 extension InputTable: StageInputs {
-    package func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {
+    package func snapshot(of stage: StageIndex, _ key: ContextKey) throws -> ContextSnapshot {
         switch key {
-        case .sources(let patterns): try SelectedFiles(patterns, of: context(of: stage.image)).write(into: directory)
-        case .directory(let name, let patterns): try self.directory(name, of: stage).write(patterns, into: directory)
-        case .git(let id): try gitContexts.context(id).write(into: directory)
+        case .sources(let patterns): try SelectedFiles(patterns, of: context(of: stage.image)).snapshot
+        case .directory(let name, let patterns): try self.directory(name, of: stage).snapshot(patterns)
+        case .git(let id): try gitContexts.context(id).snapshot()
         case .download: throw Self.notAContext(key)
         }
     }

@@ -1,10 +1,11 @@
 // What stages take from the project: read from the project itself, or sent by the coordinator.
+package import BlobStore
 package import Stages
 package import SystemPackage
 
 package protocol StageInputs: Sendable {
-    /// Writes the files of `key` into `directory`, which is made.
-    func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws
+    /// The files of `key`.
+    func snapshot(of stage: StageIndex, _ key: ContextKey) throws -> ContextSnapshot
     /// What ADD takes from the web: where this process has it, or written into `directory`, which is made then.
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) async throws -> FetchedFile
     /// The bytes of a secret; nil when the image has none with that id.

@@ -54,6 +54,9 @@ extension StageOrder {
         return try? key(by: origins, files: { _ in "" })
     }
 
+    /// False where the step is to be built from nothing: with `--no-cache`, and for `--verify`, which sends no digest.
+    package var mayReuseFiles: Bool { digest != nil && !ignoresCache }
+
     package var copiesFromStage: Bool {
         if case .copy(let copy) = work, case .stage = copy.source { true } else { false }
     }

@@ -21,7 +21,7 @@ struct StoreInventory {
         items += try list(.partial, file)
         items += try list(.blob, file)
         items += try list(.layer, layer)
-        items += listCopies(.context, file) + listCopies(.clone, tree)
+        items += listCopies(.context) { file($0, $1) ?? tree($0, $1) } + listCopies(.clone, tree)
         // The size of a cache is known only by a walk through it.
         if kinds.contains(.cache) { items += try list(.cache, tree) }
         store.treeUsages.keep(only: items)
@@ -80,7 +80,7 @@ struct StoreInventory {
     private func tree(_ name: ItemName, _ path: FilePath) -> StoredItem? {
         guard let status = Disk.status(path), Disk.isDirectory(status) else { return nil }
         let used = places.marker(of: name).flatMap(Disk.modified) ?? 0
-        // The marker of a cache or a clone is touched whenever a use of it ends.
+        // The marker of a cache, a mirror or a clone is touched whenever a use of it ends.
         let version = places.marker(of: name).flatMap(Disk.lastWrite) ?? 0
         let usage = store.treeUsages.usage(of: name, at: path, version: version)
         var item = StoredItem(name, byteCount: usage.bytes, lastUse: max(used, Disk.modified(status)))

@@ -1,4 +1,5 @@
 // A build context in a directory, with Docker's rules: all mode bits, empty directories, and no git.
+import BlobStore
 package import FileTrees
 import Git
 package import GoCompat
@@ -45,9 +46,8 @@ final class DirectoryContext: ContextListing, Sendable {
     /// The `ContextName` of what `patterns` can read.
     func name(of patterns: [String]) throws -> String { try selected(patterns).name }
 
-    /// `directory` is created.
-    func write(_ patterns: [String], into directory: FilePath) throws {
-        try selected(patterns).context.write(from: files, into: directory)
+    func snapshot(_ patterns: [String]) throws -> ContextSnapshot {
+        ContextSnapshot(try selected(patterns).context, from: files)
     }
 
     func shipped(_ patterns: [String]) throws -> (files: [ShippedFile], folders: [ContextFolder]) {

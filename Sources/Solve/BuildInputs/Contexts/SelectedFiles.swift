@@ -1,4 +1,5 @@
 // What one instruction takes of a context, on its way to a directory of this host or to another node.
+import BlobStore
 import Fetching
 import FileTrees
 import Git
@@ -9,6 +10,8 @@ import SystemPackage
 struct SelectedFiles {
     private let context: ContextTree
     private let files: ContextTree.Files
+    /// In the context: those of the committed files, then those of the added ones.
+    private let paths: [PathBytes]
     /// Unix seconds, as `CheckoutTimes` gives them. `directories` has all that the files lie in, by their paths in the
     /// context.
     private let times: (files: [Int64], added: [Int64], directories: [PathBytes: Int64])
@@ -16,7 +19,7 @@ struct SelectedFiles {
     init(_ patterns: [String], of context: ContextTree) throws {
         let (files, scope) = (try context.selected(patterns), context.scope)
         let checkout = CheckoutTimes(workTree: context.tree.workTree)
-        let paths = files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
+        paths = files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
         let directories = Array(ContextSelection.folders(holding: paths))
         (self.context, self.files) = (context, files)
         times = (
@@ -26,13 +29,10 @@ struct SelectedFiles {
         )
     }
 
-    /// `directory` is created.
-    func write(into directory: FilePath) throws {
-        try Materialiser.write(
-            files.committed, below: context.scope, from: context.tree.contents, into: directory, times: times.files,
-            folders: times.directories)
-        guard let added = context.added, !files.added.isEmpty else { return }
-        try Materialiser.write(files.added, of: added, into: directory, times: times.added, folders: times.directories)
+    var snapshot: ContextSnapshot {
+        ContextSnapshot(
+            files.committed, at: paths, from: context.tree.contents, added: (files.added, context.added),
+            times: (times.files + times.added, times.directories))
     }
 
     /// The files by the digests of their bytes, and the directories that hold them.

@@ -1,4 +1,5 @@
 // The git repositories that ADD copies in one build, or that are its contexts.
+import BlobStore
 import FileTrees
 package import Git
 package import Linux
@@ -28,7 +29,7 @@ package final class AddedRepositories: Sendable {
         let context = try await fetching { try self.context(of: source, token: token, subject: "the build context") }
         return try await threads.run { [scratch] in
             let directory = try scratch()
-            try context.write(into: directory)
+            try context.snapshot().write(into: directory)
             return directory
         }
     }

@@ -1,4 +1,5 @@
 // Files of any commit as the context of a step.
+package import BlobStore
 package import Digests
 import Fetching
 package import FileTrees
@@ -68,13 +69,10 @@ package final class GitContext: Sendable {
         return (times, directories)
     }
 
-    /// `directory` is made.
-    package func write(into directory: FilePath) throws {
-        let times = times()
-        try Materialiser.write(
-            files, at: paths, from: contents, into: directory, times: times.files, folders: times.directories)
-        guard let generated else { return }
-        let files = try generated.files()
-        try Materialiser.write(files, of: generated, into: directory, times: files.map { _ in CheckoutTimes.now })
+    package func snapshot() throws -> ContextSnapshot {
+        let (times, added) = (times(), try generated?.files() ?? [])
+        return ContextSnapshot(
+            files, at: paths, from: contents, added: (added, generated),
+            times: (times.files + added.map { _ in CheckoutTimes.now }, times.directories))
     }
 }
