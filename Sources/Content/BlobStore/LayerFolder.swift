@@ -79,6 +79,12 @@ package struct LayerFolder: Sendable {
         return folder(of: diffID).appending(Self.filesName)
     }
 
+    /// The same after `LayerRepair`.
+    package func checkedPath(_ diffID: BlobDigest) throws -> FilePath {
+        try pins.leaseLayers([diffID])
+        return try known(diffID).path
+    }
+
     /// Takes over `folder` by renaming it. It holds nothing but the upper directory that `summary` was made of, under
     /// `filesName`; it must lie on the store's file system, and nothing may have the directory mounted. Where the layer
     /// exists already, the folder is removed.

@@ -23,16 +23,10 @@ struct CopyCache {
     init(_ work: CopyWork, of order: StageOrder, on base: StepBase, source: MountedStage, lookup: StepLookup) {
         (self.source, self.order, self.base, self.lookup) = (source.root, order, base, lookup)
         layers = lookup.memory.store.layers
-        let known = LayerDigests(of: layers)
-        func digest(_ tree: SourceTree) throws -> BlobDigest {
-            try known.digest("source \(tree.path)", of: tree.layers.map { FilePath($0) }) {
-                try tree.digest(in: source.root) { try Task.checkCancellation() }
-            }
-        }
         // With these flags, a copy may read a small part of its sources.
         let isHashed = !work.keepsParents && work.excludes.isEmpty && !order.ignoresCache
         // Errors are left for the copy to report.
-        let digests = isHashed ? try? SourceTree.all(of: work.patterns, in: source.lower)?.map(digest) : nil
+        let digests = isHashed ? try? SourceTree.all(of: work.patterns, in: source.lower)?.map(source.digest) : nil
         sourceKey = digests.flatMap(order.sourceKey)
     }
 
@@ -81,7 +75,7 @@ struct CopyCache {
     }
 
     private func output(of layer: LayerName, known: BlobDigest? = nil) -> BlobDigest? {
-        guard let files = try? layers.overlayLowerPaths([layer.diffID]).first else { return nil }
+        guard let files = try? layers.checkedPath(layer.diffID) else { return nil }
         return try? LayerDigests(of: layers).digest("output", of: [files]) { try known ?? Self.output(of: files) }
     }
 }

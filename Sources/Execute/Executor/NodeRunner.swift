@@ -104,7 +104,7 @@ package struct NodeRunner: StageRunner {
         }
         try hostCheck.value { try store.requireHostForSteps() }
         let (start, order) = (ContinuousClock.now, order.withCacheWrite)
-        var made: Made
+        let made: Made
         do {
             made = try await withTaskExecutorPreference(threads) { try await make(order, keys, peers, report: report) }
         } catch  where !(error is CancellationError) {
@@ -113,20 +113,20 @@ package struct NodeRunner: StageRunner {
             let text = order.title.place.isEmpty ? "\(error)" : "\(order.title.place): \(error)"
             throw StageTrouble(error, text) ?? BuildingError(text)
         }
-        made.step.cacheWrite = order.cacheWrite
-        try memory.keep(made.step, as: keys.keys, by: scope)
+        try memory.keep(made.step, as: made.keys, by: scope)
         var result = StageResult(
             layer: made.step.layer, pulledFrom: made.pulledFrom, duration: start.duration(to: .now),
             statement: order.digest.flatMap { memory.statement(of: made.step, as: $0, by: scope) },
             isCached: made.isCached)
-        result.cacheWrite = order.cacheWrite
+        result.cacheWrite = made.step.cacheWrite
         result.cacheMoveTime = await withTaskExecutorPreference(threads) {
             hostCaches.moveTime(after: order, for: scope.buildClass)
         }
         return result
     }
 
-    private typealias Made = (step: RememberedStep, isCached: Bool, pulledFrom: BaseSource?)
+    /// `keys`: those under which this host keeps the result.
+    private typealias Made = (step: RememberedStep, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
 
     private func make(
         _ order: StageOrder, _ keys: StepKeys, _ peers: (any PeerStepCaches)?,
@@ -135,20 +135,25 @@ package struct NodeRunner: StageRunner {
         if let problem = order.programPlatform.flatMap(HostPlatforms.problem(running:)) { throw problem }
         // Made while the layers are fetched and mounted.
         if let process = order.work.process { ownNetworks(for: process)?.prepare() }
-        let supplied = order.work.needsNothingBelow ? nil : try await fetcher.layers(of: order.parent, report: report)
-        guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
-            throw BuildingError(
-                "an image can have at most \(Manifest.layersMax) layers, and this stage would exceed that: combine "
-                    + "instructions")
-        }
-        let hold = try store.layers.hold(supplied?.diffIDs ?? [])
-        defer { withExtendedLifetime(hold) {} }
         let place = try StagePlace(
             in: store, mountPoints: mountPoints, users: order.work.process == nil ? nil : policy.users)
         defer {
             freeSpace.sample()
             place.remove(on: threads)
         }
+        let lookup = StepLookup(memory: memory, scope: scope, peers: peers)
+        let mounts = try await MountCache(keys, inputs: inputs) {
+            try await mount($0, order, place, for: nil, report: report)
+        }
+        let allKeys = keys.keys + [mounts?.key].compactMap(\.self)
+        if let (step, isOwn) = await mounts?.result(in: lookup) { return (step, isOwn ? allKeys : [], true, nil) }
+        let supplied = order.work.needsNothingBelow ? nil : try await fetcher.layers(of: order.parent, report: report)
+        guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
+            throw BuildingError(
+                "an image can have at most \(Manifest.layersMax) layers, and this stage would exceed that: combine "
+                    + "instructions")
+        }
+        place.hold(try store.layers.hold(supplied?.diffIDs ?? []))
         let lower = try store.layers.overlayLowerPaths(supplied?.diffIDs ?? []) {
             try Task.checkCancellation()
         }.map(\.string)
@@ -156,14 +161,14 @@ package struct NodeRunner: StageRunner {
         var copies: CopyCache?
         if !keys.keys.isEmpty, case .copy(let work) = order.work, case .stage(let index) = work.source {
             let source = try await mount(index, order, place, for: nil, report: report)
-            let lookup = StepLookup(memory: memory, scope: scope, peers: peers)
             copies = CopyCache(work, of: keys.order, on: base, source: source, lookup: lookup)
         }
-        if let step = await copies?.resultBeforeCopy() { return (step, true, supplied?.pulledFrom) }
+        if let step = await copies?.resultBeforeCopy() { return (step, allKeys, true, supplied?.pulledFrom) }
         try await fill(on: lower, order, place, copying: copies?.source, report: report)
-        if order.introspection == .stage { return (RememberedStep(layer: nil, on: base), false, nil) }
-        let (step, isCached) = try await result(of: keys.order, in: place, on: base, copies)
-        return (step, isCached, supplied?.pulledFrom)
+        if order.introspection == .stage { return (RememberedStep(layer: nil, on: base), [], false, nil) }
+        var (step, isCached) = try await result(of: keys.order, in: place, on: base, copies)
+        step.cacheWrite = order.cacheWrite
+        return (step, allKeys, isCached, supplied?.pulledFrom)
     }
 
     private func fill(
@@ -213,20 +218,6 @@ package struct NodeRunner: StageRunner {
             throw BuildingError("stage \(order.title) depends on a stage that was not built")
         }
         let layers = try await fetcher.layers(of: content, report: report).diffIDs
-        place.hold(try store.layers.hold(layers))
-        let lower = try store.layers.overlayLowerPaths(layers) { try Task.checkCancellation() }.map(\.string)
-        let folder = try place.makeFolder("source").string
-        let target = try users?.path(of: folder) ?? folder
-        if !lower.isEmpty {
-            try Overlay(lower: lower, users: users).mount(at: target)
-            place.unmountAtEnd(FilePath(target))
-        }
-        return MountedStage(root: try RootDirectory(path: target), lower: lower)
+        return try MountedStage(layers, of: store.layers, in: place, for: users)
     }
-}
-
-struct MountedStage {
-    let root: RootDirectory
-    /// The overlay's lower directories, top first.
-    let lower: [String]
 }

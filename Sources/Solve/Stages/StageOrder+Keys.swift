@@ -47,6 +47,17 @@ extension StageOrder {
         return copyKey.map { StageDigest(of: ["weft-copy-source", $0.hex, read]) }
     }
 
+    /// The key of a RUN by the files that it bind-mounts from stages, in place of those stages' layers.
+    ///
+    /// - Parameter trees: for each such stage, the digests of its mounts in their order. Other stages count whole.
+    package func mountKey(of trees: [StageIndex: [BlobDigest]], files: @escaping (ContextKey) throws -> String)
+        -> StageDigest?
+    {
+        guard !trees.isEmpty, var origins = contentOrigins else { return nil }
+        for (stage, digests) in trees { origins.sources[stage] = [.text("trees")] + digests.map { .text($0.hex) } }
+        return (try? key(by: origins, files: files)).map { StageDigest(of: ["weft-mount-source", $0.hex]) }
+    }
+
     /// The content key without the stage that is copied from.
     private var copyKey: StageDigest? {
         guard copiesFromStage, var origins = contentOrigins else { return nil }

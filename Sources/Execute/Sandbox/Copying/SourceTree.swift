@@ -1,4 +1,4 @@
-// A source of `COPY --from`: the layers that it comes from, and its digest (Digests.md#steps).
+// A source of `COPY --from` or of a bind mount: the layers that it comes from, and its digest (Digests.md#steps).
 package import Digests
 import Glibc
 import GoCompat
@@ -28,6 +28,15 @@ package struct SourceTree {
             trees.append(SourceTree(path: path, layers: layers))
         }
         return hasDirectory ? trees : nil
+    }
+
+    /// What a bind mount of `path` shows of `root`, an overlay of `lower`. Symlinks are followed.
+    package static func mounted(_ path: String, of root: RootDirectory, on lower: [String]) throws -> SourceTree {
+        let location = try root.locate(FileName("/" + path))
+        let resolved = location.parts.isEmpty ? "" : try location.runtimePath()
+        let found = try? LowerLayers(lower).hostPaths(at: location.parts)
+        return SourceTree(
+            path: resolved, layers: found?.paths.map { GoPath.text($0.content.dropLast(resolved.utf8.count)) } ?? lower)
     }
 
     /// Of all that a copy reads of it in the mounted overlay, except times.
