@@ -90,7 +90,7 @@ import Testing
         let bytes = Array(try Data(contentsOf: Self.inputs.appending(path: name)))
         let scratch = try Scratch()
         var packed: [UInt8] = []
-        let gzip = unsafe MemberStream(cores: 1) { unsafe packed.append(contentsOf: $0) }
+        let gzip = unsafe ChunkStream(cores: 1) { unsafe packed.append(contentsOf: $0) }
         try unsafe bytes.withUnsafeBytes { try unsafe gzip.append($0) }
         _ = try gzip.finish()
         var generator = Generator(state: UInt64(packed.count) | 1)

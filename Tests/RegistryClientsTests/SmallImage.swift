@@ -33,9 +33,9 @@ enum SmallImage {
     /// Programs pack what is not packed, and then it has another name.
     private static func packed(_ tar: [UInt8]) throws -> [UInt8] {
         let collected = Collected()
-        let members = unsafe MemberStream(cores: 1) { unsafe collected.bytes += $0 }
-        try unsafe tar.withUnsafeBytes { try unsafe members.append($0) }
-        _ = try members.finish()
+        let chunks = unsafe ChunkStream(cores: 1) { unsafe collected.bytes += $0 }
+        try unsafe tar.withUnsafeBytes { try unsafe chunks.append($0) }
+        _ = try chunks.finish()
         return collected.bytes
     }
 

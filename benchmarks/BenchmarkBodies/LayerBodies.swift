@@ -13,7 +13,7 @@ extension BenchmarkBody {
         var seeded = SeededBytes(seed: 4)
         let bytes = seeded.text(memberBytes)
         return {
-            let gzip = unsafe MemberStream(cores: 1) { unsafe keep($0) }
+            let gzip = unsafe ChunkStream(cores: 1) { unsafe keep($0) }
             try unsafe bytes.withUnsafeBytes { try unsafe gzip.append($0) }
             guard try gzip.finish().blobByteCount < Int64(memberBytes) else {
                 throw WrongResult(description: "nothing was compressed")

@@ -1,5 +1,6 @@
 // What Swift sees of isa-l, which compresses and expands gzip.
 #pragma once
+#include <isa-l/crc.h>
 #include <isa-l/igzip_lib.h>
 
 // A macro made of sums of macros: Swift does not import it.

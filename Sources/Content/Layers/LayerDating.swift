@@ -19,8 +19,8 @@ package enum LayerDating {
             return count
         }
         let reader = try TarReader(hashed, limits: .standard)
-        let members = MemberStream(setting, cores: cores, to: descriptor)
-        let writer = try unsafe TarWriter { try unsafe members.append($0) }
+        let chunks = ChunkStream(setting, cores: cores, to: descriptor)
+        let writer = try unsafe TarWriter { try unsafe chunks.append($0) }
         while var entry = try reader.next() {
             try checkpoint()
             entry.modified = FileTime(seconds: seconds)
@@ -39,6 +39,6 @@ package enum LayerDating {
         try writer.close()
         let actual = counter.finish()
         guard actual == diffID else { throw LayerError.wrongDiffID(expected: diffID, actual: actual) }
-        return try members.finish()
+        return try chunks.finish()
     }
 }

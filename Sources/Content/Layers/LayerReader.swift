@@ -77,9 +77,9 @@ package struct LayerReader {
         _ source: ByteSource, expecting diffID: BlobDigest, as setting: CompressionSetting,
         to descriptor: FileDescriptor, cores: Int
     ) throws -> CompressedStream {
-        let members = MemberStream(setting, cores: cores, to: descriptor)
-        try unsafe readUncompressed(source) { try unsafe members.append($0) }
-        let stream = try members.finish()
+        let chunks = ChunkStream(setting, cores: cores, to: descriptor)
+        try unsafe readUncompressed(source) { try unsafe chunks.append($0) }
+        let stream = try chunks.finish()
         guard stream.content == diffID else { throw LayerError.wrongDiffID(expected: diffID, actual: stream.content) }
         return stream
     }

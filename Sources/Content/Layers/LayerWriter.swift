@@ -86,13 +86,13 @@ package struct LayerWriter {
 
     /// The same in one pass with compression: members of fixed size go to `descriptor`, whose bytes do not depend
     /// on `cores`, the number of threads that hash and compress (this one, which also reads the files, included). A
-    /// layer of less than one member starts none. Memory does not grow with the layer's bytes: see `MemberStream`.
+    /// layer of less than one member starts none. Memory does not grow with the layer's bytes: see `ChunkStream`.
     package func writeCompressed(
         _ path: FilePath, as setting: CompressionSetting = .standard, to descriptor: FileDescriptor, cores: Int
     ) throws -> CompressedLayer {
-        let members = MemberStream(setting, cores: cores, to: descriptor)
-        let entryCount = try unsafe walk(path) { try unsafe members.append($0) }
-        let stream = try members.finish()
+        let chunks = ChunkStream(setting, cores: cores, to: descriptor)
+        let entryCount = try unsafe walk(path) { try unsafe chunks.append($0) }
+        let stream = try chunks.finish()
         let summary = LayerSummary(
             diffID: stream.content, byteCount: stream.contentByteCount, entryCount: entryCount, times: times)
         return CompressedLayer(summary: summary, blob: stream.blob, blobByteCount: stream.blobByteCount)

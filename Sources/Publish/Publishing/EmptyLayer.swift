@@ -12,9 +12,9 @@ package struct EmptyLayer {
 
     package static func make() throws -> EmptyLayer {
         let collected = Collected()
-        let members = unsafe MemberStream(cores: 1) { unsafe collected.bytes += $0 }
-        try unsafe tar.withUnsafeBytes { try unsafe members.append($0) }
-        let stream = try members.finish()
+        let chunks = unsafe ChunkStream(cores: 1) { unsafe collected.bytes += $0 }
+        try unsafe tar.withUnsafeBytes { try unsafe chunks.append($0) }
+        let stream = try chunks.finish()
         return EmptyLayer(
             document: EncodedDocument(bytes: collected.bytes, mediaType: .dockerLayerGzip), diffID: stream.content)
     }

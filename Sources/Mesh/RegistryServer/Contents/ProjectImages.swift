@@ -124,12 +124,17 @@ struct ProjectImages: Sendable {
         }
     }
 
-    /// Makes a packed layer that was cleaned away once more: its digest, or nil when that can't be.
-    func packAgain(_ diffID: BlobDigest) async throws -> BlobDigest? {
-        try await flights.share(diffID) {
-            do {
-                return try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }.digest
-            } catch StoreError.absentLayer, StoreError.notReproducible { return nil }
-        }
+    /// Makes an evicted blob of a layer again; false when this host's compressor gives other bytes.
+    func packAgain(_ diffID: BlobDigest, as blob: BlobDigest) async throws -> Bool {
+        try await blob
+            == flights.share(blob) {
+                do {
+                    let made = try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }.digest
+                    if made == blob { return made }
+                    return try store.layers.recompress(made, holding: diffID, as: .separateMembers, cores: cores) {
+                        try Task.checkCancellation()
+                    }.digest
+                } catch StoreError.absentLayer, StoreError.notReproducible { return nil }
+            }
     }
 }

@@ -74,7 +74,7 @@ package struct StoredContents: RegistryContents {
         let folder = folder(repo)
         guard folder.hasBlob(digest) || folder.hasManifest(digest) else { return nil }
         if store.blobs.size(digest) == nil, let layer = try folder.layer(digest) {
-            guard try await projects.packAgain(layer) == digest else { return nil }
+            guard try await projects.packAgain(layer, as: digest) else { return nil }
         }
         do {
             guard let size = store.blobs.size(digest) else { return nil }

@@ -97,12 +97,12 @@ struct MountExport: Sendable {
     /// Makes a blob of the store.
     private func compress(_ next: () throws -> [UInt8]?) throws -> CacheBlob {
         let writer = try host.store.blobs.begin()
-        let members = unsafe MemberStream(cores: CompressionSetting.standard.threads) { try unsafe writer.append($0) }
+        let chunks = unsafe ChunkStream(cores: CompressionSetting.standard.threads) { try unsafe writer.append($0) }
         while let piece = try next() {
             try Task.checkCancellation()
-            try unsafe piece.withUnsafeBytes { try unsafe members.append($0) }
+            try unsafe piece.withUnsafeBytes { try unsafe chunks.append($0) }
         }
-        let stream = try members.finish()
+        let stream = try chunks.finish()
         try host.store.pins.leaseBlobs([stream.blob])
         return CacheBlob(stream.content, digest: stream.blob, size: try writer.finish(expecting: stream.blob))
     }

@@ -3,11 +3,20 @@ import Digests
 
 // Safety: a compressor reads and writes only within the buffers of the call.
 
+enum ChunkFraming {
+    /// A gzip member or a zstd frame.
+    case whole
+    /// Deflate blocks that end on a byte, none of them final (RFC 1951).
+    case part
+    /// Deflate blocks that end a member's data.
+    case lastPart
+}
+
 /// A library's working memory, for one thread.
-protocol MemberCompressor: AnyObject {
-    /// Writes `input` as one whole gzip member or zstd frame, whatever it compressed before; the count of bytes written.
+protocol ChunkCompressor: AnyObject {
+    /// Gives the count of bytes written. They do not depend on what it compressed before.
     func compress(
-        _ input: UnsafeMutableRawBufferPointer, into output: UnsafeMutableRawBufferPointer
+        _ input: UnsafeMutableRawBufferPointer, into output: UnsafeMutableRawBufferPointer, as framing: ChunkFraming
     ) throws(CompressionError) -> Int
 }
 
@@ -24,9 +33,9 @@ extension CompressionSetting {
         case libdeflate, zstd
     }
 
-    private var library: Library { format == .zstd ? .zstd : self == .standard ? .isal : .libdeflate }
+    private var library: Library { format == .zstd ? .zstd : level == 1 ? .isal : .libdeflate }
 
-    func makeCompressor() throws(CompressionError) -> any MemberCompressor {
+    func makeCompressor() throws(CompressionError) -> any ChunkCompressor {
         switch library {
         case .isal: ISALCompressor()
         case .libdeflate: try DeflateCompressor(level: level)
@@ -37,7 +46,7 @@ extension CompressionSetting {
     /// Throws when this host lacks the library.
     package func checkLibrary() throws(CompressionError) { _ = try makeCompressor() }
 
-    /// Names what decides the compressed bytes: library, level, member size, and a digest of what the library makes of a
+    /// Names what decides the compressed bytes: library, level, chunking, and a digest of what the library makes of a
     /// fixed text, which differs where another version or another processor's code path gives other bytes.
     package var compressor: String {
         let fingerprint =
@@ -46,7 +55,7 @@ extension CompressionSetting {
             case .libdeflate: Self.deflateFingerprint
             case .zstd: Self.zstdFingerprint
             }
-        return "\(library.rawValue)-\(level)-\(memberBytes >> 20)MiB-\(fingerprint)"
+        return "\(library.rawValue)-\(level)-\(joinsChunks ? "joined" : "\(chunkBytes >> 20)MiB")-\(fingerprint)"
     }
 
     /// The setting of a `compressor` of any library version; nil for any other text.
@@ -72,10 +81,10 @@ extension CompressionSetting {
             state = state &* 1_664_525 &+ 1_013_904_223
             text.append(UInt8(truncatingIfNeeded: state >> 28))
         }
-        let member = Member(setting)
-        _ = unsafe text.withUnsafeBytes { unsafe member.fill($0) }
-        var compressor: (any MemberCompressor)?
-        member.compress(with: &compressor)
-        return (try? unsafe BlobDigest(of: Array(member.compressed())).short) ?? "unknown"
+        let chunk = Chunk(setting)
+        _ = unsafe text.withUnsafeBytes { unsafe chunk.fill($0) }
+        var compressor: (any ChunkCompressor)?
+        chunk.compress(with: &compressor)
+        return (try? unsafe BlobDigest(of: Array(chunk.compressed())).short) ?? "unknown"
     }
 }

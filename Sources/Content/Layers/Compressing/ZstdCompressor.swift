@@ -2,7 +2,7 @@
 
 // Safety: the function types are those of zstd.h; the context belongs to one object, which frees it once.
 
-@safe final class ZstdCompressor: MemberCompressor {
+@safe final class ZstdCompressor: ChunkCompressor {
     @safe private struct Functions: Sendable {
         let create: @convention(c) () -> OpaquePointer?
         let free: @convention(c) (OpaquePointer) -> Int
@@ -34,7 +34,7 @@
     deinit { _ = unsafe functions.free(context) }
 
     func compress(
-        _ input: UnsafeMutableRawBufferPointer, into output: UnsafeMutableRawBufferPointer
+        _ input: UnsafeMutableRawBufferPointer, into output: UnsafeMutableRawBufferPointer, as framing: ChunkFraming
     ) throws(CompressionError) -> Int {
         let result = unsafe functions.compress(
             context, output.baseAddress, output.count, input.baseAddress, input.count, level)

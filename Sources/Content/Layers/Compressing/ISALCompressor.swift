@@ -4,12 +4,12 @@ import CISAL
 // Safety: isa-l's state belongs to one object, which frees it once; isa-l's pointers are set anew before every call.
 
 /// isa-l's working memory, one for each thread.
-@safe final class ISALCompressor: MemberCompressor {
-    /// Mostly one. All but the first are there for members that the address of the first would change.
+@safe final class ISALCompressor: ChunkCompressor {
+    /// Mostly one. All but the first are there for chunks that the address of the first would change.
     private var streams: [UnsafeMutablePointer<isal_zstream>] = unsafe []
     private let level = UnsafeMutablePointer<UInt8>.allocate(capacity: Int(ISAL_LEVEL1_BUFFER_BYTES))
 
-    /// Members of three bytes and more have at most three hashes to keep clear of; the fewer bytes, the fewer hashes
+    /// Chunks of three bytes and more have at most three hashes to keep clear of; the fewer bytes, the fewer hashes
     /// there are. Beyond this many streams the address is taken as it is.
     private static let streamsMax = 64
 
@@ -21,15 +21,16 @@ import CISAL
     }
 
     func compress(
-        _ input: UnsafeMutableRawBufferPointer, into output: UnsafeMutableRawBufferPointer
+        _ input: UnsafeMutableRawBufferPointer, into output: UnsafeMutableRawBufferPointer, as framing: ChunkFraming
     ) throws(CompressionError) -> Int {
-        let stream = unsafe stream(for: MemberStart(UnsafeRawBufferPointer(input)))
+        let stream = unsafe stream(for: ChunkStart(UnsafeRawBufferPointer(input)))
         unsafe isal_deflate_stateless_init(stream)
         unsafe stream.pointee.level = 1
         unsafe stream.pointee.level_buf = level
         unsafe stream.pointee.level_buf_size = UInt32(ISAL_LEVEL1_BUFFER_BYTES)
-        unsafe stream.pointee.gzip_flag = UInt16(IGZIP_GZIP)
-        unsafe stream.pointee.end_of_stream = 1
+        unsafe stream.pointee.gzip_flag = UInt16(framing == .whole ? IGZIP_GZIP : IGZIP_DEFLATE)
+        unsafe stream.pointee.end_of_stream = framing == .part ? 0 : 1
+        unsafe stream.pointee.flush = UInt16(framing == .part ? FULL_FLUSH : NO_FLUSH)
         unsafe stream.pointee.next_in = input.baseAddress?.assumingMemoryBound(to: UInt8.self)
         unsafe stream.pointee.avail_in = UInt32(input.count)
         unsafe stream.pointee.next_out = output.baseAddress?.assumingMemoryBound(to: UInt8.self)
@@ -42,7 +43,7 @@ import CISAL
     /// Where the streams lie so far; for tests.
     var addresses: [UInt] { unsafe streams.map { UInt(bitPattern: $0) } }
 
-    private func stream(for start: MemberStart) -> UnsafeMutablePointer<isal_zstream> {
+    private func stream(for start: ChunkStart) -> UnsafeMutablePointer<isal_zstream> {
         if let stream = unsafe streams.first(where: { !start.isChanged(by: UInt(bitPattern: $0)) }) {
             return unsafe stream
         }
@@ -64,18 +65,18 @@ import CISAL
     }
 }
 
-/// The first places of a member in isa-l's hash table.
+/// The first places of a chunk in isa-l's hash table.
 ///
-/// After a member's first byte isa-l 2.30 computes the hash of its third byte from a register that still holds the
+/// After a chunk's first byte isa-l 2.30 computes the hash of its third byte from a register that still holds the
 /// address of the stream (igzip_icf_body_h1_gr_bt.asm, later corrected), and enters the third byte there. Where that
-/// place is also the first or the second byte's, a match with the member's beginning is lost; where it is the third
+/// place is also the first or the second byte's, a match with the chunk's beginning is lost; where it is the third
 /// byte's own, one is found that is missed elsewhere: equal bytes were compressed in another way about once in ten
-/// thousand members, as the addresses of the process fell. With every other address the result is the same.
-struct MemberStart {
+/// thousand chunks, as the addresses of the process fell. With every other address the result is the same.
+struct ChunkStart {
     private let places: [UInt32]
     private let mask: UInt32
 
-    /// The table has 8,192 places, fewer for small members.
+    /// The table has 8,192 places, fewer for small chunks.
     private static let placesMax: UInt32 = 8192
     /// Bytes that are hashed.
     private static let hashedBytes = 4

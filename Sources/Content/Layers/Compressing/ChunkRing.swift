@@ -1,34 +1,36 @@
-// The members in flight, and who does what to which of them: a bounded queue between threads.
+// The chunks in flight, and who does what to which of them: a bounded queue between threads.
 import Digests
 import Linux
 
-// Safety: each member is filled by the caller's thread, then read by the threads that claimed it, then written by the
+// Safety: each chunk is filled by the caller's thread, then read by the threads that claimed it, then written by the
 // caller's; the lock hands it on. The hash is touched by the one thread that set `isHashing`.
 
-/// Members in a circle. Counters only grow: written <= hashed <= submitted <= written + count, and the same of `claimed`.
-final class MemberRing: @unchecked Sendable {
-    private let members: [Member]
+/// Chunks in a circle. Counters only grow: written <= hashed <= submitted <= written + count, and the same of `claimed`.
+final class ChunkRing: @unchecked Sendable {
+    private let chunks: [Chunk]
     private let signal = Signal()
     private(set) var submitted = 0
-    /// Members whose content is in the hash, in order; one thread at a time adds the next.
+    /// Chunks whose content is in the hash, in order; one thread at a time adds the next.
     private var hashed = 0
     private var isHashing = false
     private var hasher: Digests.Hasher? = Digests.Hasher(.sha256)
-    /// Members that some thread compresses or has compressed.
+    /// Of the hashed chunks that are parts of one gzip member.
+    private(set) var checksum: UInt32 = 0
+    /// Chunks that some thread compresses or has compressed.
     private var claimed = 0
     private var written = 0
     private var done: [Bool]
     private var isStopping = false
-    private var callersCompressor: (any MemberCompressor)?
+    private var callersCompressor: (any ChunkCompressor)?
 
-    init(count: Int, _ setting: CompressionSetting) {
-        members = (0..<count).map { _ in Member(setting) }
+    init(count: Int, _ setting: CompressionSetting, reuse: ChunkReuse?) {
+        chunks = (0..<count).map { _ in Chunk(setting, reuse: reuse) }
         done = [Bool](repeating: false, count: count)
     }
 
-    /// The member that the caller fills; only valid while `canFill`.
-    var filling: Member { members[submitted % members.count] }
-    var canFill: Bool { submitted - written < members.count }
+    /// The chunk that the caller fills; only valid while `canFill`.
+    var filling: Chunk { chunks[submitted % chunks.count] }
+    var canFill: Bool { submitted - written < chunks.count }
     var hasUnwritten: Bool { written < submitted }
 
     func submit() {
@@ -37,15 +39,15 @@ final class MemberRing: @unchecked Sendable {
         signal.unlockAndWake()
     }
 
-    func takeOldestDone() -> Member? {
+    func takeOldestDone() -> Chunk? {
         signal.lock()
         defer { signal.unlock() }
-        return isOldestDone ? members[written % members.count] : nil
+        return isOldestDone ? chunks[written % chunks.count] : nil
     }
 
     func free() {
-        let slot = written % members.count
-        members[slot].clear()
+        let slot = written % chunks.count
+        chunks[slot].clear()
         signal.lock()
         done[slot] = false
         signal.unlock()
@@ -64,7 +66,7 @@ final class MemberRing: @unchecked Sendable {
     }
 
     func work() {
-        var compressor: (any MemberCompressor)?
+        var compressor: (any ChunkCompressor)?
         while true {
             signal.lock()
             var work = claim()
@@ -79,7 +81,7 @@ final class MemberRing: @unchecked Sendable {
         }
     }
 
-    /// The digest of all members' content. Call when everything is written, once.
+    /// The digest of all chunks' content. Call when everything is written, once.
     func finishHash() -> BlobDigest {
         guard let hasher = hasher.take() else { preconditionFailure("a stream is finished once") }
         return BlobDigest(finishing: hasher)
@@ -95,28 +97,29 @@ final class MemberRing: @unchecked Sendable {
         case hash(slot: Int), compress(slot: Int)
     }
 
-    private var isOldestDone: Bool { hashed > written && done[written % members.count] }
+    private var isOldestDone: Bool { hashed > written && done[written % chunks.count] }
 
     /// Hashing first: it has no second chance to run beside itself.
     private func claim() -> Work? {
         if !isHashing, hashed < submitted {
             isHashing = true
-            return .hash(slot: hashed % members.count)
+            return .hash(slot: hashed % chunks.count)
         }
         guard claimed < submitted else { return nil }
         defer { claimed += 1 }
-        return .compress(slot: claimed % members.count)
+        return .compress(slot: claimed % chunks.count)
     }
 
-    private func run(_ work: Work, with compressor: inout (any MemberCompressor)?) {
+    private func run(_ work: Work, with compressor: inout (any ChunkCompressor)?) {
         switch work {
         case .hash(let slot):
-            unsafe hasher?.update(members[slot].content)
+            unsafe hasher?.update(chunks[slot].content)
+            if chunks[slot].framing != .whole { checksum = unsafe CRC32.of(chunks[slot].content, after: checksum) }
             signal.lock()
             hashed += 1
             isHashing = false
         case .compress(let slot):
-            members[slot].compress(with: &compressor)
+            chunks[slot].compress(with: &compressor)
             signal.lock()
             done[slot] = true
         }

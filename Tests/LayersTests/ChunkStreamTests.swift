@@ -8,12 +8,12 @@ import Testing
 
 @testable import Layers
 
-@Suite struct `Compressed members` {
+@Suite struct `Compressed chunks` {
     private func compress(_ bytes: [UInt8], as setting: CompressionSetting = .standard, cores: Int, pieces: Int) throws
         -> [UInt8]
     {
         var output: [UInt8] = []
-        let gzip = unsafe MemberStream(setting, cores: cores) { unsafe output.append(contentsOf: $0) }
+        let gzip = unsafe ChunkStream(setting, cores: cores) { unsafe output.append(contentsOf: $0) }
         var rest = bytes[...]
         while !rest.isEmpty {
             try unsafe Array(rest.prefix(pieces)).withUnsafeBytes { try unsafe gzip.append($0) }
@@ -56,11 +56,11 @@ import Testing
     func `so does every other setting, and the format's own program reads them`(_ text: String) throws {
         let setting = try #require(CompressionSetting(text))
         let scratch = try Scratch()
-        // One member that does not compress at all, then more than a compressor's first use.
-        let noise = try FileHandle(forReadingFrom: URL(filePath: "/dev/urandom")).read(upToCount: setting.memberBytes)
+        // One chunk that does not compress at all, then more than a compressor's first use.
+        let noise = try FileHandle(forReadingFrom: URL(filePath: "/dev/urandom")).read(upToCount: setting.chunkBytes)
         let words = Array((0..<20_000).map { "line \($0 * $0 % 9973) " }.joined().utf8)
         var bytes = Array(try #require(noise))
-        while bytes.count <= 3 * setting.memberBytes { bytes += words }
+        while bytes.count <= 3 * setting.chunkBytes { bytes += words }
         let one = try compress(bytes, as: setting, cores: 1, pieces: 1 << 20)
         for (cores, pieces) in [(2, 4096 * 3), (5, 700_001)] {
             #expect(
@@ -105,11 +105,11 @@ import Testing
     }
 
     @Test(arguments: [1, 2, 3, 8])
-    func `no more members are in flight than the bound says`(_ cores: Int) throws {
+    func `no more chunks are in flight than the bound says`(_ cores: Int) throws {
         let piece = sample(100_000)
-        let bytesMax = MemberStream.membersMax(cores: cores) * CompressionSetting.standard.memberBytes
+        let bytesMax = ChunkStream.chunksMax(cores: cores) * CompressionSetting.standard.chunkBytes
         var (given, taken) = (0, 0)
-        let gzip = unsafe MemberStream(cores: cores) { _ in taken += CompressionSetting.standard.memberBytes }
+        let gzip = unsafe ChunkStream(cores: cores) { _ in taken += CompressionSetting.standard.chunkBytes }
         while given < 2 * bytesMax {
             try unsafe piece.withUnsafeBytes { try unsafe gzip.append($0) }
             given += piece.count
@@ -129,22 +129,22 @@ import Testing
 
     @Test func `the address of isa-l's memory changes nothing`() throws {
         func compressed(_ bytes: [UInt8], _ compressor: ISALCompressor) throws -> [UInt8] {
-            let member = Member(.standard)
-            #expect(unsafe bytes.withUnsafeBytes { unsafe member.fill($0) } == bytes.count)
-            var own: (any MemberCompressor)? = compressor
-            member.compress(with: &own)
-            return try unsafe Array(member.compressed())
+            let chunk = Chunk(.standard)
+            #expect(unsafe bytes.withUnsafeBytes { unsafe chunk.fill($0) } == bytes.count)
+            var own: (any ChunkCompressor)? = compressor
+            chunk.compress(with: &own)
+            return try unsafe Array(chunk.compressed())
         }
         let (one, other) = (ISALCompressor(), ISALCompressor())
         for compressor in [one, other] { _ = try compressed(sample(5000), compressor) }
         let (first, second) = (try #require(one.addresses.first), try #require(other.addresses.first))
         // A beginning whose place in the table is the one that the first address spoils, and the second does not.
-        let spoiled = MemberStart.hash(UInt32(truncatingIfNeeded: first >> 16)) % 8192
+        let spoiled = ChunkStart.hash(UInt32(truncatingIfNeeded: first >> 16)) % 8192
         let bytes = try #require(
-            (UInt32(1 << 20)...).lazy.filter { MemberStart.hash($0) % 8192 == spoiled }.map(repeating).first { bytes in
-                unsafe bytes.withUnsafeBytes { unsafe !MemberStart($0).isChanged(by: second) }
+            (UInt32(1 << 20)...).lazy.filter { ChunkStart.hash($0) % 8192 == spoiled }.map(repeating).first { bytes in
+                unsafe bytes.withUnsafeBytes { unsafe !ChunkStart($0).isChanged(by: second) }
             })
-        #expect(unsafe bytes.withUnsafeBytes { unsafe MemberStart($0).isChanged(by: first) })
+        #expect(unsafe bytes.withUnsafeBytes { unsafe ChunkStart($0).isChanged(by: first) })
         #expect(try compressed(bytes, one) == compressed(bytes, other))
         #expect(one.addresses.count > 1)
     }
@@ -166,7 +166,7 @@ import Testing
         struct Full: Error {}
         let bytes = sample(6 << 20)
         for cores in [1, 4] {
-            let gzip = unsafe MemberStream(cores: cores) { _ in throw Full() }
+            let gzip = unsafe ChunkStream(cores: cores) { _ in throw Full() }
             #expect(throws: Full.self) {
                 try unsafe bytes.withUnsafeBytes { try unsafe gzip.append($0) }
                 _ = try gzip.finish()

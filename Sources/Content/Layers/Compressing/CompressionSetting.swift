@@ -28,15 +28,22 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
     package let format: Format
     package let level: Int
 
-    /// gzip at level 1.
-    package static let standard = CompressionSetting()
+    /// Whether the chunks form one gzip member. Otherwise each is a member or a zstd frame, and all have the same size.
+    let joinsChunks: Bool
 
-    private init() { (format, level) = (.gzip, Format.gzip.defaultLevel) }
+    /// gzip at level 1.
+    package static let standard = CompressionSetting(joinsChunks: true)
+    /// The standard of releases up to 917a0f25, only for making one of their blobs again.
+    package static let separateMembers = CompressionSetting(joinsChunks: false)
+
+    private init(joinsChunks: Bool) {
+        (format, level, self.joinsChunks) = (.gzip, Format.gzip.defaultLevel, joinsChunks)
+    }
 
     /// Nil when the format has no such level.
     package init?(_ format: Format, level: Int) {
         guard format.levels.contains(level) else { return nil }
-        (self.format, self.level) = (format, level)
+        (self.format, self.level, joinsChunks) = (format, level, format == .gzip)
     }
 
     /// Reads a `description`.
@@ -51,9 +58,9 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
     /// As nodes exchange it: `zstd:3`.
     package var description: String { "\(format):\(level)" }
 
-    /// Uncompressed bytes of one member: another size would be another blob. zstd finds matches megabytes back, deflate
+    /// The most uncompressed bytes of a chunk: another size would be another blob. zstd finds matches megabytes back, deflate
     /// only 32 KiB.
-    package var memberBytes: Int { format == .gzip ? 1 << 20 : 4 << 20 }
+    package var chunkBytes: Int { format == .gzip ? 1 << 20 : 4 << 20 }
 
     /// Threads for one layer. Two keep up with reading and hashing in the standard setting; the others are slower.
     package var threads: Int { self == .standard ? 2 : min(max(sysconf(CInt(_SC_NPROCESSORS_ONLN)), 2), 4) }
