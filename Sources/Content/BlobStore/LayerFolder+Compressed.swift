@@ -9,14 +9,9 @@ extension LayerFolder {
     package func compress(
         _ upper: FilePath, times: LayerTimes, cores: Int, checkpoint: @escaping Checkpoint = {}
     ) throws -> (summary: LayerSummary, blob: CompressedBlob)? {
-        let writer = try blobs.begin()
-        let layer = try LayerWriter(times: times, checkpoint: checkpoint)
-            .writeCompressed(upper, to: writer.file, cores: cores)
-        guard !layer.summary.isEmpty else { return nil }
-        try writer.finish(as: layer.blob)
-        let blob = CompressedBlob(
-            digest: layer.blob, byteCount: layer.blobByteCount, compressor: CompressionSetting.standard.compressor)
-        return (layer.summary, blob)
+        let writer = LayerWriter(times: times, checkpoint: checkpoint)
+        let made = try ChunkCache(of: nil, in: self).compress(upper, with: writer, as: .standard, cores: cores)
+        return made.summary.isEmpty ? nil : made
     }
 
     /// A blob of the store that holds the layer in the format of `setting`, made now if there is none.
@@ -40,17 +35,16 @@ extension LayerFolder {
         }
         let repair = LayerRepair(of: diffID, in: self)
         try repair.run(checkpoint)
-        let writer = try blobs.begin()
-        let layer = try LayerWriter(times: known.times, checkpoint: checkpoint)
-            .writeCompressed(path(diffID), as: setting, to: writer.file, cores: cores)
-        guard layer.summary.diffID == diffID else {
+        let delta = DeltaLayer(diffID, in: self)
+        if let delta { try pins.leaseLayers([delta.base]) }
+        let writer = LayerWriter(times: known.times, over: delta?.baseFiles, checkpoint: checkpoint)
+        let (summary, blob) = try ChunkCache(of: delta?.base ?? diffID, in: self)
+            .compress(delta?.files ?? path(diffID), with: writer, as: setting, cores: cores, expecting: diffID)
+        guard summary.diffID == diffID else {
             // Damaged, or an earlier release changed a name as it packed it: the next build runs its step again.
             if known.origin == .built { try? repair.setFilesAside() }
-            throw StoreError.notReproducible(expected: diffID, actual: layer.summary.diffID)
+            throw StoreError.notReproducible(expected: diffID, actual: summary.diffID)
         }
-        try pins.leaseBlobs([layer.blob])
-        try writer.finish(as: layer.blob)
-        let blob = CompressedBlob(digest: layer.blob, byteCount: layer.blobByteCount, compressor: setting.compressor)
         try remember(blob, of: diffID)
         return blob
     }

@@ -51,6 +51,8 @@ extension LayerFolder {
     }
 
     private func summary(of diffID: BlobDigest, _ known: LayerRecord) throws -> LayerSummary {
-        try LayerWriter(times: known.times).summarize(path.appending(diffID.hex).appending(Self.filesName))
+        let delta = DeltaLayer(diffID, in: self)
+        return try LayerWriter(times: known.times, over: delta?.baseFiles).summarize(
+            delta?.files ?? folder(of: diffID).appending(Self.filesName))
     }
 }

@@ -40,7 +40,9 @@ package struct LayerFolder: Sendable {
         return hasFiles(diffID) || form == .packed && !storedBlobs(of: found).isEmpty ? found : nil
     }
 
-    func hasFiles(_ diffID: BlobDigest) -> Bool { Disk.isDirectory(folder(of: diffID).appending(Self.filesName)) }
+    func hasFiles(_ diffID: BlobDigest) -> Bool {
+        Disk.isDirectory(folder(of: diffID).appending(Self.filesName)) || DeltaLayer(diffID, in: self) != nil
+    }
 
     func readRecord(of diffID: BlobDigest) -> LayerRecord? {
         let path = folder(of: diffID)
@@ -54,9 +56,14 @@ package struct LayerFolder: Sendable {
 
     /// Asked for every layer of every stage: of a layer whose record was read only the directory is looked for.
     package func contains(_ diffID: BlobDigest) -> Bool {
-        if let layer = seen[diffID] { return Disk.isDirectory(layer.path) }
+        if let layer = seen[diffID] {
+            if Disk.isDirectory(layer.path) { return true }
+            // It was evicted, and may be back as a delta.
+            seen[diffID] = nil
+        }
         // One look for both questions: another process may place the layer at any moment.
         guard let record = record(of: diffID) else { return false }
+        if let delta = DeltaLayer(diffID, in: self), !contains(delta.base) { return false }
         return record.isSafe || survived(diffID, record)
     }
 
@@ -73,9 +80,10 @@ package struct LayerFolder: Sendable {
     /// Names the boot of the host for `contains`; two are never named alike.
     package var boot: String { Boot.current }
 
-    /// The directory in the form of an overlay's upper one. Nobody writes into it.
-    package func path(_ diffID: BlobDigest) throws(StoreError) -> FilePath {
-        guard contains(diffID), form == .unpacked || hasFiles(diffID) else { throw .absentLayer(diffID) }
+    /// The directory in the form of an overlay's upper one. Nobody writes into it. A delta layer is made whole for it.
+    package func path(_ diffID: BlobDigest) throws -> FilePath {
+        guard contains(diffID), form == .unpacked || hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
+        try DeltaLayers(of: self).makeWhole(diffID)
         return folder(of: diffID).appending(Self.filesName)
     }
 

@@ -54,7 +54,13 @@ struct LayerRepair {
 
     /// The layer counts as absent afterwards. Its files may be mounted, so they stay until its folder is removed.
     func setFilesAside() throws {
-        try Disk.rename(files, to: folder.appending("replaced-\(Random.name())"))
+        // Either part of a delta layer may be the damaged one.
+        if let delta = DeltaLayer(diffID, in: layers), layers.readRecord(of: delta.base)?.origin == .built {
+            try LayerRepair(of: delta.base, in: layers).setFilesAside()
+        }
+        for path in [folder.appending(DeltaLayer.filesName), files] where Disk.isDirectory(path) {
+            try Disk.rename(path, to: folder.appending("replaced-\(Random.name())"))
+        }
         layers.seen[diffID] = nil
     }
 

@@ -5,7 +5,14 @@ import Linux
 
 /// Order: a directory, its opaque mark, its whiteouts (OCI image-spec, layer.md: before their siblings), then the rest
 /// in byte order of the paths as the archive spells them, so that `a.b` stands before `a/` and both before `a0`.
+///
+/// With a base, the directory is a delta: the layer is the base with the delta's entries put in, and without those that the
+/// delta has whiteouts for. Such a layer has no whiteouts or opaque directories of its own.
 @safe final class LayerWalk {
+    /// See `LayerSummary.hiddenPaths`.
+    private(set) var hiddenPaths: [[UInt8]] = []
+    /// In the directory, and then in its base.
+    private var cursors: [TreeCursor] = []
     private(set) var entryCount: Int64 = 0
     private let writer: TarWriter
     private let times: LayerTimes
@@ -21,6 +28,8 @@ import Linux
         let name: [UInt8]
         /// Nil for a regular file: it is opened anyway and asked then.
         let status: FileStatus?
+        /// The cursors that have it: both for a directory that is merged.
+        var sides: Range<Int>
     }
 
     init(_ writer: TarWriter, times: LayerTimes, limits: LayerLimits, checkpoint: @escaping Checkpoint) {
@@ -32,71 +41,84 @@ import Linux
 
     deinit { unsafe buffer.deallocate() }
 
-    func run(_ root: Directory) throws {
-        let cursor = TreeCursor(at: root)
-        if try root.file().isOpaque { try writeMark(WhiteoutName.opaque, root.status()) }
-        var levels = [(items: try begin(root), prefixCount: 0)]
+    func run(_ root: Directory, over base: Directory?) throws {
+        cursors = [root, base].compactMap { $0.map(TreeCursor.init) }
+        var levels = [(items: try begin(cursors.indices), prefixCount: 0, sides: 0..<0)]
         while var level = levels.popLast() {
             guard let item = level.items.popLast() else {
-                if !levels.isEmpty { try cursor.ascend() }
+                for cursor in cursors[level.sides] { try cursor.ascend() }
                 continue
             }
             prefix.removeSubrange(level.prefixCount...)
             levels.append(level)
             try checkpoint()
             guard item.status?.kind == .directory else {
-                try write(item, in: cursor.current)
+                try write(item, in: cursors[item.sides.lowerBound].current)
                 continue
             }
-            try cursor.descend(item.name)
+            for cursor in cursors[item.sides] { try cursor.descend(item.name) }
             prefix += item.name + [Directory.slash]
-            try writeDirectory(cursor.current)
-            levels.append((try begin(cursor.current), prefix.count))
+            try writeDirectory(cursors[item.sides.lowerBound].current)
+            levels.append((try begin(item.sides), prefix.count, item.sides))
         }
     }
 
-    /// Writes the whiteouts of a directory; the other items, last first.
-    private func begin(_ directory: Directory) throws -> [Item] {
-        var removed: [(name: [UInt8], status: FileStatus)] = []
-        var kept: [(key: [UInt8], item: Item)] = []
-        for entry in try directory.entries(atMost: limits.entries) {
-            let name = entry.name
-            guard !name.starts(with: WhiteoutName.prefix) else {
+    /// Writes the opaque mark and the whiteouts of the current directory; the other items, last first.
+    private func begin(_ sides: Range<Int>) throws -> [Item] {
+        for directory in cursors[sides].map(\.current) where try directory.file().isOpaque {
+            try writeMark(WhiteoutName.opaque, directory.status())
+        }
+        var items = try list(sides.lowerBound)
+        if sides.count == 2 { items = merge(items, over: try list(1)) }
+        let keptCount = items.partition { $0.status?.isWhiteout == true }
+        for item in items[keptCount...].sorted(by: { $0.name.precedes($1.name) }) {
+            if let status = item.status { try writeMark(WhiteoutName.prefix + item.name, status) }
+        }
+        let keys = items[..<keptCount].map { $0.status?.kind == .directory ? $0.name + [Directory.slash] : $0.name }
+        return keys.indices.sorted { keys[$1].precedes(keys[$0]) }.map { items[$0] }
+    }
+
+    private func list(_ side: Int) throws -> [Item] {
+        let (directory, sides) = (cursors[side].current, side..<side + 1)
+        return try directory.entries(atMost: limits.entries).compactMap { entry in
+            guard !entry.name.starts(with: WhiteoutName.prefix) else {
                 throw LayerError.unfit(
-                    path: PathText.printable(prefix + name),
+                    path: PathText.printable(prefix + entry.name),
                     reason: "names that begin with .wh. are reserved for whiteouts")
             }
-            if entry.kind == .regular {
-                kept.append((name, Item(name: name, status: nil)))
-                continue
-            }
-            guard let status = try directory.status(of: name) else { continue }
-            if status.isWhiteout {
-                removed.append((name, status))
-            } else {
-                let key = status.kind == .directory ? name + [Directory.slash] : name
-                kept.append((key, Item(name: name, status: status)))
+            if entry.kind == .regular { return Item(name: entry.name, status: nil, sides: sides) }
+            return try directory.status(of: entry.name).map { Item(name: entry.name, status: $0, sides: sides) }
+        }
+    }
+
+    private func merge(_ delta: [Item], over base: [Item]) -> [Item] {
+        var merged = Dictionary(base.map { ($0.name, $0) }) { first, _ in first }
+        for item in delta {
+            guard let below = merged.updateValue(item, forKey: item.name), let status = item.status else { continue }
+            if status.kind == .directory, below.status?.kind == .directory {
+                merged[item.name]?.sides = cursors.indices
+            } else if status.kind == .directory || status.isWhiteout {
+                hiddenPaths.append(prefix + item.name)
+                if status.isWhiteout { merged[item.name] = nil }
             }
         }
-        for item in removed.sorted(by: { $0.name.precedes($1.name) }) {
-            try writeMark(WhiteoutName.prefix + item.name, item.status)
-        }
-        return kept.sorted { $1.key.precedes($0.key) }.map(\.item)
+        return Array(merged.values)
     }
 
     /// Whiteouts bear the mode and owner that other engines give them; only their name counts.
     private func writeMark(_ name: [UInt8], _ status: FileStatus) throws {
+        guard cursors.count == 1 else {
+            throw LayerError.unfit(path: PathText.printable(prefix + name), reason: "a delta layer removes no files")
+        }
         try begin(
             TarEntry(
                 path: prefix + name, kind: .regular, permissions: 0, owner: 0, group: 0, modified: time(status)))
     }
 
     private func writeDirectory(_ directory: Directory) throws {
-        let (file, status) = (try directory.file(), try directory.status())
-        var entry = describe(status, path: prefix, kind: .directory)
-        entry.attributes = try file.carriedAttributes()
+        var entry = describe(try directory.status(), path: prefix, kind: .directory)
+        entry.attributes = try directory.file().carriedAttributes()
         try begin(entry)
-        if try file.isOpaque { try writeMark(WhiteoutName.opaque, status) }
     }
 
     private func write(_ item: Item, in directory: Directory) throws {

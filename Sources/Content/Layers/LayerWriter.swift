@@ -21,6 +21,8 @@ package struct LayerSummary: Hashable, Sendable {
     package let byteCount: Int64
     package let entryCount: Int64
     package let times: LayerTimes
+    /// Of a delta: where an overlay of it and its base hides entries of lower layers that the layer itself would show.
+    package fileprivate(set) var hiddenPaths: [[UInt8]] = []
 
     /// True when nothing was changed: such a layer is left out of an image.
     package var isEmpty: Bool { entryCount == 0 }
@@ -39,15 +41,22 @@ package struct CompressedLayer: Hashable, Sendable {
     package let blob: BlobDigest
     /// Count of the compressed bytes.
     package let blobByteCount: Int64
+    package let index: ChunkIndex
 }
 
 package struct LayerWriter {
     private let times: LayerTimes
     private let limits: LayerLimits
     private let checkpoint: Checkpoint
+    private let base: FilePath?
 
-    package init(times: LayerTimes, limits: LayerLimits = .standard, checkpoint: @escaping Checkpoint = {}) {
+    /// - Parameter base: the directory to which the written one is a delta (see `LayerWalk`).
+    package init(
+        times: LayerTimes, over base: FilePath? = nil, limits: LayerLimits = .standard,
+        checkpoint: @escaping Checkpoint = {}
+    ) {
         self.times = times
+        self.base = base
         self.limits = limits
         self.checkpoint = checkpoint
     }
@@ -66,36 +75,43 @@ package struct LayerWriter {
         _ path: FilePath, to sink: @escaping (UnsafeRawBufferPointer) throws -> Void
     ) throws -> LayerSummary {
         let counter = TarCounter()
-        let entryCount = unsafe try walk(path) { bytes in
+        let walk = unsafe try walk(path) { bytes in
             unsafe counter.take(bytes)
             try unsafe sink(bytes)
         }
-        return LayerSummary(
-            diffID: counter.finish(), byteCount: counter.byteCount, entryCount: entryCount, times: times)
+        return summary(of: walk, counter.finish(), byteCount: counter.byteCount)
     }
 
-    /// Gives the tar to `sink`; how many entries it has.
-    private func walk(_ path: FilePath, to sink: @escaping (UnsafeRawBufferPointer) throws -> Void) throws -> Int64 {
+    private func summary(of walk: LayerWalk, _ diffID: BlobDigest, byteCount: Int64) -> LayerSummary {
+        var summary = LayerSummary(diffID: diffID, byteCount: byteCount, entryCount: walk.entryCount, times: times)
+        summary.hiddenPaths = walk.hiddenPaths
+        return summary
+    }
+
+    /// Gives the tar to `sink`.
+    private func walk(_ path: FilePath, to sink: @escaping (UnsafeRawBufferPointer) throws -> Void) throws -> LayerWalk
+    {
         let directory = try Directory(path)
         let writer = unsafe try TarWriter(sink)
         let walk = LayerWalk(writer, times: times, limits: limits, checkpoint: checkpoint)
-        try walk.run(directory)
+        try walk.run(directory, over: base.map(Directory.init))
         try writer.close()
-        return walk.entryCount
+        return walk
     }
 
-    /// The same in one pass with compression: members of fixed size go to `descriptor`, whose bytes do not depend
+    /// The same in one pass with compression: chunks go to `descriptor`, whose bytes do not depend
     /// on `cores`, the number of threads that hash and compress (this one, which also reads the files, included). A
-    /// layer of less than one member starts none. Memory does not grow with the layer's bytes: see `ChunkStream`.
+    /// layer of less than one chunk starts none. Memory does not grow with the layer's bytes: see `ChunkStream`.
     package func writeCompressed(
-        _ path: FilePath, as setting: CompressionSetting = .standard, to descriptor: FileDescriptor, cores: Int
+        _ path: FilePath, as setting: CompressionSetting = .standard, to descriptor: FileDescriptor, cores: Int,
+        reuse: ChunkReuse? = nil
     ) throws -> CompressedLayer {
-        let chunks = ChunkStream(setting, cores: cores, to: descriptor)
-        let entryCount = try unsafe walk(path) { try unsafe chunks.append($0) }
+        let chunks = ChunkStream(setting, cores: cores, reuse: reuse, to: descriptor)
+        let walk = try unsafe walk(path) { try unsafe chunks.append($0) }
         let stream = try chunks.finish()
-        let summary = LayerSummary(
-            diffID: stream.content, byteCount: stream.contentByteCount, entryCount: entryCount, times: times)
-        return CompressedLayer(summary: summary, blob: stream.blob, blobByteCount: stream.blobByteCount)
+        let summary = summary(of: walk, stream.content, byteCount: stream.contentByteCount)
+        return CompressedLayer(
+            summary: summary, blob: stream.blob, blobByteCount: stream.blobByteCount, index: stream.index)
     }
 }
 

@@ -92,11 +92,14 @@ extension NodeRunner {
 
     /// Takes what the step wrote into the store, unless `copies` has a layer with the same files.
     func result(
-        of order: StageOrder, in place: StagePlace, on base: StepBase, _ copies: CopyCache?
+        of order: StageOrder, in place: StagePlace, on base: StepBase, _ copies: CopyCache?, _ delta: DeltaCopy?
     ) async throws -> (step: RememberedStep, isCached: Bool) {
         let now = order.ignoresCache ? Self.unixMilliseconds : 0
         func step(_ layer: LayerName?) -> RememberedStep {
             RememberedStep(layer: layer, on: base, reading: order.sourceChains ?? [], refreshedAt: now)
+        }
+        if let made = try delta?.adopt(place) {
+            return (step(made.isEmpty ? nil : LayerName(diffID: made.diffID, byteCount: made.byteCount)), false)
         }
         async let summary = LayerWriter(times: .kept) { try Task.checkCancellation() }.summarize(place.upper)
         let output = copies == nil ? nil : try CopyCache.output(of: place.upper)

@@ -164,29 +164,36 @@ package struct NodeRunner: StageRunner {
             copies = CopyCache(work, of: keys.order, on: base, source: source, lookup: lookup)
         }
         if let step = await copies?.resultBeforeCopy() { return (step, allKeys, true, supplied?.pulledFrom) }
-        try await fill(on: lower, order, place, copying: copies?.source, report: report)
+        let delta = try await fill(on: lower, order, keys, place, copying: copies?.source, report: report)
         if order.introspection == .stage { return (RememberedStep(layer: nil, on: base), [], false, nil) }
-        var (step, isCached) = try await result(of: keys.order, in: place, on: base, copies)
+        var (step, isCached) = try await result(of: keys.order, in: place, on: base, copies, delta)
         step.cacheWrite = order.cacheWrite
         return (step, allKeys, isCached, supplied?.pulledFrom)
     }
 
     private func fill(
-        on lower: [String], _ order: StageOrder, _ place: StagePlace, copying source: RootDirectory?,
+        on lower: [String], _ order: StageOrder, _ keys: StepKeys, _ place: StagePlace, copying source: RootDirectory?,
         report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
+    ) async throws -> DeltaCopy? {
         switch order.work {
         case .run(let work):
             try await place.withRoot(on: lower, for: place.users) {
                 try await run(work, order, $0, on: lower, place, report: report)
             }
-        case .copy(let work): try await copy(work, from: source, order, on: lower, place, report: report)
+        case .copy(let work):
+            var source = source
+            if source == nil, !work.source.isContext, !work.patterns.isEmpty {
+                source = try await root(of: work.source, patterns: work.patterns, order, place, report: report)
+            }
+            return try await CopyStep(runner: self, work: work, order: keys.order, place: place, source: source).run(
+                on: lower)
         case .makeDirectory(let path, let owner):
             try await place.withRoot(on: lower) { try RootDirectory(path: $0).makeDirectory(path, user: owner) }
         case .stapel(let work): try await stapel(work, order, on: lower, place, report: report)
         case .config, .base, .collect:
             throw BuildingError("stage \(order.title) has nothing to run")
         }
+        return nil
     }
 
     /// The files behind a source, as a directory of this host that lives as long as `place`. Those of a stage have the

@@ -1,6 +1,7 @@
 // All items of a store, with their sizes and last uses: what is no item is not listed.
 import Digests
 import Layers
+import SwiftGlibc
 import SystemPackage
 
 struct StoreInventory {
@@ -64,7 +65,13 @@ struct StoreInventory {
         let record = store.layers.record(of: diffID)
         let needs = layersNeedBlobs ? (record?.blobs ?? []).map { ItemName.blob($0.digest) } : []
         var item = StoredItem(name, byteCount: record?.byteCount ?? 0, lastUse: used, needs: needs)
-        if countsInodes { item.inodeCount = store.treeUsages.usage(of: name, at: path).inodes }
+        if let delta = DeltaLayer(diffID, in: store.layers) {
+            let usage = store.treeUsages.usage(of: name, at: path, version: Int64(truncatingIfNeeded: status.st_ino))
+            item = StoredItem(name, byteCount: usage.bytes, lastUse: used, needs: needs + [.layer(delta.base)])
+            item.inodeCount = usage.inodes
+        } else if countsInodes {
+            item.inodeCount = store.treeUsages.usage(of: name, at: path).inodes
+        }
         return item
     }
 

@@ -3,64 +3,68 @@ import BlobStore
 import Fetching
 import GoCompat
 import Layers
-import Reports
 import Sandbox
 import Stages
 import SystemPackage
 
-extension NodeRunner {
-    /// - Parameter mounted: the source, if it is mounted already.
-    func copy(
-        _ work: CopyWork, from mounted: RootDirectory?, _ order: StageOrder, on lower: [String], _ place: StagePlace,
-        report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
-        var local = try await localRequest(work, mounted, order, place, report: report)
+struct CopyStep {
+    let runner: NodeRunner
+    let work: CopyWork
+    let order: StageOrder
+    let place: StagePlace
+    /// Nil for a context.
+    let source: RootDirectory?
+
+    /// Fills `place.upper`. With a result, that is to add the layer to the store.
+    func run(on lower: [String]) async throws -> DeltaCopy? {
         let isAllLocal = work.repositories.isEmpty && work.remoteFiles.isEmpty
+        let key = work.patterns.isEmpty ? nil : work.source.key(of: work.patterns)
+        let context = try key.map { try runner.inputs.snapshot(of: order.stage, $0) }
+        let delta = try context.flatMap {
+            try DeltaCopy(work, of: order, from: $0.manifest, runner.scope, in: runner.store)
+        }
+        var local = try localRequest(context, entries: delta?.changedEntries)
         if let request = local, isAllLocal {
             let upper = try RootDirectory(path: place.upper.string)
             let outcome = try FileCopier.copyWithoutOverlay(request, into: upper, over: lower) {
                 try Task.checkCancellation()
             }
-            guard case .needsOverlay(let isSourceIntact) = outcome else { return }
-            if !isSourceIntact { local = try await localRequest(work, mounted, order, place, report: report) }
+            guard case .needsOverlay(let isSourceIntact) = outcome else { return delta }
+            if !isSourceIntact || delta?.changedEntries != nil { local = try localRequest(context, entries: nil) }
         }
         try await place.withRoot(on: lower) { merged in
             let target = try RootDirectory(path: merged)
             if let local, isAllLocal {
                 try FileCopier.copy(local, into: target) { try Task.checkCancellation() }
             } else {
-                try await addInOrder(work, local: local, order, target, place, report: report)
+                try await addInOrder(local: local, target)
             }
         }
+        return nil
     }
 
     /// For the files of a context, a stage or the Dockerfile itself; nil when there are none.
-    private func localRequest(
-        _ work: CopyWork, _ mounted: RootDirectory?, _ order: StageOrder, _ place: StagePlace,
-        report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> CopyRequest? {
-        var sources: [CopySource] = []
-        if !work.patterns.isEmpty {
-            let root =
-                if let mounted { mounted } else {
-                    try await root(of: work.source, patterns: work.patterns, order, place, report: report)
-                }
-            let origin: CopySource.Origin = work.source.isContext ? .context : .image
-            sources.append(CopySource(root: root, origin: origin, patterns: work.patterns))
-            sources[0].isDisposable = work.source.isContext
+    ///
+    /// - Parameter entries: those of the context that are copied; nil for all.
+    private func localRequest(_ context: ContextSnapshot?, entries: [Int]?) throws -> CopyRequest? {
+        var sources = source.map { [CopySource(root: $0, origin: .image, patterns: work.patterns)] } ?? []
+        if let context {
+            let directory = place.unusedPath("context")
+            try context.writeEntries(entries ?? Array(context.manifest.entries.indices), directory)
+            sources = [
+                CopySource(root: try RootDirectory(path: directory.string), origin: .context, patterns: work.patterns)
+            ]
+            sources[0].isDisposable = true
         }
         guard !sources.isEmpty || !work.inlineFiles.isEmpty else { return nil }
-        var request = try self.request(work, sources)
+        var request = try self.request(sources)
         request.inlineFiles = work.inlineFiles.map { CopyRequest.InlineFile(name: $0.name, content: $0.bytes) }
         if work.unpacksArchives { request.unpacking = Self.unpacking }
         return request
     }
 
     /// Applies the sources one by one, so that a later one replaces the files of an earlier one.
-    private func addInOrder(
-        _ work: CopyWork, local: CopyRequest?, _ order: StageOrder, _ target: RootDirectory, _ place: StagePlace,
-        report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
+    private func addInOrder(local: CopyRequest?, _ target: RootDirectory) async throws {
         var (patterns, repositories, remotes) = (work.patterns[...], work.repositories[...], work.remoteFiles[...])
         for kind in work.sourceOrder.isEmpty ? work.groupedOrder : work.sourceOrder {
             switch kind {
@@ -70,13 +74,13 @@ extension NodeRunner {
                 request.inlineFiles = []
                 try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
             case .repository:
-                let root = try root(of: .git(repositories.removeFirst()), order, place)
-                let request = try self.request(work, [CopySource(root: root, origin: .context, patterns: ["."])])
+                let root = try runner.root(of: .git(repositories.removeFirst()), order, place)
+                let request = try self.request([CopySource(root: root, origin: .context, patterns: ["."])])
                 try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
             case .remoteFile:
                 let remote = remotes.removeFirst()
-                let file = try await inputs.file(remote, of: order.stage, into: place.unusedPath("remote"))
-                try add(file, of: remote, work, target)
+                let file = try await runner.inputs.file(remote, of: order.stage, into: place.unusedPath("remote"))
+                try add(file, of: remote, target)
             }
         }
         guard var heredocs = local, !heredocs.inlineFiles.isEmpty else { return }
@@ -84,7 +88,7 @@ extension NodeRunner {
         try FileCopier.copy(heredocs, into: target) { try Task.checkCancellation() }
     }
 
-    private func request(_ work: CopyWork, _ sources: [CopySource]) throws -> CopyRequest {
+    private func request(_ sources: [CopySource]) throws -> CopyRequest {
         let slash = work.destinationIsDirectory && work.destination != "/"
         var request = CopyRequest(sources: sources, destination: work.destination + (slash ? "/" : ""))
         request.owner = work.owner
@@ -103,14 +107,14 @@ extension NodeRunner {
     private static var unpacker: ArchiveUnpacker { ArchiveUnpacker { try Task.checkCancellation() } }
 
     /// ADD of an address: the file as it is, under the address's last name; mode 0600 unless asked otherwise.
-    private func add(_ file: FetchedFile, of remote: RemoteFile, _ work: CopyWork, _ target: RootDirectory) throws {
+    private func add(_ file: FetchedFile, of remote: RemoteFile, _ target: RootDirectory) throws {
         guard remote.content == nil || remote.content == file.digest else {
             throw BuildingError("the content of \(remote.url) changed during the build: build again")
         }
         var source = CopySource(
             root: try RootDirectory(path: file.folder.string), origin: .context, patterns: [file.name])
         source.hasWildcards = false
-        var request = try self.request(work, [source])
+        var request = try self.request([source])
         if work.unpacksRemoteFiles { request.unpacking = Self.unpacking }
         try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
     }
