@@ -82,7 +82,8 @@ package final class PeerLayers: LayersElsewhere {
         _ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
         try await ask(await holders(of: layer.diffID), for: HeldName(layer: layer.diffID)) { holder, isDoubted in
-            try await fetch(layer, from: holder, isDoubted: isDoubted, report)
+            try await LayerDownload(peers: self, holder: holder, isDoubted: isDoubted, report: report).fetch(
+                layer.diffID, acceptsDelta: !isDoubted)
         }
     }
 
@@ -152,20 +153,6 @@ package final class PeerLayers: LayersElsewhere {
         if case TransportFailure.lost = error { true } else { error is LinkLost }
     }
 
-    private func fetch(
-        _ layer: LayerName, from holder: Holder, isDoubted: Bool, _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool {
-        guard let blob = try await blob(of: layer.diffID, at: holder, isDoubted: isDoubted) else { return false }
-        try store.pins.leaseBlobs([blob.blob])
-        await store.evictor?.makeSpace(forUnpacking: blob.byteCount)
-        let sources = isDoubted ? [holder] : await sources(of: blob.blob, size: blob.byteCount, beside: holder)
-        guard try await fetch(blob.blob, size: blob.byteCount, from: sources, isWhole: isDoubted, report) else {
-            return false
-        }
-        try await unpack(blob.blob, layer.diffID)
-        return true
-    }
-
     package func bring(
         blob: Descriptor, of diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
@@ -192,12 +179,14 @@ package final class PeerLayers: LayersElsewhere {
 
     func blob(
         of diffID: BlobDigest, at holder: Holder, isDoubted: Bool, compression: String? = nil,
-        preferred: BlobDigest? = nil
+        preferred: BlobDigest? = nil, acceptsDelta: Bool = false
     ) async throws -> LayerBlob? {
         do {
             let (_, desk) = try await links.node(at: holder.address)
-            let answer = try await desk.layerBlobs(
-                LayerQuery(diffIDs: [diffID], isDoubted: isDoubted, compression: compression, preferred: preferred))
+            var query = LayerQuery(
+                diffIDs: [diffID], isDoubted: isDoubted, compression: compression, preferred: preferred)
+            query.acceptsDelta = acceptsDelta
+            let answer = try await desk.layerBlobs(query)
             let blob = answer.blobs.first { $0.diffID == diffID }
             if blob == nil { beliefs.note(HeldName(layer: diffID), wasAt: holder.name, false) }
             return blob
@@ -223,13 +212,6 @@ package final class PeerLayers: LayersElsewhere {
         case StoreError.corrupt: distrust.note(.wrongBytes, of: holder.name, reason)
         case TransportFailure.slow: distrust.note(.slow, of: holder.name, reason)
         default: break
-        }
-    }
-
-    private func unpack(_ blob: BlobDigest, _ diffID: BlobDigest) async throws {
-        let layers = store.layers
-        try await withTaskExecutorPreference(threads) {
-            try layers.add(blob, expecting: diffID) { try Task.checkCancellation() }
         }
     }
 }

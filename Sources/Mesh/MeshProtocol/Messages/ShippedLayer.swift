@@ -30,6 +30,8 @@ package struct LayerQuery: Hashable, Sendable {
     package let compression: String?
     /// The blob to answer with if the node has the layer in it, whatever its compression.
     package let preferred: BlobDigest?
+    /// The answer may have a `base`. Only a node gets such an answer.
+    package var acceptsDelta = false
 
     /// Bytes of the text of a compression.
     static let compressionBytesMax = 64
@@ -51,6 +53,8 @@ package struct LayerBlob: Hashable, Sendable {
     /// The setting that the blob satisfies, as in the query. Nil for a preferred blob, and from older nodes, whose blob
     /// may have any format.
     package let compression: String?
+    /// With it, the blob holds only the difference from this layer.
+    package var base: BlobDigest?
 
     package init(diffID: BlobDigest, blob: BlobDigest, byteCount: Int64, compression: String? = nil) {
         self.compression = compression
@@ -89,6 +93,7 @@ extension LayerQuery: Message {
         fields.flag(2, isDoubted)
         fields.text(3, present: compression)
         fields.digest(4, preferred)
+        fields.flag(5, acceptsDelta)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -96,6 +101,7 @@ extension LayerQuery: Message {
         isDoubted = try fields.flag(2, "isDoubted")
         compression = try fields.optionalText(3, "compression", max: Self.compressionBytesMax)
         preferred = try fields.optionalBlobDigest(4, "preferred")
+        acceptsDelta = try fields.flag(5, "acceptsDelta")
     }
 }
 
@@ -105,6 +111,7 @@ extension LayerBlob: Message {
         fields.digest(2, blob)
         fields.count(3, byteCount)
         fields.text(4, present: compression)
+        fields.digest(5, base)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -112,6 +119,7 @@ extension LayerBlob: Message {
             diffID: try fields.blobDigest(1, "diffID"), blob: try fields.blobDigest(2, "blob"),
             byteCount: try fields.count(3, "byteCount"),
             compression: try fields.optionalText(4, "compression", max: LayerQuery.compressionBytesMax))
+        base = try fields.optionalBlobDigest(5, "base")
     }
 }
 

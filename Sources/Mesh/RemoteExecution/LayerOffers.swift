@@ -1,0 +1,74 @@
+// Answers a `LayerQuery`: in which blob this node serves each layer.
+
+import BlobStore
+import Digests
+import Layers
+import Logging
+import MeshProtocol
+import RPC
+
+struct LayerOffers {
+    let store: Store
+    let logger: Logger
+
+    @concurrent func blobs(for query: LayerQuery) async -> LayerBlobs {
+        var blobs: [LayerBlob] = []
+        for diffID in query.diffIDs where store.layers.contains(diffID) {
+            try? store.pins.leaseLayers([diffID])
+            if let delta = delta(of: diffID, for: query) {
+                blobs.append(delta)
+                continue
+            }
+            if query.isDoubted { checkBlobs(of: diffID) }
+            if let record = store.layers.record(of: diffID), record.blobs.isEmpty {
+                await store.evictor?.makeSpace(for: record.byteCount)
+            }
+            if let blob = blob(of: diffID, for: query) { blobs.append(blob) }
+        }
+        return LayerBlobs(blobs: blobs)
+    }
+
+    /// A peer got wrong bytes: damaged forms of the layer go, and it is compressed anew.
+    private func checkBlobs(of diffID: BlobDigest) {
+        for blob in store.layers.record(of: diffID)?.blobs ?? [] where store.blobs.contains(blob.digest) {
+            do {
+                try store.blobs.verify(blob.digest)
+            } catch { logger.warning("corrupt blob", metadata: ["blob": "\(blob.digest)", "reason": "\(error)"]) }
+        }
+    }
+
+    /// Without a compression in the query the answer is gzip: older clients publish it as that. It is gzip, too, when this
+    /// node can't make what was asked for. Nil when no blob can be made; the log says why.
+    private func blob(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
+        if let blob = query.preferred, store.layers.contains(diffID, as: blob) {
+            try? store.pins.leaseBlobs([blob])
+            if let size = store.blobs.size(blob) { return LayerBlob(diffID: diffID, blob: blob, byteCount: size) }
+        }
+        let asked = query.compression.flatMap { CompressionSetting($0) }
+        for setting in [asked, .standard].compactMap(\.self) {
+            do {
+                // A high level takes minutes for a large layer, which stops with the client's build.
+                let blob = try store.layers.compressed(diffID, as: setting, cores: setting.threads) {
+                    if setting != .standard { try Task.checkCancellation() }
+                }
+                return LayerBlob(
+                    diffID: diffID, blob: blob.digest, byteCount: blob.byteCount, compression: setting.description)
+            } catch is CancellationError {
+                return nil
+            } catch {
+                logger.error("failed to serve a layer", metadata: ["layer": "\(diffID)", "reason": "\(error)"])
+            }
+        }
+        return nil
+    }
+
+    /// The base may be another caller's layer, so no client learns of it.
+    private func delta(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
+        guard query.acceptsDelta, IncomingCall.current?.peer.role == .node,
+            let (base, blob) = try? DeltaLayers(of: store.layers).export(diffID)
+        else { return nil }
+        var answer = LayerBlob(diffID: diffID, blob: blob.digest, byteCount: blob.byteCount)
+        answer.base = base
+        return answer
+    }
+}
