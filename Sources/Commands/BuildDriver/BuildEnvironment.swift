@@ -2,6 +2,7 @@
 package import BlobStore
 package import CommandSupport
 package import Fetching
+import FileTrees
 import FoundationEssentials
 import Layers
 import Linux
@@ -12,6 +13,8 @@ import Registry
 package import Reports
 import Settings
 import Solver
+import SystemPackage
+import Tasks
 
 /// No field has a default, so each initializer must decide it: a served build inherits nothing from its server by omission.
 package struct BuildEnvironment: Sendable {
@@ -33,6 +36,7 @@ package struct BuildEnvironment: Sendable {
     let siblings: BuildServer.Shared?
     /// The build's number in `siblings.freshSteps`.
     private let number: Int
+    private let blobHashes: OnceValue<BlobHashes>
     private let compression: CompressionSetting?
 
     /// The environment of a command, on a host of its own. It must be closed.
@@ -55,6 +59,7 @@ package struct BuildEnvironment: Sendable {
         signals = StopSignals()
         siblings = nil
         number = 0
+        blobHashes = OnceValue()
         host = try BuildHost(flags, runtime: variables["WEFT_OCI_RUNTIME"], report: report)
         obstacle = host.obstacle
         // What may throw comes first: a client must be closed.
@@ -90,6 +95,7 @@ package struct BuildEnvironment: Sendable {
         signals = caller.stop
         siblings = server.shared
         self.number = number
+        blobHashes = OnceValue()
         obstacle = caller.isConfined ? "steps of callers over tcp:// run on nodes only" : host.obstacle
         var configuration = Self.registries(flags) { report(.warning($0)) }
         configuration.credentials = caller.credentials
@@ -114,6 +120,15 @@ package struct BuildEnvironment: Sendable {
             skipsTLSVerification: flags.skipTlsVerifyRegistry, warn: warn)
         (configuration.dockerHubMirrors, configuration.warn) = (flags.containerRegistryMirror, warn)
         return configuration
+    }
+
+    /// Creates `BuildHost.hashesFolder`.
+    func openBlobHashes() throws -> BlobHashes {
+        try blobHashes.value {
+            let directory = BuildHost.hashesFolder(store.root)
+            try FileManager.default.createDirectory(atPath: directory.string, withIntermediateDirectories: true)
+            return try BlobHashes(cacheDirectory: directory)
+        }
     }
 
     /// Nil where the build has no mesh.

@@ -31,7 +31,8 @@ struct ImageSources {
         _ images: [ProjectImage], of opened: OpenedProject, _ environment: BuildEnvironment, noCache: NoCache = .nothing
     ) throws {
         let directory = BuildHost.hashesFolder(environment.store.root)
-        try FileManager.default.createDirectory(atPath: directory.string, withIntermediateDirectories: true)
+        let hashes = try environment.openBlobHashes()
+        if noCache != .nothing { environment.remotes.ignoreCache() }
         let warn: @Sendable (String) -> Void = { [report = environment.report] in report(.warning($0)) }
         let hasher = TreeHasher(
             threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: directory))
@@ -40,7 +41,7 @@ struct ImageSources {
         inputs = InputTable(
             images.map { InputTable.Image($0, opened.files) },
             commit: opened.git?.tree, directories: opened.directories,
-            hashes: try BlobHashes(cacheDirectory: directory), hasher: hasher, downloads: environment.remotes,
+            hashes: hashes, hasher: hasher, downloads: environment.remotes,
             repositories: AddedRepositories(
                 opened.remotes, threads: environment.threads, scratch: environment.remotes.makeDirectory,
                 warn: warn),

@@ -1,4 +1,4 @@
-// The copies of Docker builds' inputs in a store: files that callers sent, mirrors of contexts, and git clones.
+// The copies of Docker builds' inputs in a store: files that callers sent, mirrors of contexts, downloads and git clones.
 import Digests
 import Layers
 package import SystemPackage
@@ -8,6 +8,8 @@ package struct InputCopies: Sendable {
     private let store: Store
 
     private static let contextPrefix = "sent-files"
+    /// Their entries are named by digests.
+    private static let byDigest = [ContextMirrors.directoryName, StoredDownload.directoryName]
     private static let callers = "callers"
     /// Where `RemoteCache` keeps clones, below the root or a caller's home.
     private static let clones = "weft/remotes"
@@ -50,14 +52,14 @@ package struct InputCopies: Sendable {
         }
         let directories =
             kind == .context
-            ? children("run") + [ContextMirrors.directoryName]
+            ? children("run") + Self.byDigest
             : [Self.clones] + children(Self.callers).map { $0 + "/" + Self.clones }
         return directories.flatMap(children).map { ItemName(kind, $0) }
     }
 
     static func isName(_ item: ItemName) -> Bool {
         let last = item.text.split(separator: "/").last ?? ""
-        if item.text == "\(ContextMirrors.directoryName)/\(last)" { return BlobDigest(hex: last) != nil }
+        if byDigest.contains(where: { item.text == "\($0)/\(last)" }) { return BlobDigest(hex: last) != nil }
         if item.kind == .context { return last.hasPrefix(contextPrefix + "-") }
         return last.count == 36 && last.drop(while: \.isHexDigit) == ".git"
     }

@@ -19,7 +19,7 @@ package final class DirectoryFiles: DirectoryListing {
         package var digest = DirectoryFiles.nothing
     }
 
-    private static let nothing = ContentDigest(of: [])
+    static let nothing = ContentDigest(of: [])
 
     private let root: FilePath
     private let hasher: TreeHasher

@@ -1,4 +1,4 @@
-// The entries of a directory on another host, in memory and without the bytes of its files.
+// The entries of a directory on another host or in a commit, in memory and without the bytes of its files.
 import GoCompat
 
 package struct ListedTree: Sendable {
@@ -20,6 +20,23 @@ package struct ListedTree: Sendable {
         package init(path: PathBytes, kind: Kind, permissions: UInt32, modifiedNanoseconds: Int64) {
             (self.path, self.kind) = (path, kind)
             (self.permissions, self.modifiedNanoseconds) = (permissions, modifiedNanoseconds)
+        }
+
+        /// - Parameter content: gives the digest of a file by its id; nil for an empty one.
+        package func entry(isHashed: Bool, content: (Int) throws -> ContentDigest?) throws -> DirectoryFiles.Entry {
+            var (kind, digest) = (DirectoryFiles.Entry.Kind.file, DirectoryFiles.nothing)
+            switch self.kind {
+            case .directory: kind = .directory
+            case .fifo: kind = .fifo
+            case .link(let target): (kind, digest) = (.link, ContentDigest(of: target))
+            case .file(let id): if isHashed, let known = try content(id) { digest = known }
+            case .device(let name):
+                if isHashed { throw FileTreeError.specialFile(path: GoPath.text(path), kind: name) }
+            }
+            let (seconds, rest) = modifiedNanoseconds.quotientAndRemainder(dividingBy: 1_000_000_000)
+            return DirectoryFiles.Entry(
+                path: path, kind: kind, permissions: permissions, modified: seconds + (rest > 0 ? 1 : 0),
+                digest: digest)
         }
 
         fileprivate var isSpecial: Bool { if case .device = kind { true } else { kind == .fifo } }
@@ -68,6 +85,10 @@ package struct ListedTree: Sendable {
             if precedes(nodes[middle].path, path) { low = middle + 1 } else { high = middle }
         }
         return low < nodes.count && nodes[low].path == path ? low : nil
+    }
+
+    package func linkTarget(at path: PathBytes) -> PathBytes? {
+        if case .link(let target)? = node(at: path)?.kind { target } else { nil }
     }
 
     /// As `DirectoryListing.entries`.

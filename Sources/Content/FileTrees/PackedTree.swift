@@ -11,8 +11,6 @@ package struct PackedTree: DirectoryListing {
         case packed(PackedFile)
     }
 
-    private static let nothing = ContentDigest(of: [])
-
     package let list: ListedTree
     private let contents: [Int: Content]
     /// They keep the packs on the disk while the tree lives.
@@ -30,24 +28,12 @@ package struct PackedTree: DirectoryListing {
 
     package func entries(matching matcher: any PathMatcher, isHashed: Bool) throws -> [DirectoryFiles.Entry] {
         try list.nodes(matching: matcher).map { node in
-            var (kind, digest) = (DirectoryFiles.Entry.Kind.file, Self.nothing)
-            switch node.kind {
-            case .directory: kind = .directory
-            case .fifo: kind = .fifo
-            case .link(let target): (kind, digest) = (.link, ContentDigest(of: target))
-            case .file(let id): if isHashed, let file = try packed(id, node.path) { digest = file.digest }
-            case .device(let name):
-                if isHashed { throw FileTreeError.specialFile(path: GoPath.text(node.path), kind: name) }
-            }
-            let (seconds, rest) = node.modifiedNanoseconds.quotientAndRemainder(dividingBy: 1_000_000_000)
-            return DirectoryFiles.Entry(
-                path: node.path, kind: kind, permissions: node.permissions, modified: seconds + (rest > 0 ? 1 : 0),
-                digest: digest)
+            try node.entry(isHashed: isHashed) { try packed($0, node.path)?.digest }
         }
     }
 
     package func linkTarget(at path: PathBytes) -> PathBytes? {
-        if case .link(let target)? = list.node(at: path)?.kind { target } else { nil }
+        list.linkTarget(at: path)
     }
 
     package func read(_ files: [TreeFile], into sink: inout some FileSink) throws {

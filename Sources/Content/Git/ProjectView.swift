@@ -10,12 +10,15 @@ enum ViewEntry {
 }
 
 /// Paths are relative to the top of the work tree, and no element of them is a link.
-protocol ProjectView {
+protocol LinkedTree {
     func entry(at path: PathBytes) throws -> ViewEntry
-    func names(in folder: PathBytes) throws -> [PathBytes]
-    func bytes(at path: PathBytes) throws -> [UInt8]
     /// What stands at a path, looked up at once; nil when a link is on the way.
     func direct(_ path: PathBytes) throws -> ViewEntry?
+}
+
+protocol ProjectView: LinkedTree {
+    func names(in folder: PathBytes) throws -> [PathBytes]
+    func bytes(at path: PathBytes) throws -> [UInt8]
 }
 
 /// Bytes of one configuration file.
@@ -83,7 +86,7 @@ final class DiskView: ProjectView, Sendable {
     func bytes(at path: PathBytes) throws -> [UInt8] { try root.bytes(of: path, limitBytes: configurationFileMax) }
 }
 
-extension ProjectView {
+extension LinkedTree {
     /// Follows all links of a formatted path. Nil when something on the way is missing. `onLink` gets each link that was
     /// followed. Throws when a link leaves the repository.
     func resolve(

@@ -26,6 +26,15 @@ package struct HTTPSource: Sendable {
         package let lastModified: Int64?
         /// The last part of the address's path, as BuildKit names it: always one name, and never a way out of a folder.
         package let name: String
+        /// Nil for a file that cannot be revalidated.
+        package let validator: DownloadValidator?
+
+        package init(
+            digest: BlobDigest, size: Int64, lastModified: Int64?, name: String, validator: DownloadValidator? = nil
+        ) {
+            (self.digest, self.size, self.lastModified) = (digest, size, lastModified)
+            (self.name, self.validator) = (name, validator)
+        }
     }
 
     /// Fetches `url` into the new file `path` (mode 0600), which is removed again when this throws.
@@ -33,8 +42,11 @@ package struct HTTPSource: Sendable {
     /// A redirect from https to http is followed only with a `checksum`. A file whose digest isn't `checksum`, or of more
     /// than `bytesMax` bytes, is an error. The name and password of `http://name:password@host/file` go to that host
     /// only, and into no message. Errors of the file itself are `DownloadError`s.
+    ///
+    /// - Parameter known: an earlier result, whose bytes the caller has. If this is the result again, `path` may be empty.
     package func fetch(
-        _ url: String, into path: FilePath, checksum: BlobDigest? = nil, bytesMax: Int64 = fileBytesMax
+        _ url: String, into path: FilePath, checksum: BlobDigest? = nil, known: File? = nil,
+        bytesMax: Int64 = fileBytesMax
     ) async throws -> File {
         guard let source = SourceAddress(url) else {
             let asked = Asked(what: "fetch \(PrintableText.quoted(SourceAddress.redacted(url)))", host: "its server")
@@ -49,7 +61,7 @@ package struct HTTPSource: Sendable {
         }
         let target = try DownloadedFile(path, bytesMax: bytesMax)
         do {
-            let fetched = try await fetch(request, into: target, asked)
+            let fetched = try await fetch(request, known: known, into: target, asked)
             if let checksum, fetched.digest != checksum { throw Self.wrong(fetched.digest, checksum, asked) }
             try target.close()
             return fetched
@@ -60,9 +72,17 @@ package struct HTTPSource: Sendable {
     }
 
     /// The whole file, begun anew whenever its connection is lost.
-    private func fetch(_ request: Request, into target: DownloadedFile, _ asked: Asked) async throws -> File {
+    private func fetch(_ request: Request, known: File?, into target: DownloadedFile, _ asked: Asked) async throws
+        -> File
+    {
         try await client.configuration.repeating("a server returned a transient error", asked) {
-            let answer = try await client.exchange.send(request, asked)
+            let probe = known?.validator?.probe(for: request)
+            var answer = try await client.exchange.send(probe ?? request, asked)
+            if let known, let probe, probe.method == .head || answer.status != 200 {
+                await client.exchange.discard(answer)
+                if known.validator?.isConfirmed(by: answer) == true { return .done(known) }
+                answer = try await client.exchange.send(request, asked)
+            }
             guard answer.status == 200 else {
                 await client.exchange.discard(answer)
                 let kind: RegistryError.Kind = answer.status == 404 ? .notFound : .refused
@@ -75,7 +95,7 @@ package struct HTTPSource: Sendable {
                 File(
                     digest: digest, size: size,
                     lastModified: answer.header("Last-Modified").flatMap { HTTPDate.seconds($0) },
-                    name: DownloadName.name(of: request.address)))
+                    name: DownloadName.name(of: request.address), validator: DownloadValidator(of: answer)))
         }
     }
 

@@ -27,8 +27,8 @@ package struct FetchedFile: Sendable {
     package static let mode: CInterop.Mode = 0o600
 }
 
-/// Only who asked for the build fetches: a node that did would show strangers its loopback, its network and the metadata of its
-/// cloud. What was fetched lies in the process's work area until its end.
+/// Only the client fetches: a node that did would expose its loopback, its network and its cloud's metadata to callers.
+/// A file that the store has from an earlier build is used only after its server has confirmed it.
 package final class RemoteFiles: Sendable {
     /// An address may be asked for with a checksum here and without one there: other redirects are followed then.
     private struct Key: Hashable, Sendable {
@@ -41,6 +41,7 @@ package final class RemoteFiles: Sendable {
     private let flights = KeyedFlights<Key>()
     private let known = Mutex<[Key: FetchedFile]>([:])
     private let directories = Mutex<[FilePath]>([])
+    private let isCacheIgnored = Atomic(false)
 
     package init(store: Store, sharing client: RegistryClient) {
         self.store = store
@@ -56,6 +57,9 @@ package final class RemoteFiles: Sendable {
             return file
         }
     }
+
+    /// From now on files are downloaded, whatever the store has.
+    package func ignoreCache() { isCacheIgnored.store(true, ordering: .relaxed) }
 
     /// An empty one in the process's work area.
     package func makeDirectory() throws -> FilePath {
@@ -74,17 +78,44 @@ package final class RemoteFiles: Sendable {
         let folder = try makeDirectory()
         do {
             let draft = folder.appending("file")
-            let fetched = try await source.fetch(key.url, into: draft, checksum: key.checksum)
+            let (stored, earlier) = (StoredDownload(of: key.url, in: store), store.work.temporaryPath("remote"))
+            defer { HostFolder.removeTree(earlier) }
+            var known =
+                isCacheIgnored.load(ordering: .relaxed) ? nil : stored.take(as: earlier).flatMap(HTTPSource.File.init)
+            if let checksum = key.checksum, checksum != known?.digest { known = nil }
+            let fetched = try await source.fetch(key.url, into: draft, checksum: key.checksum, known: known)
+            if fetched == known { try HostFolder.rename(earlier, to: draft) }
             let named = folder.appending(fetched.name)
             try HostFolder.rename(draft, to: named)
             try HostFolder.setMode(named, FetchedFile.mode)
             // As BuildKit: the server's time, or none, so that the same file is the same in every build.
             let modified = CheckoutTimes.past(fetched.lastModified ?? 0, now: CheckoutTimes.now)
             try HostFolder.setTime(named, modified)
+            if fetched != known {
+                if let notes = fetched.notes {
+                    try? stored.keep(named, digest: fetched.digest, notes: notes)
+                } else {
+                    stored.remove()
+                }
+            }
             return FetchedFile(folder: folder, name: fetched.name, digest: fetched.digest, modified: modified)
         } catch {
             HostFolder.removeTree(folder)
             throw error
         }
+    }
+}
+
+extension HTTPSource.File {
+    /// What the store keeps beside the bytes; nil for a file that is not kept.
+    fileprivate var notes: [String]? {
+        validator.map { [name, lastModified.map { String($0) } ?? "", $0.tag, $0.stamp] }
+    }
+
+    fileprivate init?(_ digest: BlobDigest, _ size: Int64, notes: [String]) {
+        guard notes.count == 4 else { return nil }
+        self.init(
+            digest: digest, size: size, lastModified: Int64(notes[1]), name: notes[0],
+            validator: DownloadValidator(tag: notes[2], stamp: notes[3]))
     }
 }

@@ -1,4 +1,4 @@
-// Brings the contexts of `weft docker build` to directories of this host: from git, the web or standard input.
+// Brings the contexts of `weft docker build` to this host: from git, the web or standard input.
 import BuildInputs
 import CommandSupport
 import DockerFlags
@@ -24,7 +24,7 @@ struct ContextFetcher: Sendable {
         case local(FilePath)
         /// A remote caller's, which is asked for when the steps are known.
         case withCaller
-        case fetched(FilePath)
+        case fetched(FetchedContext)
         /// A file that is no archive, and an empty directory as its context.
         case dockerfile(FilePath, context: FilePath)
     }
@@ -38,6 +38,7 @@ struct ContextFetcher: Sendable {
     private let downloads: RemoteFiles
     private let repositories: AddedRepositories
     private let threads: BlockingThreads
+    private let openHashes: @Sendable () throws -> BlobHashes
     private let variables: [String: String]
 
     init(
@@ -46,6 +47,8 @@ struct ContextFetcher: Sendable {
     ) {
         (self.request, self.caller, downloads, threads) = (request, caller, environment.remotes, environment.threads)
         self.facts = facts
+        if request.noCache { downloads.ignoreCache() }
+        openHashes = environment.openBlobHashes
         variables = environment.variables
         repositories = AddedRepositories(remotes, threads: threads, scratch: downloads.makeDirectory) {
             [report = environment.report] in report(.warning($0))
@@ -61,7 +64,7 @@ struct ContextFetcher: Sendable {
                 goBool($0.value)
             }
             return .fetched(
-                try await checkOut(
+                try await repository(
                     address, as: ContentSource.mainDirectory, keepsGitDirectory: keeps, place: "docker build"))
         case .url(let address):
             let file = try await download(address, as: ContentSource.mainDirectory)
@@ -71,18 +74,18 @@ struct ContextFetcher: Sendable {
     }
 
     /// As in BuildKit, a file of the web is not unpacked, and is called `context`. Nil for a remote caller's directory.
-    func named(_ name: String, at address: ContextAddress) async throws -> FilePath? {
+    func named(_ name: String, at address: ContextAddress) async throws -> FetchedContext? {
         let flag = "--build-context \(name)"
         switch address {
-        case .directory(let path): return try Self.directory(path, called: flag)
+        case .directory(let path): return .directory(try Self.directory(path, called: flag))
         case .caller: return nil
-        case .git(let address): return try await checkOut(address, as: name, keepsGitDirectory: nil, place: flag)
+        case .git(let address): return try await repository(address, as: name, keepsGitDirectory: nil, place: flag)
         case .url(let address):
             let (file, directory) = (try await download(address, as: name), try downloads.makeDirectory())
             // ADD may need the same download under its own name.
             try FileManager.default.linkItem(
                 atPath: file.folder.appending(file.name).string, toPath: directory.appending("context").string)
-            return directory
+            return .directory(directory)
         case .standardInput: throw UsageError("\(flag): only the main context can come from standard input")
         }
     }
@@ -105,8 +108,8 @@ struct ContextFetcher: Sendable {
         return file
     }
 
-    private func checkOut(_ address: String, as name: String, keepsGitDirectory: Bool?, place: String) async throws
-        -> FilePath
+    private func repository(_ address: String, as name: String, keepsGitDirectory: Bool?, place: String) async throws
+        -> FetchedContext
     {
         let source = try RepositoryAddress.source(
             address, checksum: nil,
@@ -117,10 +120,10 @@ struct ContextFetcher: Sendable {
         for id in RepositoryAddress.tokenSecrets(of: address) where token == nil {
             token = try await caller?.secret(id)
         }
-        let directory = try await repositories.checkOut(source, token: token)
+        let context = try await repositories.open(source, token: token, hashes: openHashes())
         facts.note(
             context: source.material(at: repositories.commit(of: source)), isMain: name == ContentSource.mainDirectory)
-        return directory
+        return context
     }
 
     /// Saves it in a file: an archive is told by its first bytes, which a pipe gives only once.
@@ -157,6 +160,6 @@ struct ContextFetcher: Sendable {
             try unpacker.extract(file.descriptor, into: root.descriptor, at: [], owner: owner)
             return true
         }
-        return isArchive ? .fetched(directory) : .dockerfile(path, context: directory)
+        return isArchive ? .fetched(.directory(directory)) : .dockerfile(path, context: directory)
     }
 }

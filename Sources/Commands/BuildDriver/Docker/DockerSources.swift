@@ -39,7 +39,7 @@ struct DockerSources: Sendable {
             (dockerfile, main) = try Self.local(root, dockerfile: request.dockerfile, piped: piped)
         case .fetched(let root):
             // As in BuildKit, whoever made the archive or the commit has chosen its files.
-            main = DirectorySpec(root)
+            main = try Self.spec(root, ignore: nil)
             try caller?.check { try Self.file($0, in: root) != nil }
             if let piped {
                 dockerfile = piped
@@ -65,8 +65,10 @@ struct DockerSources: Sendable {
     }
 
     /// `DOCKERFILE.dockerignore` goes before the context's own.
-    private static func local(_ root: FilePath, dockerfile path: String?, piped: File?) throws -> (File, DirectorySpec)
-    {
+    private static func local(_ directory: FilePath, dockerfile path: String?, piped: File?) throws -> (
+        File, DirectorySpec
+    ) {
+        let root = FetchedContext.directory(directory)
         let (dockerfile, ownIgnore): (File, File?)
         if let piped {
             (dockerfile, ownIgnore) = (piped, nil)
@@ -74,18 +76,17 @@ struct DockerSources: Sendable {
             dockerfile = try named(path)
             ownIgnore = try namedIfPresent(dockerfile.name + ignoreName)
         } else {
-            dockerfile = try Self.dockerfile(nil, in: root, called: root.string)
+            dockerfile = try Self.dockerfile(nil, in: root, called: directory.string)
             ownIgnore = try file(dockerfile.name + ignoreName, in: root)
         }
         return (dockerfile, try spec(root, ignore: ownIgnore ?? file(ignoreName, in: root)))
     }
 
-    private static func spec(_ root: FilePath, ignore: File?) throws -> DirectorySpec {
-        DirectorySpec(
-            root, ignore: try ignore.map { try IgnorePatterns.parse($0.bytes, name: $0.name) } ?? IgnorePatterns())
+    private static func spec(_ root: FetchedContext, ignore: File?) throws -> DirectorySpec {
+        root.spec(ignore: try ignore.map { try IgnorePatterns.parse($0.bytes, name: $0.name) } ?? IgnorePatterns())
     }
 
-    private static func dockerfile(_ path: String?, in root: FilePath, called place: String) throws -> File {
+    private static func dockerfile(_ path: String?, in root: FetchedContext, called place: String) throws -> File {
         for name in spellings(of: PathText.relative(path ?? "Dockerfile")) {
             if let file = try file(name, in: root) { return file }
         }
@@ -98,9 +99,9 @@ struct DockerSources: Sendable {
     }
 
     /// Links are followed as long as they stay in `root`.
-    private static func file(_ name: String, in root: FilePath) throws -> File? {
+    private static func file(_ name: String, in root: FetchedContext) throws -> File? {
         do {
-            return try GitProjectFiles(directory: root).read(name).map { File(name: name, bytes: $0) }
+            return try root.read(name).map { File(name: name, bytes: $0) }
         } catch GitError.linkLeavesRepository(_, let target) {
             throw UsageError(
                 "\(name) is a link to \(target), which is absolute or leaves the build context. Use a relative link "

@@ -1,6 +1,7 @@
 // The git repositories that ADD copies in one build, or that are its contexts.
 import BlobStore
-import FileTrees
+import Fetching
+package import FileTrees
 package import Git
 package import Linux
 package import Stages
@@ -24,13 +25,22 @@ package final class AddedRepositories: Sendable {
         (self.remotes, self.threads, self.scratch, self.warn) = (remotes, threads, scratch, warn)
     }
 
-    /// Fetches the repository, and writes its files into a directory that lasts as long as the build.
-    package func checkOut(_ source: RepositorySource, token: [UInt8]?) async throws -> FilePath {
+    /// Fetches the repository. Its files are read from the commit where that is possible, or else checked out into a
+    /// directory that lasts as long as the build.
+    package func open(_ source: RepositorySource, token: [UInt8]?, hashes: BlobHashes) async throws -> FetchedContext {
         let context = try await fetching { try self.context(of: source, token: token, subject: "the build context") }
         return try await threads.run { [scratch] in
+            if context.generated == nil,
+                let listing = try CommitListing(
+                    context.files, at: context.paths, in: ContextSelection.folders(holding: context.paths),
+                    of: context.contents,
+                    modified: CheckoutTimes.now, hashes: hashes)
+            {
+                return .commit(listing)
+            }
             let directory = try scratch()
             try context.snapshot().write(into: directory)
-            return directory
+            return .directory(directory)
         }
     }
 
