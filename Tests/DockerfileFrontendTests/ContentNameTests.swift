@@ -1,4 +1,5 @@
 // The name of what an instruction reads changes whenever the copier's result does, and is the same on every host.
+import BlobStore
 import Glibc
 import Linux
 import Stages
@@ -30,7 +31,7 @@ import Testing
         return SelectionProperty.Selected(
             name: try context.contentName(patterns: patterns),
             shipped: ShippedContext(key: .sources(patterns), entries: try selected.shipped().files.map(\.entry)),
-            write: selected.write)
+            write: selected.snapshot.write)
     }
 
     @Test func `stays when a file changes that the sources do not take`() throws {

@@ -46,6 +46,15 @@ def test_mounts_that_stay_where_they_are(world):
     assert seen(builder, 'h', cache.read) == 'eh'
 
 
+def test_projects_with_the_same_relative_cache_path_do_not_export_each_others_files(world):
+    builder = Builder(world)
+    first, second = (builder.directory(APPEND, {'source': source}) for source in 'ab')
+    for directory in first, second:
+        build(builder, directory, '--cache-to=type=local,dest=.cache,mode=max', runs='app')
+    assert seen(builder, 'c', LocalCache(first.path('.cache')).read) == 'ac'
+    assert seen(builder, 'c', LocalCache(second.path('.cache')).read) == 'c'
+
+
 @long
 def test_a_cached_build_carries_mounts_to_a_new_destination(world):
     builder, (old, middle), new = Builder(world), both_kinds(world), LocalCache(world.path('new'))

@@ -216,3 +216,16 @@ import Testing
                 == "992c91f68d520d9899ab9d2925a1a6fea32f11d856dcbc127310019a0c6129db")
     }
 }
+
+extension Materialiser {
+    /// The paths lose `prefix`.
+    fileprivate static func write(
+        _ files: [TreeFile], below prefix: PathBytes = [], from contents: some FileContents, into directory: FilePath,
+        times: [Int64], folders: [PathBytes: Int64] = [:]
+    ) throws {
+        let entries = zip(files, times).map {
+            Entry(path: PathBytes($0.path.dropFirst(prefix.isEmpty ? 0 : prefix.count + 1)), kind: $0.kind, seconds: $1)
+        }
+        try write(files, as: entries, from: contents, into: directory, folders: folders, folderModes: [:])
+    }
+}

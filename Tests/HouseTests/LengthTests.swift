@@ -7,11 +7,11 @@ import Testing
     static let linesMax = 300
     /// The types that are above the limit, with their sizes. Do not add one or raise a size.
     static let oversized: [String: Int] = [
-        "BlobExchange.PeerLayers": 513,
-        "BlobStore.LayerFolder": 432,
+        "BlobExchange.PeerLayers": 497,
+        "BlobStore.LayerFolder": 414,
         "BuildDriver.BuildSession": 475,
         "DockerfileStages.DockerfileLowering": 870,
-        "Executor.NodeRunner": 632,
+        "Executor.NodeRunner": 541,
         "Git.Repository": 426,
         "Gossip.Swim": 621,
         "HTTP2.HTTP2Session": 349,
@@ -24,7 +24,7 @@ import Testing
         "RPC.LinkSession": 327,
         "Registry.RegistryClient": 1022,
         "RegistryServer.RegistryService": 569,
-        "RemoteExecution.NodeHost": 518,
+        "RemoteExecution.NodeHost": 482,
         "Sandbox.Runtime": 394,
         "Scheduling.Scheduler": 1017,
         "Solver.BuildMachine": 1761,

@@ -73,6 +73,63 @@ import Testing
         #expect(try BlobDigest(of: scratch.read("layer.plain")) == BlobDigest(of: bytes))
     }
 
+    /// About 4 MiB whose tar blocks all differ.
+    private static let lines = Array((0..<130_000).map { "line \($0) of the file \($0 * $0 % 9973) \n" }.joined().utf8)
+
+    @Test(arguments: ["gzip:1", "gzip:2", "gzip:6"])
+    func `gzip is one member, wherever the stream ends`(_ text: String) throws {
+        let (setting, scratch) = (try #require(CompressionSetting(text)), try Scratch())
+        let firstMember =
+            "import sys, zlib, hashlib; print(hashlib.sha256(zlib.decompress(open(sys.argv[1], 'rb').read(), 31)).hexdigest())"
+        let zeros = [UInt8](repeating: 0, count: 3 << 20)
+        for bytes in [
+            Self.lines, Array(Self.lines.prefix(1 << 20)), zeros, zeros + [1], zeros.map { ~$0 } + sample(1 << 20),
+        ] {
+            try scratch.write("blob", compress(bytes, as: setting, cores: 2, pieces: 70_001))
+            #expect(
+                try run("/usr/bin/python3", "-c", firstMember, scratch["blob"].string) == BlobDigest(of: bytes).hex
+                    + "\n")
+        }
+    }
+
+    @Test func `an insertion changes only the chunks around it, and the others are copied`() throws {
+        func compress(_ bytes: [UInt8], _ level: Int, _ reuse: ChunkReuse) throws -> ([UInt8], ChunkIndex) {
+            var output: [UInt8] = []
+            let setting = try #require(CompressionSetting(.gzip, level: level))
+            let stream = unsafe ChunkStream(setting, cores: 2, reuse: reuse) { unsafe output.append(contentsOf: $0) }
+            try unsafe bytes.withUnsafeBytes { try unsafe stream.append($0) }
+            let index = try stream.finish().index
+            return (output, ChunkIndex(text: index.text[...]))
+        }
+        func names(_ index: ChunkIndex) -> Set<Substring> {
+            Set(index.text.split(separator: "\n").map { $0.prefix(64) })
+        }
+        let (scratch, edited) = (try Scratch(), sample(1_536) + Self.lines)
+        let (old, index) = try compress(Self.lines, 1, .index)
+        let (clean, cleanIndex) = try compress(edited, 1, .index)
+        #expect(names(index).count > 4 && names(cleanIndex).subtracting(names(index)).count == 2)
+        try scratch.write("old", old)
+        let blob = try FileDescriptor.open(scratch["old"], .readWrite)
+        defer { try? blob.close() }
+        #expect(try compress(edited, 1, .copy(index, blob: blob)).0 == clean)
+        // At another level it shows which bytes were copied.
+        #expect(try compress(edited, 6, .copy(index, blob: blob)).0.count > compress(edited, 6, .index).0.count)
+        try blob.writeAll(toAbsoluteOffset: Int64(old.count / 2), old.prefix(old.count / 4))
+        #expect(try compress(edited, 1, .copy(index, blob: blob)).0 == clean)
+    }
+
+    @Test func `the released layout has a member for each MiB`() throws {
+        let members = try [Self.lines[..<(1 << 20)], Self.lines[(1 << 20)..<(3 << 19)]].flatMap { part in
+            let chunk = Chunk(.standard)
+            _ = unsafe part.withUnsafeBytes { unsafe chunk.fill($0) }
+            var compressor: (any ChunkCompressor)?
+            chunk.compress(with: &compressor)
+            return try unsafe Array(chunk.compressed())
+        }
+        #expect(try compress(Array(Self.lines[..<(3 << 19)]), as: .separateMembers, cores: 2, pieces: 9_999) == members)
+        #expect(CompressionSetting(compressor: "isa-l-1-1MiB-0123456789ab") == .standard)
+    }
+
     @Test func `a higher level gives fewer bytes`() throws {
         let words = Array((0..<20_000).map { "line \($0 * $0 % 9973) " }.joined().utf8)
         for levels in [["gzip:1", "gzip:2", "gzip:9"], ["zstd:1", "zstd:19"]] {
@@ -106,10 +163,13 @@ import Testing
 
     @Test(arguments: [1, 2, 3, 8])
     func `no more chunks are in flight than the bound says`(_ cores: Int) throws {
-        let piece = sample(100_000)
+        // Nothing in it ends a chunk early.
+        let piece = [UInt8](repeating: 1, count: 100_000)
         let bytesMax = ChunkStream.chunksMax(cores: cores) * CompressionSetting.standard.chunkBytes
         var (given, taken) = (0, 0)
-        let gzip = unsafe ChunkStream(cores: cores) { _ in taken += CompressionSetting.standard.chunkBytes }
+        let gzip = unsafe ChunkStream(cores: cores) {
+            if $0.count > 10 { taken += CompressionSetting.standard.chunkBytes }
+        }
         while given < 2 * bytesMax {
             try unsafe piece.withUnsafeBytes { try unsafe gzip.append($0) }
             given += piece.count
@@ -175,7 +235,7 @@ import Testing
     }
 
     @Test func `the compressor's name tells its bytes apart`() {
-        #expect(CompressionSetting.standard.compressor.wholeMatch(of: /isa-l-1-1MiB-[0-9a-f]{12}/) != nil)
+        #expect(CompressionSetting.standard.compressor.wholeMatch(of: /isa-l-1-joined-[0-9a-f]{12}/) != nil)
     }
 
     @Test func `a directory is hashed and compressed in one pass`() throws {

@@ -8,6 +8,7 @@ import RemoteCaching
 
 struct ClientCacheLayout: CacheLayout {
     let directory: CacheAddress.Directory
+    let readers: String
     let layouts: ClientLayouts
     /// Gets the new index, which the client enters in index.json.
     let updated: @Sendable (Descriptor) -> Void

@@ -156,7 +156,9 @@ final class SessionCaller: BuildCaller, OutputClient {
     }
 
     func cacheLayout(_ directory: CacheAddress.Directory) -> any CacheLayout {
-        ClientCacheLayout(directory: directory, layouts: session.layouts) { index in
+        ClientCacheLayout(
+            directory: directory, readers: session.identity(ofPath: directory.path), layouts: session.layouts
+        ) { index in
             self.cacheIndex.withLock { $0 = index }
         }
     }

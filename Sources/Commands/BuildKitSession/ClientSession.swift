@@ -42,6 +42,12 @@ package final class ClientSession: Sendable {
             methods.contains(ClientCredentials.method.lowercased()) ? ClientCredentials(channel) : NoCredentials()
     }
 
+    /// Tells a path on this client from the same text in other sessions. No client sends its working directory; the shared
+    /// key, which buildx makes of its installation and the context's name, stands in for it.
+    package func identity(ofPath path: String) -> String {
+        [owner, path.hasPrefix("/") ? "" : sharedKey, path].map(\.debugDescription).joined()
+    }
+
     package static func id(in metadata: GRPCMetadata) -> String? {
         metadata.values(of: "x-docker-expose-session-uuid").first { !$0.isEmpty }
     }

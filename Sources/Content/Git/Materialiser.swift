@@ -24,35 +24,12 @@ package enum Materialiser {
         }
     }
 
-    /// Writes `files`, whose paths lose `prefix`, below `directory`, which is made when it is missing. Files get mode
-    /// 0644 or 0755, folders 0755, whatever the umask; links are written as they are and never followed. `times` are those
-    /// of the files in Unix seconds, one for each, and `folders` those of folders by their paths below `directory`, which
-    /// itself is the empty path; other folders are of now. Throws when something already stands where a file is to go.
-    package static func write(
-        _ files: [TreeFile], below prefix: PathBytes = [], from contents: some FileContents,
-        into directory: FilePath, times: [Int64], folders: [PathBytes: Int64] = [:]
-    ) throws {
-        let prefix = GoPath.formatted(prefix)
-        for file in files {
-            guard prefix.isEmpty || file.path.starts(with: prefix + [UInt8(ascii: "/")]) else {
-                throw FileTreeError.badName(GoPath.text(file.path), folder: GoPath.text(prefix))
-            }
-        }
-        let prefixCount = prefix.isEmpty ? 0 : prefix.count + 1
-        let paths = files.map { PathBytes($0.path.dropFirst(prefixCount)) }
-        try write(files, at: paths, from: contents, into: directory, times: times, folders: folders)
-    }
-
-    /// The same, with a path below `directory` for each file.
-    package static func write(
-        _ files: [TreeFile], at paths: [PathBytes], from contents: some FileContents, into directory: FilePath,
-        times: [Int64], folders: [PathBytes: Int64] = [:]
-    ) throws {
-        let entries = zip(zip(files, paths), times).map { Entry(path: $0.1, kind: $0.0.kind, seconds: $1) }
-        try write(files, as: entries, from: contents, into: directory, folders: folders, folderModes: [:])
-    }
-
-    /// The same, with an entry for each file. The folders of `folderModes` are made even if they hold nothing.
+    /// Writes each file as its entry below `directory`, which is made when it is missing. Links are never followed. Throws
+    /// when something already stands where a file is to go.
+    ///
+    /// - Parameters:
+    ///   - folders: Unix seconds by path, where `directory` itself is the empty one. Other folders are of now.
+    ///   - folderModes: these folders are made even if they hold nothing. Others get 0755.
     package static func write(
         _ files: [TreeFile], as entries: [Entry], from contents: some FileContents, into directory: FilePath,
         folders: [PathBytes: Int64], folderModes: [PathBytes: UInt32]

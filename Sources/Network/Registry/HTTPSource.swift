@@ -76,13 +76,13 @@ package struct HTTPSource: Sendable {
         -> File
     {
         try await client.configuration.repeating("a server returned a transient error", asked) {
-            let probe = known?.validator?.probe(for: request)
-            var answer = try await client.exchange.send(probe ?? request, asked)
-            if let known, let probe, probe.method == .head || answer.status != 200 {
-                await client.exchange.discard(answer)
+            var probed: Answer?
+            // Some servers drop a HEAD request, and an ordinary download follows then, too.
+            if let known, let probe = known.validator?.probe(for: request), let answer = try? await client.exchange.send(probe, asked) {
+                if probe.method == .get, answer.status == 200 { probed = answer } else { await client.exchange.discard(answer) }
                 if known.validator?.isConfirmed(by: answer) == true { return .done(known) }
-                answer = try await client.exchange.send(request, asked)
             }
+            let answer = if let probed { probed } else { try await client.exchange.send(request, asked) }
             guard answer.status == 200 else {
                 await client.exchange.discard(answer)
                 let kind: RegistryError.Kind = answer.status == 404 ? .notFound : .refused

@@ -6,6 +6,8 @@ package import SystemPackage
 /// `make`, cargo and the like take a file for unchanged that is older than what was once made of it: times must be those of
 /// a checkout, as they are for `docker build`, and not those of a commit.
 package struct CheckoutTimes {
+    private static let dot = PathBytes(".".utf8)
+
     private let workTree: FilePath
     /// Unix seconds: of what is not in the work tree.
     private let now = Self.now
@@ -22,10 +24,17 @@ package struct CheckoutTimes {
     /// removed shows in its folder's time alone.
     package func times(of paths: [PathBytes]) -> [Int64] {
         guard let folder = try? DiskFolder(workTree) else { return paths.map { _ in now } }
-        return paths.map { path in
-            let name = path.isEmpty ? [UInt8(ascii: ".")] : path
-            guard let status = try? folder.status(name), status.modified > 0 else { return now }
-            return Self.past(status.modified, now: now)
+        var times = [Int64](repeating: now, count: paths.count)
+        let starts = paths.map { $0.lastIndex(of: UInt8(ascii: "/")).map { $0 + 1 } ?? 0 }
+        // A name in an open directory takes one system call, and a path three.
+        for (parent, places) in Dictionary(grouping: paths.indices, by: { paths[$0][..<starts[$0]] }) {
+            guard let directory = try? folder.folder(parent.isEmpty ? Self.dot : PathBytes(parent.dropLast())) else { continue }
+            for place in places {
+                let name = PathBytes(paths[place][starts[place]...])
+                guard let status = try? directory.status(name.isEmpty ? Self.dot : name), status.modified > 0 else { continue }
+                times[place] = Self.past(status.modified, now: now)
+            }
         }
+        return times
     }
 }

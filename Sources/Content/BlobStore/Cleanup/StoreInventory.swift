@@ -1,7 +1,7 @@
 // All items of a store, with their sizes and last uses: what is no item is not listed.
 import Digests
+import Glibc
 import Layers
-import SwiftGlibc
 import SystemPackage
 
 struct StoreInventory {

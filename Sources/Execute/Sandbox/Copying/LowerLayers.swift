@@ -69,13 +69,17 @@ final class LowerLayers {
 
     func accounts() throws -> Accounts {
         func text(_ name: FileName) throws -> String {
-            guard let entry = try entry(name, in: ["etc"]), entry.status.kind == .regular,
+            guard try entry("etc", in: [])?.status.kind ?? .directory == .directory else { throw NeedsOverlay() }
+            guard let entry = try entry(name, in: ["etc"]) else { return "" }
+            guard entry.status.kind == .regular,
                 entry.status.size <= RootDirectory.accountFileBytesMax
             else { throw NeedsOverlay() }
             let file = try Kernel.open(entry.path, flags: O_RDONLY | O_NOFOLLOW)
             return String(decoding: try Kernel.readAll(file, limit: RootDirectory.accountFileBytesMax), as: UTF8.self)
         }
-        return Accounts(passwd: try text("passwd"), group: try text("group"))
+        // Without either file only numbers resolve here. A name fails, and the copy on the overlay decides.
+        let (passwd, group) = (try text("passwd"), try text("group"))
+        return Accounts(passwd: passwd, group: group, isOnNothing: passwd.isEmpty && group.isEmpty)
     }
 
     /// As the kernel's, it leaves the time of `parent` as it was.

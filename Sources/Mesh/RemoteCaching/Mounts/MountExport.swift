@@ -18,9 +18,8 @@ struct MountExport: Sendable {
     let caches: HostCaches
     let audience: BlobDigest
 
-    /// The caches of one repository have the same readers.
     static func audience(of caches: [CacheEndpoint]) -> BlobDigest {
-        let places = Set(caches.map { $0.storage.repository?.description ?? $0.name }).sorted()
+        let places = Set(caches.map(\.storage.readers)).sorted()
         return BlobDigest(of: Array((["weft-audience"] + places).joined(separator: "\n").utf8))
     }
 

@@ -1,5 +1,6 @@
 // The OCI layout of a `type=local` cache on this host.
 package import Digests
+import FoundationEssentials
 package import Images
 import Linux
 import Publishing
@@ -14,8 +15,12 @@ package struct CacheDirectory: CacheLayout {
     private let directory: LayoutDirectory
     private let tag: String
     private let created = OnceValue<Void>()
+    package let readers: String
 
-    package init(_ path: FilePath, tag: String = "latest") { (directory, self.tag) = (LayoutDirectory(path), tag) }
+    package init(_ path: FilePath, tag: String = "latest") {
+        (directory, self.tag) = (LayoutDirectory(path), tag)
+        readers = FilePath(FileManager.default.currentDirectoryPath).pushing(path).lexicallyNormalized().string
+    }
 
     /// The user's tag, where buildx looks, unless another program has that.
     private func name(among roots: [Descriptor]) -> String {

@@ -5,6 +5,8 @@ package import Registry
 package protocol CacheStorage: Sendable {
     /// For messages. Storages with equal names have the same entries.
     var name: String { get }
+    /// Equal for storages that the same people can read.
+    var readers: String { get }
     /// Separates the caches of one repository.
     var scope: String { get }
     var repository: RepositoryName? { get }

@@ -7,6 +7,8 @@ import Tasks
 
 /// A directory of this host, or of a server's client.
 package protocol CacheLayout: Sendable {
+    /// As `CacheStorage.readers`.
+    var readers: String { get }
     /// The digest of the cache's index; nil when there is none.
     func root() throws -> BlobDigest?
     /// Gives the blob in pieces, unverified.
@@ -59,6 +61,7 @@ struct DamagedIndex: Error, CustomStringConvertible {
 package final class LayoutStorage: CacheStorage {
     package let name: String
     package let scope = ""
+    package var readers: String { layout.readers }
     package let repository: RepositoryName? = nil
     private let layout: any CacheLayout
     private let keepsEntries: Bool

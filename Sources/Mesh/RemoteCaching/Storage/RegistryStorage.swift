@@ -7,6 +7,8 @@ package struct RegistryStorage: CacheStorage {
     private let place: RepositoryName
     package let scope: String
 
+    package var readers: String { repository?.description ?? name }
+
     package init(_ repository: RepositoryName, scope: String, client: RegistryClient) {
         (place, self.scope, self.client) = (repository, scope, client)
     }

@@ -1,0 +1,243 @@
+"""Context mirrors, delta layers and mount keys give the image of a clean build, and write little."""
+import glob
+import io
+import os
+import shutil
+import tarfile
+import threading
+from pathlib import Path
+
+from changed_files_world import COPY, FILE_BYTES, FILE_COUNT, MOUNTS, Sources, deltas, mirrors
+from copy_shortcuts import EDITS, TREE
+from docker_mesh import on_nodes
+from docker_world import Builder, WebServer, build_at_once
+from mesh_world import Mesh
+from released_world import older_binary, running
+from remote_cache_world import RegistryCache, build, corrupt, job, step
+from tiers import long, quick
+from world import Project, image, werf
+
+PLAIN = COPY.format('src /app')
+COPIES = ['src /app', '. /app/new/dir/', '--chown=7:8 --chmod=750 src/ /app/', '--link ./src /app', '--exclude=**/skip src /app']
+
+
+def started(world, steps=PLAIN + MOUNTS):
+    builder = Builder(world)
+    sources = Sources(builder, steps, world.random)
+    sources.build(builder)
+    return builder, sources
+
+
+def inodes(directory):
+    return {str(path.relative_to(directory)): (path.stat().st_ino, path.stat().st_ctime_ns)
+            for path in Path(directory).rglob('*') if path.is_file()}
+
+
+@quick
+def test_one_changed_file_is_all_that_is_written(world):
+    builder, sources = started(world)
+    [mirror] = mirrors(world.store)
+    before = inodes(mirror)
+    sources.write('second')
+    assert sources.check(builder)['/app/a0'].data == b'second'
+    assert mirrors(world.store) == [mirror] and [path for path, _ in inodes(mirror).items() - before.items()] == ['src/a0']
+    assert [list(inodes(delta)) for delta in deltas(world.store)] == [['app/a0']]
+    # This reader stops after the first gzip member.
+    with tarfile.open(fileobj=io.BytesIO(builder.registry.blob('app', sources.build(builder)[0])), mode='r|gz') as archive:
+        assert sum(entry.size == FILE_BYTES for entry in archive) == FILE_COUNT
+
+
+def random_edits(world, rounds):
+    builder = Builder(world)
+    for copy in COPIES:
+        builder = builder.with_empty_store()
+        sources, edits = Sources(builder, COPY.format(copy) + MOUNTS, world.random), []
+        sources.build(builder)
+        for number in range(rounds):
+            edits += [sources.edit() for _ in range(world.random.randint(1, 4))]
+            # Times are in no key: without new content the result would be a cache hit with the old times.
+            sources.directory.write({'src/9/round': str(number)})
+            sources.settle(everything=number % 10 == 9)
+            sources.check(builder, says=f'COPY {copy} after {edits}')
+        assert len(glob.glob(f'{builder.store}/layers/*/delta')) >= rounds * 0.7 and len(mirrors(builder.store)) == 1, copy
+
+
+def test_never_stale_after_random_edits(world):
+    random_edits(world, 4)
+
+
+@long
+def test_never_stale_after_many_random_edits(world):
+    random_edits(world, 30)
+
+
+def test_a_removed_file_uncovers_that_of_a_lower_layer(world):
+    builder, sources = started(world, PLAIN)
+    shutil.rmtree(sources.root / 'src/a')
+    sources.settle()
+    assert '/app/a' not in sources.check(builder) and len(deltas(world.store)) == 1
+    (sources.root / 'src/below').unlink()
+    sources.settle()
+    assert sources.check(builder)['/app/below'].data == b'of the base'
+
+
+def test_a_delta_can_be_built_on_its_own_base(world):
+    builder = Builder(world)
+    sources = Sources(builder, 'COPY --link src /app\n', world.random)
+    builder.build(sources.directory, '--push', '-t', builder.name('first'))
+    sources.directory.write({'Dockerfile': f'FROM {builder.name("first")}\n' + COPY.format('--link src /app')})
+    sources.write('second')
+    sources.check(builder)
+    assert glob.glob(f'{world.store}/layers/*/delta')
+
+
+def test_a_fresh_checkout_changes_only_the_times_of_a_mirror(world):
+    builder, sources = started(world)
+    [mirror] = mirrors(world.store)
+    with open(f'{mirror}/src/1/1') as file:
+        sources.write('second')
+        sources.settle(everything=True)
+        sources.check(builder)
+        assert os.fstat(file.fileno()).st_mtime == sources.time
+
+
+def test_a_mirror_does_not_change_under_a_running_step(world):
+    builder, both = Builder(world), threading.Barrier(2)
+    web = WebServer(world, {'meet': lambda: b'%d' % both.wait(30)})
+    steps = f'RUN --network=host --mount=target=/in busybox wget -qO- {web.url}/meet && cp /in/src/a0 /seen\n'
+    pair = [Sources(builder, steps, world.random) for _ in range(2)]
+    for texts in ['a', 'b'], ['c', 'd']:
+        for sources, text in zip(pair, texts, strict=True):
+            sources.write(text)
+        built = build_at_once([(builder, sources.directory) for sources in pair])
+        assert [found['/seen'].data.decode() for _, found in built] == texts and len(mirrors(world.store)) == 2
+
+
+def test_damaged_and_missing_parts_of_the_store_cost_only_time(world):
+    builder, sources = started(world)
+    for pattern in 'contexts/*/manifest', 'contexts/*/summary', 'layers/*/chunks', 'layers/*/context-*', 'blobs/sha256/{}':
+        paths = list(Path(world.store).glob(pattern.format(sources.build(builder)[0].removeprefix('sha256:'))))
+        assert paths, pattern
+        for path in paths:
+            corrupt(path)
+        sources.write(pattern)
+        sources.check(builder, says=pattern)
+        assert len(mirrors(world.store)) == 1
+    for index in list(Path(world.store).glob('layers/*/chunks')):
+        shutil.rmtree(index.parent)
+    sources.check(builder)
+
+
+def test_other_compressions_give_the_blob_of_a_clean_build(world):
+    builder, sources = started(world, PLAIN)
+    for level in 6, 6, 3:
+        sources.write(world.random.randbytes(1000 * level))
+        sources.check(builder, flags=[f'--output=type=image,compression-level={level}'])
+
+
+def test_a_commit_with_added_files(world):
+    builder = Builder(world)
+    sources = Sources(builder, PLAIN + MOUNTS, world.random)
+    files = {str(path.relative_to(sources.root)): path.read_bytes() for path in sources.root.rglob('*') if path.is_file()}
+    project = Project(world.path('shop'), files | {
+        'werf.yaml': werf(image('app', contextAddFiles=['src/added'])), '.gitignore': 'added\n',
+        'werf-giterminism.yaml': 'giterminismConfigVersion: 1\nconfig: {dockerfile: {allowContextAddFiles: [src/added]}}\n'}, 'shop')
+    sources.root = Path(project.folder)
+    for number in range(4):
+        edits = [sources.edit() for _ in range(3)]
+        project.write({'src/added': str(number), 'src/9/round': str(number)})
+        sources.settle()
+        project.commit()
+        runs = [world.build(project, f'--repo={builder.registry.host}/app', *flags) for flags in ([], ['--no-cache'])]
+        warm, clean = (builder.read(run.report['Images']['app']['DockerTag']) for run in runs)
+        assert warm == clean and warm['/app/added'].data == b'%d' % number, edits
+    assert len(glob.glob(f'{world.store}/layers/*/delta')) == 3
+
+
+def mounting(edit, source='/app/out'):
+    listing = ("busybox find /in | sort | busybox xargs stat -c '%N %f %u:%g' > /seen && busybox find /in -type f | sort | "
+               "busybox xargs busybox grep -H '' >> /seen; busybox find /in -type f -links 2 | sort >> /seen")
+    return (f'FROM BASE AS build\nRUN {TREE}\nRUN cd /app/out && {edit}\nFROM BASE\n'
+            + step('mount', listing, f'--mount=from=build,source={source},target=/in') + step('top'))
+
+
+@quick
+def test_a_mount_of_unchanged_files_of_a_rebuilt_stage_is_a_cache_hit(world):
+    builder = Builder(world)
+    for source in '/app/out', 'app/out/link':
+        for edit, runs in ('true', 'mount top'), ('touch ../new a', ''), ('echo 2 > a', 'mount top'):
+            build(builder, builder.directory(mounting(edit, source)), runs=runs)
+    fresh = build(builder, builder.directory(mounting('true')), '--no-cache', runs='mount top').image
+    assert build(builder, builder.directory(mounting('touch /other')), runs='').image == fresh
+    builder.fails(builder.directory(mounting('true', '/missing')), says=['Dockerfile:5', 'missing'])
+
+
+def test_no_edit_of_a_stage_gets_the_mount_of_another(world):
+    builder = Builder(world)
+    clean = builder.with_empty_store()
+    for edit in world.random.sample([*EDITS, 'chmod 700 .'], len(EDITS) + 1):
+        directory = builder.directory(mounting(edit))
+        assert builder.image(directory)['/seen'] == clean.image(directory, '--no-cache')['/seen'], edit
+
+
+def test_a_mount_key_is_found_in_a_remote_cache(world):
+    builder, cache = Builder(world), RegistryCache(world.registry())
+    for edit, runs in ('true', 'mount top'), ('touch /one', ''), ('touch /two', ''), ('touch new', 'mount top'):
+        job(builder, builder.directory(mounting(edit)), *cache.both, runs=runs)
+
+
+def test_clients_with_empty_stores_share_mirrors_deltas_and_mount_keys(world):
+    mesh = Mesh(world, 'a')
+    builder = on_nodes(world, mesh, mesh.registry())
+    alone = Builder(world, builder.registry, ['--insecure-registry'])
+    projects = [Sources(builder, PLAIN + MOUNTS, world.random) for _ in range(3)]
+    for number in range(3):
+        for sources in projects:
+            sources.edit()
+            sources.directory.write({'src/9/round': str(number)})
+            sources.settle()
+        built = build_at_once([(builder.with_empty_store(), sources.directory) for sources in projects])
+        assert [found for _, found in built] == [sources.build(alone, '--no-cache')[1] for sources in projects]
+    assert len(glob.glob(f'{mesh["a"].store}/layers/*/delta')) == 6 and 1 <= len(mirrors(mesh['a'].store)) <= 3
+    for edit, runs in ('true', 'mount top'), ('touch /one', ''):
+        job(builder, builder.directory(mounting(edit)), runs=runs)
+
+
+def bytes_for_edits(world, mesh):
+    """What node b receives for each edit, when node a copies the context and b builds on that layer."""
+    builder = on_nodes(world, mesh, mesh.registry())
+    alone = Builder(world, builder.registry, ['--insecure-registry'])
+    sources, received = Sources(builder, PLAIN.replace('\n', '\nFROM copy\n', 1), world.random), []
+    dockerfile = sources.root / 'Dockerfile'
+    dockerfile.write_text(dockerfile.read_text().replace(':1\n', ':1 AS copy\n', 1))
+
+    def drained(name, work):
+        assert mesh.weft('mesh', 'drain', name).code == 0
+        work()
+        assert mesh.weft('mesh', 'drain', '--undo', name).code == 0
+
+    for number in range(3):
+        (sources.root / f'src/{number}/{number}').unlink()
+        sources.write(str(number))
+        drained('b', lambda: builder.with_empty_store().build(sources.directory, '--target=copy', '-o', 'type=cacheonly'))
+        if number:
+            before = mesh.traffic('b')[0]
+            drained('a', lambda: sources.check(builder.with_empty_store(), alone))
+            received.append(mesh.traffic('b')[0] - before)
+    return received
+
+
+def test_only_the_difference_travels_between_nodes(world):
+    mesh = Mesh(world, 'ab')
+    first, second = bytes_for_edits(world, mesh)
+    assert first > FILE_BYTES * FILE_COUNT > second * 10 and len(deltas(mesh['b'].store)) == 2, (first, second)
+
+
+@long
+def test_a_released_node_exchanges_whole_layers(world):
+    mesh = Mesh(world, 'ab', start=False)
+    mesh['a'].start()
+    with running(world, older_binary()):
+        mesh['b'].start()
+    mesh.wait_for_members(dict.fromkeys('ab', 'alive'))
+    assert min(bytes_for_edits(world, mesh)) > FILE_BYTES * FILE_COUNT and len(deltas(mesh['a'].store)) == 2
