@@ -362,7 +362,8 @@ let modules: [Target] = [
     tests(
         of: "Git",
         with: [
-            "BlobStore", "BuildInputs", "Digests", "FileTrees", "GitMappings", "GoCompat", "Linux", "Projects", "Stages",
+            "BlobStore", "BuildInputs", "Digests", "FileTrees", "GitMappings", "GoCompat", "Linux", "Projects",
+            "Stages",
             "StapelStages", .system,
         ]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
@@ -393,7 +394,8 @@ let modules: [Target] = [
     tests(
         of: "DockerfileFrontend",
         with: [
-            "BlobStore", "BuildInputs", "Digests", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox", "Stages", .system,
+            "BlobStore", "BuildInputs", "Digests", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox",
+            "Stages", .system,
         ]),
     tests(of: "SSH", with: ["Linux", .system]),
     tests(

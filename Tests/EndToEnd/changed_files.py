@@ -14,8 +14,9 @@ from docker_world import Builder, WebServer, build_at_once
 from mesh_world import Mesh
 from released_world import older_binary, running
 from remote_cache_world import RegistryCache, build, corrupt, job, step
+from rootless import become_user
 from tiers import long, quick
-from world import Project, image, werf
+from world import image, werf
 
 PLAIN = COPY.format('src /app')
 COPIES = ['src /app', '. /app/new/dir/', '--chown=7:8 --chmod=750 src/ /app/', '--link ./src /app', '--exclude=**/skip src /app']
@@ -81,6 +82,16 @@ def test_a_removed_file_uncovers_that_of_a_lower_layer(world):
     assert sources.check(builder)['/app/below'].data == b'of the base'
 
 
+def test_without_root(world):
+    builder = Builder(world)
+    sources = Sources(builder, COPY.format('--chown=7 src /app') + MOUNTS, world.random)
+    become_user(world)
+    sources.build(builder)
+    shutil.rmtree(sources.root / 'src/a')
+    sources.write('second')
+    assert '/app/a' not in sources.check(builder) and len(deltas(world.store)) == len(mirrors(world.store)) == 1
+
+
 def test_a_delta_can_be_built_on_its_own_base(world):
     builder = Builder(world)
     sources = Sources(builder, 'COPY --link src /app\n', world.random)
@@ -139,9 +150,9 @@ def test_a_commit_with_added_files(world):
     builder = Builder(world)
     sources = Sources(builder, PLAIN + MOUNTS, world.random)
     files = {str(path.relative_to(sources.root)): path.read_bytes() for path in sources.root.rglob('*') if path.is_file()}
-    project = Project(world.path('shop'), files | {
+    project = world.project(files | {
         'werf.yaml': werf(image('app', contextAddFiles=['src/added'])), '.gitignore': 'added\n',
-        'werf-giterminism.yaml': 'giterminismConfigVersion: 1\nconfig: {dockerfile: {allowContextAddFiles: [src/added]}}\n'}, 'shop')
+        'werf-giterminism.yaml': 'giterminismConfigVersion: 1\nconfig: {dockerfile: {allowContextAddFiles: [src/added]}}\n'})
     sources.root = Path(project.folder)
     for number in range(4):
         edits = [sources.edit() for _ in range(3)]

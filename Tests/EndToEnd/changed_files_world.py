@@ -54,7 +54,8 @@ class Sources:
     def edit(self):
         """Gives what it did."""
         parents = [self.root / 'src' / name for name in ['.', '.', '7', *NAMES]]
-        path = self.random.choice([each for each in parents if each.is_dir() and not each.is_symlink()]) / self.random.choice(NAMES)
+        parents = [each for each in parents if each.is_dir() and not each.is_symlink()]
+        path = self.random.choice(parents) / self.random.choice(NAMES)
         action = self.random.choice(['write', 'write', 'remove', 'remove', 'link', 'directory', 'chmod', 'touch'])
         if action in ('chmod', 'touch'):
             path = path if path.exists() and not path.is_symlink() else path.parent

@@ -57,8 +57,8 @@ def test_a_download_is_revalidated_and_never_stale(world):
 
     versions = [
         ('/one', {'ETag': '"1"'}, 0), ('/one', {'ETag': '"2"'}, 0), ('/two', {'ETag': '"2"'}, 0),
-        ('/two', {'Last-Modified': DATE}, 0), ('/two', {'Last-Modified': EARLIER}, 0), ('/two?v=2', {'Last-Modified': EARLIER}, 0),
-        ('/no-head', {'Last-Modified': DATE}, 1),
+        ('/two', {'Last-Modified': DATE}, 0), ('/two', {'Last-Modified': EARLIER}, 0),
+        ('/two?v=2', {'Last-Modified': EARLIER}, 0), ('/no-head', {'Last-Modified': DATE}, 1),
         ('/two', {}, 1), ('/two', {'ETag': 'W/"3"'}, 1), ('/two', {'ETag': '"4"', 'Last-Modified': FUTURE}, 1),
         ('/two', {'ETag': '"5"', 'Cache-Control': 'private, No-Store'}, 1), ('/two?signature=1', {'ETag': '"6"'}, 0)]
     for number, (target, headers, again) in enumerate(versions):

@@ -38,6 +38,12 @@ extension GoldenMessages {
         ]
     }
 
+    static var deltaLayers: [(String, any Message)] {
+        var (query, answer) = (LayerQuery(diffIDs: [blob]), LayerBlob(diffID: blob, blob: blob, byteCount: 9))
+        (query.acceptsDelta, answer.base) = (true, BlobDigest(of: [2]))
+        return [("delta.query", query), ("delta.blob", answer)]
+    }
+
     static var remoteCache: [(String, any Message)] {
         var card = lockingCard
         card.hasRemoteCache = true

@@ -11,7 +11,7 @@ import Testing
 
     private static let messages =
         GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.offers
-        + GoldenMessages.remoteCache + GoldenMessages.frames
+        + GoldenMessages.remoteCache + GoldenMessages.deltaLayers + GoldenMessages.frames
 
     /// Name and bytes of each line.
     private static func lines() throws -> [(name: String, bytes: [UInt8])] {

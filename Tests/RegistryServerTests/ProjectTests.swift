@@ -122,6 +122,18 @@ import Testing
         #expect(await registry(.get, "/v2/my-app/manifests/\(TestTag.one)").bytes == reply.bytes)
     }
 
+    @Test func `keep a blob of several members that a release served and evicted`() async throws {
+        let (diffID, store) = (
+            try scratch.build("my-app", files: ["one"], repeats: 500_000).layers[0].digest, scratch.store
+        )
+        let joined = try store.layers.compressed(diffID, cores: 1).digest
+        let old = try store.layers.recompress(joined, holding: diffID, as: .separateMembers, cores: 1).digest
+        let reply = await registry(.get, "/v2/my-app/manifests/\(TestTag.one)")
+        #expect(try old != joined && pulled(reply).layers.map(\.digest) == [old])
+        for blob in [joined, old] { try store.blobs.remove(blob) }
+        #expect(BlobDigest(of: await registry(.get, "/v2/my-app/blobs/\(old)").bytes) == old)
+    }
+
     @Test func `are absent when a layer is gone`() async throws {
         let local = try scratch.build("my-app")
         try scratch.store.layers.remove(local.layers[1].digest)
@@ -150,14 +162,17 @@ enum TestTag {
 extension Scratch {
     /// As builds store it: layers as directories, named by their tars.
     @discardableResult
-    func build(_ project: String, tag: String = TestTag.one, files: [String] = ["one", "two"]) throws -> Manifest {
+    func build(_ project: String, tag: String = TestTag.one, files: [String] = ["one", "two"], repeats: Int = 1_000)
+        throws -> Manifest
+    {
         var config = ImageConfig(platform: Platform(os: "linux", architecture: "amd64"))
         var layers: [Descriptor] = []
         for name in files {
             let folder = path.appending("layer-\(UInt64.random(in: .min ... .max))")
             let upper = folder.appending(LayerFolder.filesName)
             try FileManager.default.createDirectory(atPath: upper.string, withIntermediateDirectories: true)
-            try Data(String(repeating: name, count: 1_000).utf8).write(to: URL(filePath: upper.appending(name).string))
+            try Data(String(repeating: name, count: repeats).utf8).write(
+                to: URL(filePath: upper.appending(name).string))
             let summary = try LayerWriter(times: .fixed(1)).summarize(upper)
             try store.layers.adopt(folder, summary)
             config.diffIDs.append(summary.diffID)

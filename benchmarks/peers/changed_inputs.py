@@ -14,10 +14,11 @@
   size        COPY of this Python's standard library with each builder's default compression. One byte changes.
   equal-size  The same with weft at gzip level 6.
 
-Without --large, counts and sizes are a tenth. In every round each builder has a new store and registry. With --node, weft also builds
-on a mesh of one node, and its client has an empty store for every build. The clock runs around the whole command; daemons are running
-already, BuildKit as in platforms.py. CPU time and written bytes (dirtied pages) are those of the whole machine, with the registry's.
-Every image is pulled and checked. TMPDIR should have a journal, as in incremental.py.
+Without --large, counts and sizes are a tenth. In every round each builder has a new store and registry. With --node, weft also
+builds on a mesh of one node, and its client has an empty store for every build. The clock runs around the whole command;
+daemons are running already, BuildKit as in platforms.py. CPU time and written bytes (dirtied pages) are those of the whole
+machine, with the registry's. Every image is pulled and checked. TMPDIR should have a journal, as in incremental.py. A loop
+device needs direct I/O, or its own writes count too.
 Needs root, git, runc, docker-registry and a static busybox. Run it on a quiet machine.
 """
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"
@@ -101,9 +102,11 @@ class Bench:
         """For the cold build and the rebuild."""
         output = f'--output=type=image,name={self.registry.host}/app:latest,push=true'
         if engine == 'BuildKit':
-            daemon = stack.enter_context(EmulatingBuildKit(installed_buildkit.programs(self.options), self.world.path('buildkitd')))
+            programs = installed_buildkit.programs(self.options)
+            daemon = stack.enter_context(EmulatingBuildKit(programs, self.world.path('buildkitd')))
             inputs = ['--opt=context'] if self.case == 'git' else ['--local=context', '--local=dockerfile']
-            return [[*daemon.buildctl, 'build', '--frontend=dockerfile.v0', *(f'{each}={self.context}' for each in inputs), output]] * 2
+            inputs = [f'{each}={self.context}' for each in inputs]
+            return [[*daemon.buildctl, 'build', '--frontend=dockerfile.v0', *inputs, output]] * 2
         words = ['docker', 'build', output + ',compression-level=6' * (self.case == 'equal-size'), self.context]
         if engine != ON_NODE:
             return [self.world.command(*words, '--network=host')] * 2
@@ -162,7 +165,7 @@ def main() -> None:
                     cold = bench.build(first)
                     bench.edit()
                     samples.setdefault((case, engine), []).append({'cold': cold['wall'], **bench.build(second)})
-                    print(case, engine, *(f'{value:.2f}' for value in samples[case, engine][-1].values()), file=sys.stderr, flush=True)
+                    print(case, engine, *(f'{value:.2f}' for value in samples[case, engine][-1].values()), file=sys.stderr)
     rows = [[*key, *(f'{rounds.median(found, name):.2f}' for name in found[0])] for key, found in samples.items()]
     programs = {'weft': options.weft, 'BuildKit': options.buildkitd or 'buildkitd'}
     report = {'machine': rounds.machine(os.environ.get('TMPDIR', '/tmp'), load), 'rounds': count, 'rows': rows,

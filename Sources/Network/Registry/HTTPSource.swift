@@ -78,8 +78,14 @@ package struct HTTPSource: Sendable {
         try await client.configuration.repeating("a server returned a transient error", asked) {
             var probed: Answer?
             // Some servers drop a HEAD request, and an ordinary download follows then, too.
-            if let known, let probe = known.validator?.probe(for: request), let answer = try? await client.exchange.send(probe, asked) {
-                if probe.method == .get, answer.status == 200 { probed = answer } else { await client.exchange.discard(answer) }
+            if let known, let probe = known.validator?.probe(for: request),
+                let answer = try? await client.exchange.send(probe, asked)
+            {
+                if probe.method == .get, answer.status == 200 {
+                    probed = answer
+                } else {
+                    await client.exchange.discard(answer)
+                }
                 if known.validator?.isConfirmed(by: answer) == true { return .done(known) }
             }
             let answer = if let probed { probed } else { try await client.exchange.send(request, asked) }

@@ -28,10 +28,14 @@ package struct CheckoutTimes {
         let starts = paths.map { $0.lastIndex(of: UInt8(ascii: "/")).map { $0 + 1 } ?? 0 }
         // A name in an open directory takes one system call, and a path three.
         for (parent, places) in Dictionary(grouping: paths.indices, by: { paths[$0][..<starts[$0]] }) {
-            guard let directory = try? folder.folder(parent.isEmpty ? Self.dot : PathBytes(parent.dropLast())) else { continue }
+            guard let directory = try? folder.folder(parent.isEmpty ? Self.dot : PathBytes(parent.dropLast())) else {
+                continue
+            }
             for place in places {
                 let name = PathBytes(paths[place][starts[place]...])
-                guard let status = try? directory.status(name.isEmpty ? Self.dot : name), status.modified > 0 else { continue }
+                guard let status = try? directory.status(name.isEmpty ? Self.dot : name), status.modified > 0 else {
+                    continue
+                }
                 times[place] = Self.past(status.modified, now: now)
             }
         }

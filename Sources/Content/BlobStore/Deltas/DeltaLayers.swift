@@ -16,7 +16,9 @@ package struct DeltaLayers {
         let (files, writer) = (folder.appending(LayerFolder.filesName), try writer(over: base))
         let chunks = ChunkCache(of: base, in: layers)
         // A base that was compressed has been pushed, and so will this layer be: one pass over the files does for both.
-        let made = try chunks.lastSetting.map { try chunks.compress(files, with: writer, as: $0, cores: $0.threads) }
+        // zstd frames shift with every insertion, so the next step would wait for most of them.
+        let setting = chunks.lastSetting.flatMap { $0.format == .gzip ? $0 : nil }
+        let made = try setting.map { try chunks.compress(files, with: writer, as: $0, cores: $0.threads) }
         let summary = try made?.summary ?? writer.summarize(files)
         if !summary.isEmpty { try place(folder, summary, over: base, blob: made?.blob) }
         return summary
