@@ -16,6 +16,7 @@ from traces import mounts, processes
 from world import RUN_SECONDS_MAX, SHELL, busybox, finish, image, werf
 
 ISOLATE = f'{REPOSITORY}/cluster-config/dev/isolate'
+PF_FORKNOEXEC = 0x40
 # The end-to-end runner with `build_for_ever` as its only test.
 RUNNER = f'''import runpy
 runner = runpy.run_path({REPOSITORY + '/Tests/EndToEnd/run'!r})
@@ -42,14 +43,28 @@ def start(world, *command, **variables):
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
 
+def stat_fields(number):
+    """From the state on; none for a process that has ended."""
+    return read(f'/proc/{number}/stat').rpartition(')')[2].split()
+
+
+def arguments(number):
+    return read(f'/proc/{number}/cmdline').split('\0')[:-1]
+
+
+def programs(family):
+    """Process ID → arguments, without children between fork and exec, which show their parent's. The flag is read first."""
+    return {child: arguments(child) for child in family
+            if (fields := stat_fields(child)) and not int(fields[6]) & PF_FORKNOEXEC}
+
+
 def descendants(process):
     """Process ID → arguments."""
-    parents = {int(name): read(f'/proc/{name}/stat').rpartition(')')[2].split()[1:2]
-               for name in os.listdir('/proc') if name.isdigit()}
+    parents = {int(name): stat_fields(name)[1:2] for name in os.listdir('/proc') if name.isdigit()}
     family = [process.pid]
     for parent in family:
         family += [child for child in parents if parents[child] == [str(parent)]]
-    return {child: read(f'/proc/{child}/cmdline').split('\0')[:-1] for child in family[1:]}
+    return {child: arguments(child) for child in family[1:]}
 
 
 def once_sleeping(process):
@@ -62,7 +77,7 @@ def once_sleeping(process):
 
 
 def assert_gone(family):
-    wait_until(lambda: not any(words and read(f'/proc/{child}/cmdline').split('\0')[:-1] == words
+    wait_until(lambda: not any(words and arguments(child) == words
                                for child, words in family.items()), 'no process of the run is left', RUN_SECONDS_MAX)
 
 
@@ -75,8 +90,8 @@ def test_a_killed_runner_leaves_nothing(world):
     before = devices()
     runner = start(world, sys.executable, '-c', RUNNER, '--weft', world.program)
     family, step = once_sleeping(runner)
-    [node] = [child for child, words in family.items() if words[:2] == [world.program, 'node']]
-    [registry] = [child for child, words in family.items() if words and words[0].endswith('docker-registry')]
+    [node] = [child for child, words in programs(family).items() if words[:2] == [world.program, 'node']]
+    [registry] = [child for child, words in programs(family).items() if words and words[0].endswith('docker-registry')]
     # A veth pair goes when the namespace of either end does.
     for child in (node, registry, step):
         subprocess.run(f'ip link add probe{child} type veth peer name probe netns {child}'.split(), check=True)
