@@ -142,11 +142,11 @@ package struct NodeRunner: StageRunner {
             place.remove(on: threads)
         }
         let lookup = StepLookup(memory: memory, scope: scope, peers: peers)
-        let mounts = try await MountCache(keys, inputs: inputs) {
+        let mountKey = try await MountKey(keys, inputs: inputs) {
             try await mount($0, order, place, for: nil, report: report)
         }
-        let allKeys = keys.keys + [mounts?.key].compactMap(\.self)
-        if let (step, isOwn) = await mounts?.result(in: lookup) { return (step, isOwn ? allKeys : [], true, nil) }
+        let allKeys = keys.keys + [mountKey?.digest].compactMap(\.self)
+        if let (step, isOwn) = await mountKey?.result(in: lookup) { return (step, isOwn ? allKeys : [], true, nil) }
         let supplied = order.work.needsNothingBelow ? nil : try await fetcher.layers(of: order.parent, report: report)
         guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
             throw BuildingError(

@@ -5,8 +5,8 @@ import Fetching
 import Sandbox
 import Stages
 
-struct MountCache {
-    let key: StageDigest
+struct MountKey {
+    let digest: StageDigest
     private let order: StageOrder
 
     /// Nil for any other step.
@@ -25,17 +25,17 @@ struct MountCache {
         }
         guard let key = keys.order.mountKey(of: trees, files: { try inputs.contextName(of: keys.order.stage, $0) })
         else { return nil }
-        (self.key, order) = (key, keys.order)
+        (digest, order) = (key, keys.order)
     }
 
     /// An earlier result, as one that read this request's stages. `isOwn`: this host may keep it under its own signature.
     func result(in lookup: StepLookup) async -> (step: RememberedStep, isOwn: Bool)? {
         guard !order.ignoresCache, let expected = order.step(making: nil),
-            let found = await lookup.find([key], where: { $0.base == expected.base })?.result
+            let found = await lookup.find([digest], where: { $0.base == expected.base })?.result
         else { return nil }
         var step = RememberedStep(
             layer: found.step.layer, on: expected.base, reading: expected.sources, refreshedAt: found.step.refreshedAt)
         step.cacheWrite = found.step.cacheWrite
-        return (step, lookup.memory.isOwn(found, as: key, by: lookup.scope))
+        return (step, lookup.memory.isOwn(found, as: digest, by: lookup.scope))
     }
 }
