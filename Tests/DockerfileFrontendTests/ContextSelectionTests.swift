@@ -1,6 +1,7 @@
 // What is selected of a context is enough for the real copier, and not much more.
 import FileTrees
 import Glibc
+import GoCompat
 import TestSupport
 import Testing
 
@@ -137,7 +138,7 @@ import Testing
 
     @Test func `lies in folders up to the context's own`() {
         let paths = ["a/b/c/d", "a/b/e", "f"].map { Array($0.utf8) }
-        #expect(ContextSelection.folders(holding: paths) == Set(["", "a", "a/b", "a/b/c"].map { Array($0.utf8) }))
+        #expect(GoPath.ancestors(of: paths) == Set(["", "a", "a/b", "a/b/c"].map { Array($0.utf8) }))
     }
 
     @Test func `is everything where links go in a circle or lead to the root`() throws {

@@ -36,7 +36,7 @@ struct SmallContext: ContextListing, CustomStringConvertible {
     func paths(below top: PathBytes, matching matcher: any PathMatcher) -> [PathBytes] {
         entries.map { Array($0.path.utf8) }.filter { path in
             (path == top || GoPath.isStrictlyInside(path, base: top)) && matcher.isMatched(path)
-                && ContextSelection.folders(holding: [path]).allSatisfy(matcher.isOfInterest)
+                && GoPath.ancestors(of: [path]).allSatisfy(matcher.isOfInterest)
         }
     }
 

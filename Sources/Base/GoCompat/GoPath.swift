@@ -107,6 +107,18 @@ package enum GoPath {
         return Array((climbs + to.dropFirst(shared)).joined(separator: [slash]))
     }
 
+    /// The directory of a formatted, relative path. That of the root is the root.
+    package static func parent(of path: [UInt8]) -> [UInt8] { Array(path[..<(path.lastIndex(of: slash) ?? 0)]) }
+
+    /// All directories above formatted, relative paths, and always the root.
+    package static func ancestors(of paths: [[UInt8]]) -> Set<[UInt8]> {
+        var found: Set<[UInt8]> = [[]]
+        for var path in paths {
+            repeat { path = parent(of: path) } while found.insert(path).inserted
+        }
+        return found
+    }
+
     /// The text of a path for messages; bytes that are not UTF-8 are shown as U+FFFD.
     package static func text(_ path: some Collection<UInt8>) -> String { String(decoding: path, as: UTF8.self) }
 }

@@ -44,22 +44,12 @@ package struct ContextManifest: Equatable, Sendable {
     ///   - times: of directories. The others have the time `now`.
     ///   - modes: of directories, which then exist even if they are empty. The others have the mode 0755.
     package init(files: [Entry], times: [[UInt8]: Int64], modes: [[UInt8]: UInt32] = [:], now: Int64) {
-        let directories = Self.ancestors(of: files.map(\.path) + modes.keys).union(modes.keys)
+        let directories = GoPath.ancestors(of: files.map(\.path) + modes.keys).union(modes.keys)
         entries =
             files
             + directories.sorted { $0.lexicographicallyPrecedes($1) }.map {
                 Entry(path: $0, kind: .directory, mode: modes[$0] ?? 0o755, seconds: times[$0] ?? now)
             }
-    }
-
-    private static func parent(of path: [UInt8]) -> [UInt8] { Array(path[..<(path.lastIndex(of: GoPath.slash) ?? 0)]) }
-
-    private static func ancestors(of paths: [[UInt8]]) -> Set<[UInt8]> {
-        var found: Set<[UInt8]> = [[]]
-        for var path in paths {
-            repeat { path = parent(of: path) } while found.insert(path).inserted
-        }
-        return found
     }
 
     /// Nil when this version has a path twice, so that it cannot be written.
@@ -72,7 +62,7 @@ package struct ContextManifest: Equatable, Sendable {
         var isKept = [Bool](repeating: false, count: entries.count)
         for before in old.entries {
             guard let place = places[before.path] else {
-                let parent = places[Self.parent(of: before.path)].map { entries[$0].kind }
+                let parent = places[GoPath.parent(of: before.path)].map { entries[$0].kind }
                 if parent == .directory { difference.removed.append(before.path) }
                 continue
             }
@@ -89,7 +79,7 @@ package struct ContextManifest: Equatable, Sendable {
             }
         }
         let changed = entries.indices.filter { !isKept[$0] }.map { entries[$0].path } + difference.removed
-        for place in Self.ancestors(of: changed).compactMap({ places[$0] }) { isKept[place] = false }
+        for place in GoPath.ancestors(of: changed).compactMap({ places[$0] }) { isKept[place] = false }
         difference.written = entries.indices.filter { !isKept[$0] }
         return difference
     }

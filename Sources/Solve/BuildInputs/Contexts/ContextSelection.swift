@@ -126,9 +126,4 @@ extension ContextSelection {
     package static func folders(of path: PathBytes) -> [PathBytes] {
         path.indices.filter { path[$0] == GoPath.slash }.map { PathBytes(path[..<$0]) }
     }
-
-    /// All folders that `paths` lie in, with the context itself.
-    static func folders(holding paths: [PathBytes]) -> Set<PathBytes> {
-        paths.reduce(into: [[]]) { $0.formUnion(folders(of: $1)) }
-    }
 }

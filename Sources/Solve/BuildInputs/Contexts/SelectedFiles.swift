@@ -20,7 +20,7 @@ struct SelectedFiles {
         let (files, scope) = (try context.selected(patterns), context.scope)
         let checkout = CheckoutTimes(workTree: context.tree.workTree)
         paths = files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
-        let directories = Array(ContextSelection.folders(holding: paths))
+        let directories = Array(GoPath.ancestors(of: paths))
         (self.context, self.files) = (context, files)
         times = (
             checkout.times(of: files.committed.map(\.path)),
@@ -40,8 +40,7 @@ struct SelectedFiles {
         let contents = context.tree.contents
         let digests = try context.hashes.digests(of: files.committed, from: contents)
         var shipped: [ShippedFile] = []
-        for ((file, digest), time) in zip(zip(files.committed, digests), times.files) {
-            let path = GoPath.relative(file.path, to: context.scope)
+        for ((file, digest), (path, time)) in zip(zip(files.committed, digests), zip(paths, times.files)) {
             shipped.append(ShippedFile(file, at: path, digest: digest, time: time, in: contents))
         }
         if let added = context.added {

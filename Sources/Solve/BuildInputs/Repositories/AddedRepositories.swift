@@ -3,6 +3,7 @@ import BlobStore
 import Fetching
 package import FileTrees
 package import Git
+import GoCompat
 package import Linux
 package import Stages
 import Synchronization
@@ -32,7 +33,7 @@ package final class AddedRepositories: Sendable {
         return try await threads.run { [scratch] in
             if context.generated == nil,
                 let listing = try CommitListing(
-                    context.files, at: context.paths, in: ContextSelection.folders(holding: context.paths),
+                    context.files, at: context.paths, in: GoPath.ancestors(of: context.paths),
                     of: context.contents,
                     modified: CheckoutTimes.now, hashes: hashes)
             {
