@@ -1,4 +1,5 @@
 """Context mirrors, delta layers and mount keys give the image of a clean build, and write little."""
+import contextlib
 import glob
 import io
 import os
@@ -32,6 +33,13 @@ def started(world, steps=PLAIN + MOUNTS):
 def inodes(directory):
     return {str(path.relative_to(directory)): (path.stat().st_ino, path.stat().st_ctime_ns)
             for path in Path(directory).rglob('*') if path.is_file()}
+
+
+def overwrite(path):
+    """Keeps the inode, the size and the modification time."""
+    before = path.stat()
+    path.write_bytes(bytes(before.st_size))
+    os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
 
 
 @quick
@@ -139,6 +147,31 @@ def test_damaged_and_missing_parts_of_the_store_cost_only_time(world):
     sources.check(builder)
 
 
+def test_files_that_were_changed_in_the_store_reach_no_new_layer(world):
+    builder, sources = started(world)
+    damages = {'written': overwrite, 'removed': Path.unlink, 'chmod': lambda path: path.chmod(0o600),
+               'added': lambda path: (path.parent.parent / 'new').touch()}
+    for number, (name, damage) in enumerate(damages.items(), 1):
+        for pattern in 'contexts/*/fs/src', 'layers/*/fs/app':
+            paths = list(Path(world.store).glob(f'{pattern}/{number}/{number}'))
+            assert paths, pattern
+            for path in paths:
+                damage(path)
+        sources.write(name)
+        sources.check(builder, says=name)
+        assert len(mirrors(world.store)) == 1 and not deltas(world.store)
+    sources.write('undamaged')
+    sources.check(builder)
+    assert len(deltas(world.store)) == 1
+
+
+def test_a_damaged_mirror_of_an_unchanged_context_is_replaced(world):
+    builder, sources = started(world, 'ARG N\nRUN --mount=target=/in cp /in/src/a0 /seen\n')
+    [mirror] = mirrors(world.store)
+    overwrite(Path(mirror, 'src/a0'))
+    assert builder.image(sources.directory, '--build-arg=N=2')['/seen'].data == b'first' and not os.path.exists(mirror)
+
+
 def test_other_compressions_give_the_blob_of_a_clean_build(world):
     builder, sources = started(world, PLAIN)
     for level in 6, 6, 3:
@@ -202,7 +235,10 @@ def test_clients_with_empty_stores_share_mirrors_deltas_and_mount_keys(world):
     builder = on_nodes(world, mesh, mesh.registry())
     alone = Builder(world, builder.registry, ['--insecure-registry'])
     projects = [Sources(builder, PLAIN + MOUNTS, world.random) for _ in range(3)]
-    for number in range(3):
+    for number in range(4):
+        # The last round finds the node's bases and mirrors damaged, so it adds no delta.
+        for path in Path(mesh['a'].store).glob('*/*/fs/*/1/1') if number == 3 else []:
+            overwrite(path)
         for sources in projects:
             sources.edit()
             sources.directory.write({'src/9/round': str(number)})
@@ -214,6 +250,21 @@ def test_clients_with_empty_stores_share_mirrors_deltas_and_mount_keys(world):
         job(builder, builder.directory(mounting(edit)), runs=runs)
 
 
+@contextlib.contextmanager
+def drained(mesh, name):
+    assert mesh.weft('mesh', 'drain', name).code == 0
+    yield
+    assert mesh.weft('mesh', 'drain', '--undo', name).code == 0
+
+
+def test_a_mount_key_is_found_on_another_node(world):
+    mesh = Mesh(world, 'ab')
+    builder = on_nodes(world, mesh, mesh.registry())
+    for idle, edit, runs in ('b', 'true', 'mount top'), ('a', 'touch /one', ''), ('a', 'touch new', 'mount top'):
+        with drained(mesh, idle):
+            job(builder, builder.directory(mounting(edit)), runs=runs)
+
+
 def bytes_for_edits(world, mesh):
     """What node b receives for each edit, when node a copies the context and b builds on that layer."""
     builder = on_nodes(world, mesh, mesh.registry())
@@ -221,19 +272,15 @@ def bytes_for_edits(world, mesh):
     sources, received = Sources(builder, PLAIN.replace('\n', '\nFROM copy\n', 1), world.random), []
     dockerfile = sources.root / 'Dockerfile'
     dockerfile.write_text(dockerfile.read_text().replace(':1\n', ':1 AS copy\n', 1))
-
-    def drained(name, work):
-        assert mesh.weft('mesh', 'drain', name).code == 0
-        work()
-        assert mesh.weft('mesh', 'drain', '--undo', name).code == 0
-
     for number in range(3):
         (sources.root / f'src/{number}/{number}').unlink()
         sources.write(str(number))
-        drained('b', lambda: builder.with_empty_store().build(sources.directory, '--target=copy', '-o', 'type=cacheonly'))
+        with drained(mesh, 'b'):
+            builder.with_empty_store().build(sources.directory, '--target=copy', '-o', 'type=cacheonly')
         if number:
             before = mesh.traffic('b')[0]
-            drained('a', lambda: sources.check(builder.with_empty_store(), alone))
+            with drained(mesh, 'a'):
+                sources.check(builder.with_empty_store(), alone)
             received.append(mesh.traffic('b')[0] - before)
     return received
 

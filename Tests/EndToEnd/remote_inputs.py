@@ -2,6 +2,7 @@
 import os
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 import git_servers
 from docker_world import STAMP, Builder, WebServer
@@ -66,6 +67,9 @@ def test_a_download_is_revalidated_and_never_stale(world):
         assert [downloads(), downloads()] == [1, again], (target, headers)
     web.target = '/two?signature=2'
     assert downloads() == 0
+    [stored] = [path for path in Path(world.store).glob('downloads/*/*') if path.name != 'record']
+    stored.write_bytes(bytes(len(web.body)))
+    assert [downloads(), downloads()] == [1, 0]
     # The server keeps its ETag for other bytes.
     web.body = b'other'
     assert downloads('--no-cache') == 1 and downloads() == 0

@@ -21,6 +21,9 @@ struct LayerRepair {
 
     static func markExact(_ folder: FilePath) throws { try Disk.write([], to: folder.appending(markName)) }
 
+    /// Whether no file was changed since the layer was stored. Unlike the record, the mark is written only once.
+    var isUnchanged: Bool { StoredTree.isUnchanged(files, since: folder.appending(Self.markName)) }
+
     /// Nil unless the layer has files that are still to be checked.
     private var uncheckedRecord: LayerRecord? {
         Disk.status(of: Self.markName, in: folder) == nil && layers.hasFiles(diffID)

@@ -1,6 +1,7 @@
 // The last file that a URL gave, kept in the store until it is evicted.
 
 package import Digests
+import Glibc
 import Linux
 package import SystemPackage
 
@@ -30,8 +31,7 @@ package struct StoredDownload: Sendable {
             let size = Disk.size(target)
         else { return nil }
         let notes = Array(lines[2...])
-        // The file is not synced, so it is hashed once after each boot.
-        if lines[0] != Boot.current {
+        if lines[0] != Self.stamp(of: target) {
             let file = try? FileDescriptor.open(target, .readOnly, options: .closeOnExec)
             defer { try? file?.close() }
             guard let file, (try? BlobFolder.digest(of: 0..<size, in: file, target)) == digest else { return nil }
@@ -47,13 +47,20 @@ package struct StoredDownload: Sendable {
         defer { try? TreeRemoval.remove(draft) }
         for directory in [draft, path.removingLastComponent()] { try Disk.makeDirectory(directory) }
         try Self.link(file, to: draft.appending(digest.hex))
-        let text = ([Boot.current, digest.description] + notes).joined(separator: "\0")
+        let text = ([Self.stamp(of: file), digest.description] + notes).joined(separator: "\0")
         try Disk.write(Self.record.sealed(Array(text.utf8)), to: draft.appending(Self.recordName))
         remove()
         _ = try Disk.placeDirectory(draft, at: path)
     }
 
     package func remove() { try? TreeRemoval.remove(path) }
+
+    /// The file is hashed again when this changes: after a boot, as it is not synced, and after a write. The ctime is of no
+    /// use, since each new link changes it.
+    private static func stamp(of file: FilePath) -> String {
+        let status = Disk.status(file).map { "\($0.st_size) \($0.st_mtim.tv_sec) \($0.st_mtim.tv_nsec)" }
+        return "\(Boot.current) \(status ?? "")"
+    }
 
     private static func link(_ file: FilePath, to target: FilePath) throws {
         try Kernel.link(

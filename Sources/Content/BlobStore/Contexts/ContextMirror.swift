@@ -53,13 +53,22 @@ final class ContextMirror: Sendable {
         (try? lock.take(.shared)) == true && MirrorSummary(in: path) == summary
     }
 
+    /// False, and the mirror is discarded, if another program has changed its files. The caller holds the lock.
+    func verify() throws -> Bool {
+        let summary = MirrorSummary.path(in: path)
+        if StoredTree.isUnchanged(Self.files(in: path), since: summary) { return true }
+        try Disk.remove(summary)
+        removeIfInvalid()
+        return false
+    }
+
     func removeIfInvalid() {
         if (try? lock.take()) == true, MirrorSummary(in: path) == nil { try? TreeRemoval.remove(path) }
     }
 
     /// False when it is in use or damaged. Throws what reading and writing the snapshot throws.
     func update(to version: Version, from snapshot: ContextSnapshot) throws -> Bool {
-        guard try lock.take(), MirrorSummary(in: path) != nil else { return false }
+        guard try lock.take(), MirrorSummary(in: path) != nil, try verify() else { return false }
         try Disk.remove(MirrorSummary.path(in: path))
         defer { removeIfInvalid() }
         guard let old = ContextManifest(at: path.appending(Self.manifestName)),

@@ -36,8 +36,11 @@ package struct ContextMirrors {
         let canShare = !snapshot.manifest.entries.contains { $0.kind == .fifo }
         for (path, summary) in canShare ? try candidates(for: version.summary) : [] {
             guard let mirror = try ContextMirror(at: path, in: store) else { continue }
-            if summary != version.summary, try !mirror.update(to: version, from: snapshot) { continue }
-            if mirror.share(as: version.summary) { return (ContextMirror.files(in: path), mirror) }
+            let needsUpdate = summary != version.summary
+            if needsUpdate, try !mirror.update(to: version, from: snapshot) { continue }
+            if mirror.share(as: version.summary), try needsUpdate || mirror.verify() {
+                return (ContextMirror.files(in: path), mirror)
+            }
         }
         let files = ContextMirror.files(in: scratch)
         try Disk.makeDirectory(scratch)

@@ -47,7 +47,8 @@ package struct CopyBases {
             let hold = try layers.pins.hold(layers: [diffID])
             guard let old = ContextManifest(at: manifestPath(of: diffID)), layers.contains(diffID),
                 let difference = manifest.difference(from: old, canRetime: false),
-                difference.written.count + difference.removed.count <= max(manifest.entries.count / 8, 16)
+                difference.written.count + difference.removed.count <= max(manifest.entries.count / 8, 16),
+                LayerRepair(of: diffID, in: layers).isUnchanged
             else { continue }
             return Base(diffID: diffID, files: try layers.checkedPath(diffID), difference: difference, hold: hold)
         }
