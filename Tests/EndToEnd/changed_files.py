@@ -1,5 +1,4 @@
 """Context mirrors, delta layers and mount keys give the image of a clean build, and write little."""
-import contextlib
 import glob
 import io
 import os
@@ -16,6 +15,7 @@ from mesh_world import Mesh
 from released_world import older_binary, running
 from remote_cache_world import RegistryCache, build, corrupt, job, step
 from rootless import become_user
+from step_keys import only_on
 from tiers import long, quick
 from world import image, werf
 
@@ -250,19 +250,12 @@ def test_clients_with_empty_stores_share_mirrors_deltas_and_mount_keys(world):
         job(builder, builder.directory(mounting(edit)), runs=runs)
 
 
-@contextlib.contextmanager
-def drained(mesh, name):
-    assert mesh.weft('mesh', 'drain', name).code == 0
-    yield
-    assert mesh.weft('mesh', 'drain', '--undo', name).code == 0
-
-
 def test_a_mount_key_is_found_on_another_node(world):
     mesh = Mesh(world, 'ab')
     builder = on_nodes(world, mesh, mesh.registry())
-    for idle, edit, runs in ('b', 'true', 'mount top'), ('a', 'touch /one', ''), ('a', 'touch new', 'mount top'):
-        with drained(mesh, idle):
-            job(builder, builder.directory(mounting(edit)), runs=runs)
+    for node, edit, runs in ('a', 'true', 'mount top'), ('b', 'touch /one', ''), ('b', 'touch new', 'mount top'):
+        only_on(mesh, node)
+        job(builder, builder.directory(mounting(edit)), runs=runs)
 
 
 def bytes_for_edits(world, mesh):
@@ -275,12 +268,12 @@ def bytes_for_edits(world, mesh):
     for number in range(3):
         (sources.root / f'src/{number}/{number}').unlink()
         sources.write(str(number))
-        with drained(mesh, 'b'):
-            builder.with_empty_store().build(sources.directory, '--target=copy', '-o', 'type=cacheonly')
+        only_on(mesh, 'a')
+        builder.with_empty_store().build(sources.directory, '--target=copy', '-o', 'type=cacheonly')
         if number:
+            only_on(mesh, 'b')
             before = mesh.traffic('b')[0]
-            with drained(mesh, 'a'):
-                sources.check(builder.with_empty_store(), alone)
+            sources.check(builder.with_empty_store(), alone)
             received.append(mesh.traffic('b')[0] - before)
     return received
 
