@@ -18,7 +18,7 @@ struct WerfPatchText {
     /// - Parameter fileName: the last part of `to`, where `add` is a file.
     init(add: PathBytes, fileName: PathBytes?) {
         (self.add, self.fileName) = (add, fileName)
-        scope = fileName == nil ? add : PathBytes(add[..<(add.lastIndex(of: GoPath.slash) ?? 0)])
+        scope = fileName == nil ? add : GoPath.parent(of: add)
     }
 
     mutating func append(_ section: DiffSection, of path: PathBytes) {

@@ -78,7 +78,7 @@ package struct CommandEffects {
         }
         let (missing, suffix) = (seen.missingParents(of: path), Self.fileExtension(path))
         let place = Neighborhood(
-            directory: MappedTree.parent(of: missing.last ?? path),
+            directory: GoPath.parent(of: missing.last ?? path),
             fileExtension: byExtension[suffix] == nil ? nil : suffix, kind: kind,
             isDeeper: !missing.isEmpty)
         if examined.insert(place).inserted { examine(place, for: path) }
@@ -110,7 +110,7 @@ package struct CommandEffects {
         }
         if files.isEmpty || inner != nil {
             let cousin = Self.nearest(allFiles, to: (inner ?? place.directory) + [GoPath.slash])
-            addAll(cousin.map { regularFiles(in: MappedTree.parent(of: $0)) } ?? [], predicting: place.kind, for: path)
+            addAll(cousin.map { regularFiles(in: GoPath.parent(of: $0)) } ?? [], predicting: place.kind, for: path)
         }
     }
 

@@ -53,11 +53,11 @@ package struct MappedTree: Sendable {
     package init(at top: [UInt8], files: [[UInt8]: MappedFile]) {
         (self.top, self.files) = (top, files)
         for path in files.keys where path != top {
-            var directory = Self.parent(of: path)
+            var directory = GoPath.parent(of: path)
             var isNew = directories[directory] == nil
             directories[directory, default: Directory()].files.append(path)
             while isNew, directory.count > top.count {
-                let parent = Self.parent(of: directory)
+                let parent = GoPath.parent(of: directory)
                 isNew = directories[parent] == nil
                 directories[parent, default: Directory()].directories.append(directory)
                 directory = parent
@@ -75,12 +75,10 @@ package struct MappedTree: Sendable {
     /// The directories between `top` and `path` that this tree lacks, the deepest first.
     func missingParents(of path: [UInt8]) -> [[UInt8]] {
         Array(
-            sequence(first: Self.parent(of: path), next: Self.parent).prefix {
+            sequence(first: GoPath.parent(of: path), next: GoPath.parent).prefix {
                 $0.count > top.count && directories[$0] == nil
             })
     }
-
-    static func parent(of path: [UInt8]) -> [UInt8] { Array(path[..<(path.lastIndex(of: GoPath.slash) ?? 0)]) }
 
     static func name(of path: [UInt8]) -> ArraySlice<UInt8> { path[((path.lastIndex(of: GoPath.slash) ?? -1) + 1)...] }
 }
