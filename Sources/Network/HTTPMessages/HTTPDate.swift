@@ -1,4 +1,4 @@
-// Dates of HTTP (RFC 9110, section 5.6.7), in the only form that servers may send today.
+// Dates of HTTP (RFC 9110, section 5.6.7). All three forms are read; only the current one is written.
 import GoCompat
 
 package enum HTTPDate {
@@ -6,9 +6,9 @@ package enum HTTPDate {
     private static let weekdays = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"]
     private static let secondsPerDay: Int64 = 86_400
 
-    /// Unix seconds of `Sun, 06 Nov 1994 08:49:37 GMT`.
+    /// Unix seconds of `Sun, 06 Nov 1994 08:49:37 GMT`, `Sunday, 06-Nov-94 08:49:37 GMT` or `Sun Nov  6 08:49:37 1994`.
     package static func seconds(_ text: some StringProtocol) -> Int64? {
-        let words = text.split(separator: " ", omittingEmptySubsequences: false)
+        let words = wordsInCurrentForm(String(text))
         guard words.count == 6, words[5] == "GMT", let day = Int(words[1]), (1...31).contains(day),
             let month = months.firstIndex(where: { $0 == words[2] }), let year = Int(words[3]),
             (1970...9999).contains(year)
@@ -20,7 +20,17 @@ package enum HTTPDate {
         return Int64(days) * secondsPerDay + clock[0] * 3_600 + clock[1] * 60 + clock[2]
     }
 
-    /// The date of unix seconds; nobody's clock is before 1970.
+    private static func wordsInCurrentForm(_ text: String) -> [Substring] {
+        let words = text.split(separator: " ")
+        if words.count == 5 { return [words[0], words[2], words[1], words[4], words[3], "GMT"] }
+        guard words.count == 4 else { return words }
+        let date = words[1].split(separator: "-")
+        guard date.count == 3, date[2].utf8.count == 2, let year = UInt(date[2]) else { return [] }
+        // Go's rule for the century, which needs no clock.
+        return [words[0], date[0], date[1], "\(year + (year < 69 ? 2000 : 1900))", words[2], words[3]]
+    }
+
+    /// Times before 1970 become its first second.
     package static func text(_ seconds: Int64) -> String {
         let (days, time) = CivilDate.divided(Int(max(0, seconds)), by: Int(secondsPerDay))
         let date = CivilDate(daysSince1970: days)
