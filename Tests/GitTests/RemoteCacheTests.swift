@@ -133,7 +133,7 @@ private struct Remote {
         for id in ["abc", "main", "--all"] { #expect(remote.read(.commit(id)).contains("not a commit id")) }
         #expect(throws: GitError.badCredentials(url: remote.url.text)) {
             try remote.build().open(
-                remote.url, at: .defaultBranch, auth: BasicAuth(username: "a", password: "b\nhost=c"))
+                remote.url, at: .defaultBranch, auth: HTTPLogin(username: "a", password: "b\nhost=c"))
         }
         #expect(remote.connections == 0)
     }

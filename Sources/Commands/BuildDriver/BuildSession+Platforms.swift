@@ -34,7 +34,10 @@ extension BuildSession {
     func requireHosts(for reading: Reading, on backend: BuildBackend) async throws {
         let hosts = backend.nodes.first.filter(\.takesWork).map(\.assumedPlatforms)
         guard !hosts.isEmpty else { return }
-        func lacksHost(_ platform: Platform) -> Bool { hosts.allSatisfy { $0.mode(for: platform) == nil } }
+        // Lowering refuses the programs of other systems.
+        func lacksHost(_ platform: Platform) -> Bool {
+            platform.os == "linux" && hosts.allSatisfy { $0.mode(for: platform) == nil }
+        }
         let candidates = reading.images.enumerated().filter { number, request in
             lacksHost(request.target.platform) || reading.sources.dockerfiles.namesPlatforms(image: number)
         }

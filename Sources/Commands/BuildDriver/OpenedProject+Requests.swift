@@ -33,7 +33,7 @@ extension OpenedProject {
             guard let image = project.image(named: name) else {
                 throw UsageError("no image \"\(name)\" in \(project.configPath)")
             }
-            if let platform = image.platforms.first(where: { $0.os != "linux" }) {
+            if project.hasRepo, let platform = image.platforms.first(where: { $0.os != "linux" }) {
                 throw UsageError(
                     "\(image.location): image \(image.displayName) cannot be built for \(platform): weft builds for "
                         + "Linux only. Choose its platforms with --platform")

@@ -10,7 +10,7 @@ import Stages
 package struct FrontendRequest: Sendable {
     private static let optionsMax = 100_000
     private static let refused = [
-        "requestid": "--call and --check", "shm-size": "--shm-size", "ulimit": "--ulimit",
+        "requestid": "--call and --check",
         "contextsubdir": "the option contextsubdir", "hostname": "the option hostname",
     ]
     private static let ignored: Set = [
@@ -21,7 +21,7 @@ package struct FrontendRequest: Sendable {
         "filename", "target", "platform", "no-cache", "add-hosts", "force-network-mode", "context", "contextkey",
         "dockerfilekey", "multi-platform", "image-resolve-mode", "frontend.caps", "source", "cmdline", "cache-from",
         "cache-imports", "build-arg", "label", "attest", "vcs", "local-sessionid", "sharedkey", "input-metadata",
-        "input",
+        "input", "shm-size", "ulimit",
     ]
 
     package private(set) var build: DockerBuildRequest
@@ -39,6 +39,7 @@ package struct FrontendRequest: Sendable {
         )
         (flags.platforms, flags.addHost) = (Self.list(options["platform"]), Self.list(options["add-hosts"]))
         (flags.noCache, flags.noCacheFilter) = (options["no-cache"] == "", Self.list(options["no-cache"]))
+        (flags.sharedMemory, flags.ulimits) = (options["shm-size"], Self.list(options["ulimit"]))
         build = try flags.request(on: host)
         (build.dockerfile, build.labels) = (options["filename"], Self.group("label", of: options))
         build.context = try mainContext()

@@ -47,6 +47,7 @@ package struct DockerBuildRequest: Sendable, Equatable {
     package var network: String?
     /// Keyed by the familiar form of the name, without `:latest`, as in buildx.
     package var namedContexts: [String: NamedContextAddress] = [:]
+    package var resources = DockerInputs.Resources()
     package var noCache = false
     /// Names of stages that are built without the cache.
     package var noCacheFilter: [String] = []
@@ -56,4 +57,6 @@ package struct DockerBuildRequest: Sendable, Equatable {
     package var labels: [String: String] = [:]
 
     package init(context: ContextAddress) { self.context = context }
+
+    package func argument(_ name: String) -> String? { arguments.first { $0.name == name }?.value }
 }

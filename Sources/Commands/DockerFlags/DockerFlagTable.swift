@@ -17,7 +17,8 @@ package enum DockerFlagTable {
         DockerFlag("--pull", nil, .boolean), DockerFlag("--push", nil, .boolean), DockerFlag("--load", nil, .boolean),
         DockerFlag("--output", "o", .list), DockerFlag("--iidfile", nil, .single),
         DockerFlag("--metadata-file", nil, .single), DockerFlag("--progress", nil, .single),
-        DockerFlag("--quiet", "q", .boolean),
+        DockerFlag("--quiet", "q", .boolean), DockerFlag("--shm-size", nil, .single),
+        DockerFlag("--ulimit", nil, .list),
         DockerFlag("--provenance", nil, .single) { goBool($0) == false || isDisabled($0) },
         DockerFlag("--attest", nil, .list) { isDisabled($0) },
     ]
@@ -67,10 +68,6 @@ package enum DockerFlagTable {
             DockerFlag("--call", nil, .single, call) { $0 == "build" },
             DockerFlag("--check", nil, .boolean, call), DockerFlag("--print", nil, .single, call),
             DockerFlag("--policy", nil, .list, refused("weft evaluates no policies. Remove the flag to build without")),
-            DockerFlag(
-                "--shm-size", nil, .single,
-                refused("/dev/shm has a fixed size. Use RUN --mount=type=tmpfs,target=/dev/shm,size=SIZE")),
-            DockerFlag("--ulimit", nil, .list, refused("weft sets no limits for one build. Call ulimit in the RUN")),
             DockerFlag(
                 "--disable-content-trust", nil, .boolean,
                 refused("weft verifies no signatures. Pin base images by digest, and remove the flag")

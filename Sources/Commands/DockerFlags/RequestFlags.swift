@@ -4,6 +4,7 @@ import Dockerfiles
 import GoCompat
 import Images
 import Projects
+import Stages
 
 package struct RequestFlags: Sendable {
     /// The operand.
@@ -17,14 +18,10 @@ package struct RequestFlags: Sendable {
     package var addHost: [String] = []
     package var network: String?
     package var buildContexts: [String] = []
+    package var sharedMemory: String?
+    package var ulimits: [String] = []
     package var noCache = false
     package var noCacheFilter: [String] = []
-
-    /// Those that containerd's `platforms` package takes without an operating system, and that Linux images have.
-    private static let architectures: Set = [
-        "386", "amd64", "arm", "arm64", "loong64", "mips", "mips64", "mips64le", "mipsle", "ppc64", "ppc64le",
-        "riscv64", "s390x",
-    ]
 
     package init(context: String) { self.context = context }
 
@@ -43,6 +40,7 @@ package struct RequestFlags: Sendable {
         request.ssh = try CredentialFlags.ssh(ssh, on: host)
         request.addHost = try addHost.flatMap(Self.hosts)
         request.network = try networkMode()
+        request.resources = try resources()
         request.namedContexts = try NamedContextAddress.all(buildContexts, on: host)
         request.noCacheFilter = noCacheFilter.flatMap { $0.split(separator: ",") }.map(String.init)
         return request
@@ -64,20 +62,14 @@ package struct RequestFlags: Sendable {
             platforms.isEmpty ? (variable, host.setting(variable).map { [$0] } ?? []) : ("--platform", platforms)
         var found: [Platform] = []
         for text in lists.flatMap({ $0.split(separator: ",", omittingEmptySubsequences: false) }) {
-            guard let platform = Self.platform(text.lowercased(), host: host.platform), platform.os == "linux" else {
+            guard let platform = Platform(text.lowercased(), host: host.platform), platform.hasKnownSystem else {
                 throw UsageError(
-                    "\(origin): \"\(text)\" is not a Linux platform. Write linux/ARCHITECTURE[/VARIANT], or local")
+                    "\(origin): \"\(text)\" is not a platform. Write OS/ARCHITECTURE[/VARIANT], as in linux/arm64, or local"
+                )
             }
             if !found.contains(platform) { found.append(platform) }
         }
         return found
-    }
-
-    private static func platform(_ text: String, host: Platform) -> Platform? {
-        if text == "local" || text == "linux" { return host }
-        if text.contains("/") { return try? Platform(text) }
-        let platform = Platform(os: "linux", architecture: text)
-        return architectures.contains(platform.architecture) ? platform : nil
     }
 
     /// One CSV record of entries; an entry with several addresses stands in quotes.
@@ -87,6 +79,25 @@ package struct RequestFlags: Sendable {
                 "--add-host=\(text): must be HOST:ADDRESS or HOST=ADDRESS, with an IP address or host-gateway")
         }
         return entries
+    }
+
+    private func resources() throws -> DockerInputs.Resources {
+        var resources = DockerInputs.Resources()
+        guard let size = DockerValues.bytes(sharedMemory ?? "0") else {
+            throw UsageError("--shm-size=\(sharedMemory ?? ""): must be a size such as 256m or 2g")
+        }
+        resources.sharedMemoryBytes = size > 0 ? size : nil
+        var byName: [String: Ulimit] = [:]
+        for text in ulimits.flatMap({ $0.split(separator: ",") }) {
+            guard let limit = Ulimit(String(text)) else {
+                throw UsageError(
+                    "--ulimit=\(text): must be NAME=SOFT[:HARD], with SOFT at most HARD and -1 for unlimited. The names are "
+                        + Ulimit.names.sorted().joined(separator: ", "))
+            }
+            byName[limit.name] = limit
+        }
+        resources.ulimits = byName.values.sorted { $0.name < $1.name }
+        return resources
     }
 
     private func networkMode() throws -> String? {

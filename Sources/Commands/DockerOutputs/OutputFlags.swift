@@ -7,6 +7,8 @@ package struct OutputFlags: Sendable {
     package var annotations: [String] = []
     package var provenance: String?
     package var attestations: [String] = []
+    /// The build argument `BUILDKIT_MULTI_PLATFORM`.
+    package var multiPlatform: String?
     package var push = false
     package var load = false
     package var imageIDFile: String?

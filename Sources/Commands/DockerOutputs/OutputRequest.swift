@@ -19,7 +19,8 @@ struct OutputRequest: Sendable {
     /// - Parameter platforms: empty for the host's own.
     init(_ flags: OutputFlags, platforms: [Platform]) throws(UsageError) {
         build = BuildOutput.Build(
-            platforms: platforms, isMultiPlatform: platforms.count > 1, provenance: try ProvenanceRequest(flags))
+            platforms: platforms, isMultiPlatform: platforms.count > 1 || flags.multiPlatform.flatMap(goBool) == true,
+            provenance: try ProvenanceRequest(flags))
         tags = try ImageOptions.names(flags.tags, of: "--tag")
         imageIDFile = flags.imageIDFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
         metadataFile = flags.metadataFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
@@ -45,7 +46,8 @@ struct OutputRequest: Sendable {
         guard exporters.count <= Self.exportersMax else {
             throw UsageError("the build has \(exporters.count) outputs: give at most \(Self.exportersMax)")
         }
-        let text = options["multi-platform"] ?? ""
+        let argument = options["build-arg:BUILDKIT_MULTI_PLATFORM"].flatMap(goBool)
+        let text = argument?.description ?? options["multi-platform"] ?? ""
         guard let isForced = text.isEmpty ? false : goBool(text) else {
             throw UsageError("multi-platform=\(text) is not a boolean: write true or false")
         }

@@ -20,7 +20,7 @@ package final class RemoteCache: Sendable {
 
     struct Credentials: Sendable, Hashable {
         let url: RemoteURL
-        let auth: BasicAuth
+        let auth: HTTPLogin
     }
 
     private struct Request: Hashable {
@@ -80,7 +80,7 @@ package final class RemoteCache: Sendable {
     /// - Parameter url: as a user wrote it; it may be a local path, from the project's directory.
     /// - Parameter refreshingTags: asks the remote for a tag all the same.
     package func open(
-        _ url: RemoteURL, at revision: RemoteRevision, auth: BasicAuth? = nil, refreshingTags: Bool = false
+        _ url: RemoteURL, at revision: RemoteRevision, auth: HTTPLogin? = nil, refreshingTags: Bool = false
     ) throws -> Repository {
         guard url.isWellFormed, url.hasStandardTransport else {
             throw GitError.badRemoteURL(url.description.debugDescription)

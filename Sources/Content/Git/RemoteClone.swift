@@ -26,6 +26,7 @@ struct RemoteClone: Sendable {
     /// Git in the clone, whose `origin` is the URL: git-lfs downloads from there. No URL is stored, so no token is.
     let git: GitProgram
     let objects: ObjectReader
+    private let gitWithHeader: GitProgram?
     private let url: RemoteURL
     private let format: Format
     private let host: Host
@@ -44,12 +45,15 @@ struct RemoteClone: Sendable {
         (url, self.host) = (access.url, host)
         let local =
             try host.isRepository ? GitConfig(host.git, in: host.workTree, ["--local", "--includes"]).entries : []
-        git = try host.git.forRemotes(
-            in: host.workTree,
-            config: local.filter { Self.isInherited($0.key) } + [("remote.origin.url", url.text)],
-            overrides: access.credentials.map { $0.auth.config(for: $0.url) } ?? [],
-            variables: ["GIT_DIR=\(self.directory)", "GIT_PROTOCOL_FROM_USER=\(access.isFromUser ? 1 : 0)"]
-                + (access.credentials?.auth.variables ?? []))
+        let variables = ["GIT_DIR=\(self.directory)", "GIT_PROTOCOL_FROM_USER=\(access.isFromUser ? 1 : 0)"]
+        func program(_ overrides: [GitConfig.Entry]) throws -> GitProgram {
+            try host.git.forRemotes(
+                in: host.workTree,
+                config: local.filter { Self.isInherited($0.key) } + [("remote.origin.url", access.url.text)],
+                overrides: overrides, variables: variables + (access.credentials?.auth.variables ?? []))
+        }
+        git = try program(access.credentials.map { $0.auth.config(for: $0.url) } ?? [])
+        gitWithHeader = try access.credentials.flatMap { $0.auth.headerConfig(for: $0.url) }.map(program)
         // Git runs in the work tree, where a URL that is a relative path begins.
         objects = ObjectReader(git, repository: host.workTree, gitDirectory: self.directory)
     }
@@ -143,6 +147,8 @@ struct RemoteClone: Sendable {
             (source, target) = (id.lowercased(), "refs/commits/\(id.lowercased())")
         case .reference(let name) where Self.isUnlisted(name):
             (source, target) = (name, "refs/named/\(ContentDigest(of: Array(name.utf8)).hex)")
+        case .reference(let name) where name.contains("/") && !name.hasPrefix("refs/"):
+            return try commit(of: .reference("refs/" + name)) ?? fetchUnlisted(.reference("refs/" + name))
         default: return nil
         }
         do {
@@ -157,11 +163,23 @@ struct RemoteClone: Sendable {
 
     private func fetch(_ arguments: [String]) throws {
         try withFetchLock(directory) {
-            do { try git.fetch(["--update-shallow"] + arguments, from: url, in: host.workTree) } catch {
+            do { try loggedIn { try $0.fetch(["--update-shallow"] + arguments, from: url, in: host.workTree) } } catch {
                 // A repository's clones may belong to another user, and only git writes to them.
                 if !host.isRepository { try? removeUnfinishedObjects() }
                 throw error
             }
+        }
+    }
+
+    /// Sends the login with the first request. After a redirect or a refusal it asks again without: a public repository
+    /// may reject a token that was meant for another host.
+    private func loggedIn<Value>(_ request: (GitProgram) throws -> Value) throws -> Value {
+        guard let gitWithHeader else { return try request(git) }
+        let refusals = ["error: 30", "error: 40", "Authentication failed", "could not read"]
+        do { return try request(gitWithHeader) } catch GitError.fetchFailed(_, let message)
+            where refusals.contains(where: message.contains)
+        {
+            return try request(git)
         }
     }
 

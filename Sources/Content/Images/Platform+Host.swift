@@ -9,13 +9,15 @@ extension Platform {
 
     private static let operatingSystems: Set = [
         "aix", "android", "darwin", "dragonfly", "freebsd", "illumos", "ios", "js", "linux", "netbsd", "openbsd",
-        "plan9", "solaris", "wasip1", "windows",
+        "plan9", "solaris", "wasi", "wasip1", "windows", "zos",
     ]
 
     private static let architectures: Set = [
         "386", "amd64", "arm", "arm64", "loong64", "mips", "mips64", "mips64le", "mipsle", "ppc64", "ppc64le",
         "riscv64", "s390x", "wasm",
     ]
+
+    package var hasKnownSystem: Bool { Self.operatingSystems.contains(os) }
 
     /// Reads `linux/arm64`, `linux/arm/v6`, a lone `arm64` or `linux` (the host fills the rest in), or `local`.
     /// Nil when the text has none of these forms.

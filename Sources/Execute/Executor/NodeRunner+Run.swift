@@ -22,7 +22,7 @@ extension NodeRunner {
         request.workingDirectory = work.workingDirectory
         request.user = work.user
         if let hostname = work.hostname { request.hostname = hostname }
-        request.limits = policy.limits
+        request.limits = try policy.limits(of: work)
         request.users = place.users
         request.platform = order.programPlatform
         request.extraHosts = try work.hosts.map(Self.host)

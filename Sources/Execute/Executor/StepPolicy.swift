@@ -1,5 +1,6 @@
 // What the steps of a build may on this host: which network they get, who they are, and how much of the host they take.
 package import Sandbox
+import Stages
 
 package struct StepPolicy: Sendable {
     package enum Network: Sendable {
@@ -37,4 +38,15 @@ package struct StepPolicy: Sendable {
 
     /// For whoever runs weft on the host itself.
     package static var owner: StepPolicy { StepPolicy(network: .host, limits: StepLimits()) }
+}
+
+extension StepPolicy {
+    /// A node's own hard limits bound its clients: locked memory and real-time priority would affect other steps.
+    func limits(of work: RunWork) throws -> StepLimits {
+        let isLocal = if case .ownOrHost = network { true } else { false }
+        for ulimit in work.ulimits { try ulimit.check(mayRaise: isLocal) }
+        var limits = limits
+        limits.ulimits = work.ulimits
+        return limits
+    }
 }

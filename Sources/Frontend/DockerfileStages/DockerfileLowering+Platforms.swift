@@ -48,7 +48,7 @@ extension DockerfileLowering {
         }
         let advice = "; if the base has no programs, write FROM --platform=\(offered)"
         return StagePlatform(
-            programs: offered.os == requested.os ? offered : requested,
+            programs: offered.os == "linux" ? offered : requested,
             mismatch: StagingError(place: place, reason: mismatch + advice))
     }
 }

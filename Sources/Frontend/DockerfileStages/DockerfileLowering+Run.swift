@@ -29,6 +29,11 @@ extension DockerfileLowering {
                 mounts.append(mount)
             }
         }
+        if let size = recipe.image.docker?.resources.sharedMemoryBytes,
+            !run.mounts.contains(where: { $0.target == "/dev/shm" })
+        {
+            mounts.append(.tmpfs(target: "/dev/shm", byteCount: size, readOnly: false))
+        }
         var work = RunWork(
             arguments: arguments, environment: walk.scope.variables.entries, proxies: proxies(walk),
             workingDirectory: walk.scope.workingDirectory, user: walk.scope.config.user, mounts: mounts,
@@ -36,7 +41,9 @@ extension DockerfileLowering {
             hosts: recipe.image.hostLines, script: executable.map { Array($0.chompedContent.utf8) },
             scriptName: executable?.name)
         work.hostname = builtIns.hostname
-        return Made(work: .run(work), sources: sources, history: "RUN " + arguments.joined(separator: " "))
+        work.ulimits = recipe.image.docker?.resources.ulimits ?? []
+        let words = (recipe.image.docker == nil ? [] : walk.scope.historyWords) + arguments
+        return Made(work: .run(work), sources: sources, history: "RUN " + words.joined(separator: " "))
     }
 
     private func checkRun(_ run: RunInstruction, _ located: LocatedInstruction) throws(StagingError) {

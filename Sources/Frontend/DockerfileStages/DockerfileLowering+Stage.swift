@@ -22,8 +22,7 @@ extension DockerfileLowering {
         for located in instructions { try lower(located, &walk) }
         try finish(stage, &walk)
         finished[index] = FinishedStage(
-            platform: walk.platform, last: walk.last, config: walk.scope.config, variables: walk.scope.variables,
-            pending: walk.pending)
+            platform: walk.platform, last: walk.last, scope: walk.scope, pending: walk.pending)
     }
 
     /// What is carried from instruction to instruction.
@@ -41,7 +40,7 @@ extension DockerfileLowering {
         var previous: StageIndex?
         var instructionCount = 0
         var hasStages = false
-        /// Changes of the configuration that come with the base: the first stage bears them.
+        /// Changes of the configuration from the base or an ARG, which the next stage applies.
         var pending: [ConfigChange]
 
         mutating func takePending() -> [ConfigChange] {
@@ -53,8 +52,6 @@ extension DockerfileLowering {
     /// Where a Dockerfile stage begins.
     private struct Start {
         let platform: StagePlatform
-        var config: ContainerConfig
-        var variables: EnvironmentList = []
         var pending: [ConfigChange] = []
         var last: StageIndex?
         let base: NameWord?
@@ -64,29 +61,27 @@ extension DockerfileLowering {
         let stage = recipe.dockerfile.stages[index]
         // An invalid `--platform` is an error also where it has no effect.
         _ = try requestedPlatform(of: stage)
+        let scope = try InstructionScope(of: index, in: self) { finished[$0]?.scope }
         let start: Start
         if let name = try baseName(of: index) {
             start = try from(image: name, stage)
         } else if case .stage(let other) = references.bases[index] {
             start = from(stage: other)
         } else {
-            start = fromScratch(references.baseNames[index])
+            start = fromScratch(references.baseNames[index], scope.config)
         }
-        let scope = InstructionScope(
-            config: start.config, inherited: start.variables, escape: recipe.dockerfile.directives.escape)
         let names = try StagedScope(
-            recipe: recipe, globals: stagedGlobals, baseEnvironment: start.config.environment)
+            recipe: recipe, globals: stagedGlobals, baseEnvironment: scope.config.environment)
         return Walk(
             index: index, image: imageName(of: index), platform: start.platform, scope: scope, names: names,
             last: start.last, base: start.base, pending: start.pending)
     }
 
     /// The usual PATH, and the root as the directory.
-    private func fromScratch(_ name: String) -> Start {
-        let config = InstructionScope.scratch
+    private func fromScratch(_ name: String, _ config: ContainerConfig) -> Start {
         let variables = config.environment.pairs.map { ConfigChange.environment(name: $0.name, value: $0.value) }
         return Start(
-            platform: StagePlatform(programs: recipe.platform), config: config,
+            platform: StagePlatform(programs: recipe.platform),
             pending: variables + [.workingDirectory(config.workingDirectory)], base: .text(name))
     }
 
@@ -94,14 +89,12 @@ extension DockerfileLowering {
     private mutating func from(image name: BaseName, _ stage: BuildStage) throws(StagingError) -> Start {
         let last = try baseStage(named: name, place: stage.location)
         var start = Start(
-            platform: try platform(on: name, stage), config: bases[name]?.config.config ?? ContainerConfig(),
-            last: last,
-            base: .text(references.baseNames[stage.index]))
-        if start.config.environment["PATH"] == nil {
-            start.config.environment["PATH"] = InstructionScope.defaultPath
+            platform: try platform(on: name, stage), last: last, base: .text(references.baseNames[stage.index]))
+        let config = bases[name]?.config.config ?? ContainerConfig()
+        if config.environment["PATH"] == nil {
             start.pending.append(.environment(name: "PATH", value: InstructionScope.defaultPath))
         }
-        if !start.config.onBuild.isEmpty { start.pending.append(.clearOnBuild) }
+        if !config.onBuild.isEmpty { start.pending.append(.clearOnBuild) }
         return start
     }
 
@@ -110,8 +103,7 @@ extension DockerfileLowering {
         let below = finished[index]
         var start = Start(
             platform: below?.platform ?? StagePlatform(programs: recipe.platform),
-            config: below?.config ?? ContainerConfig(),
-            variables: below?.variables ?? [], pending: below?.pending ?? [], last: below?.last,
+            pending: below?.pending ?? [], last: below?.last,
             base: below?.last.map(NameWord.imageName))
         let leavesTriggers = recipe.dockerfile.stages[index].instructions.contains {
             $0.instruction.keyword == .onbuild
@@ -141,9 +133,9 @@ extension DockerfileLowering {
                 work: .config, changes: walk.takePending(), rule: rule), &walk)
     }
 
-    /// A stage without instructions that make one: what its base brought has to be borne by somebody.
+    /// Adds a step for the target's pending changes, where no instruction has taken them.
     private mutating func finish(_ stage: BuildStage, _ walk: inout Walk) throws {
-        guard !walk.hasStages else { return }
+        guard !walk.hasStages || !walk.pending.isEmpty else { return }
         guard !recipe.image.staged else {
             throw StagingError(
                 place: stage.location.description,
@@ -166,7 +158,13 @@ extension DockerfileLowering {
 
     private mutating func lower(_ located: LocatedInstruction, _ walk: inout Walk) throws {
         let names = recipe.image.staged ? try walk.names.inputs(of: located, self) : []
-        if case .arg(let arg) = located.instruction { return try declare(arg, located.location, &walk.scope) }
+        if case .arg(let arg) = located.instruction {
+            let declared = try walk.scope.declare(
+                arg, at: located.location, given: recipe.givenArguments, globals: globals)
+            let line = declared.reduce("ARG") { $0 + " " + $1.key + ($1.value.map { "=" + $0 } ?? "") }
+            if recipe.image.docker != nil { walk.pending.append(.history(createdBy: line, isEmptyLayer: true)) }
+            return
+        }
         let expanded: Instruction
         do {
             expanded = try located.expanded(with: walk.scope.expander, walk.scope.environment).instruction
@@ -177,21 +175,5 @@ extension DockerfileLowering {
         made.isRevised = Revision.affects(expanded, user: walk.scope.config.user, hostname: builtIns.hostname)
         walk.instructionCount += 1
         try append(made, located, names, &walk)
-    }
-
-    func declare(
-        _ arg: ArgInstruction, _ location: SourceLocation, _ scope: inout InstructionScope
-    ) throws(StagingError) {
-        let given = recipe.givenArguments
-        for argument in arg.arguments {
-            if let value = given[argument.key] {
-                scope.declare(argument.key, value)
-            } else if let value = argument.value {
-                let expanded = try scope.expander.expand(value, scope.environment, at: location)
-                scope.declare(argument.key, expanded)
-            } else if let value = globals.values[argument.key] {
-                scope.declare(argument.key, value)
-            }
-        }
     }
 }

@@ -40,9 +40,7 @@ package struct DockerfileLowering {
         let platform: StagePlatform
         /// Nil for a stage that is nothing but scratch.
         let last: StageIndex?
-        let config: ContainerConfig
-        /// Of its steps, with the build arguments: a stage on top of it goes on with them.
-        let variables: EnvironmentList
+        let scope: InstructionScope
         /// Changes that no stage bears yet.
         let pending: [ConfigChange]
     }

@@ -6,12 +6,14 @@ import Stages
 /// The state while a Dockerfile stage is walked from its base to its end.
 struct InstructionScope {
     /// The image's configuration so far: environment, user, shell and working directory.
-    private(set) var config: ContainerConfig
+    private(set) var config = ContainerConfig()
     /// Variables for RUN, in the order of their last setting: the image's environment, and the build arguments declared
     /// so far.
     private(set) var variables: EnvironmentList = []
     /// The same by name, for expansion.
     private(set) var environment: [String: String] = [:]
+    /// The names of all ARGs so far, with or without a value, numbered in their order.
+    private(set) var declared: [String: Int] = [:]
     /// A CMD was set in this stage: a later ENTRYPOINT keeps it.
     var hasCommand = false
     let expander: Expander
@@ -19,24 +21,53 @@ struct InstructionScope {
     static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
     private static let defaultShell = ["/bin/sh", "-c"]
 
-    /// `inherited` holds the variables of the stage that this one is built on, its build arguments too. The image's own
-    /// environment is set once more: an argument of the base doesn't hide it here.
-    init(config: ContainerConfig, inherited: EnvironmentList, escape: EscapeToken) {
-        self.config = config
-        expander = Expander(escape: escape)
+    /// At the start of a stage. On another stage it has that one's build arguments, but the image's own environment is set
+    /// once more: an argument of the base doesn't hide it here.
+    ///
+    /// - Parameter earlier: gives the scope at the end of an earlier stage.
+    init(of index: Int, in lowering: DockerfileLowering, earlier: (Int) -> InstructionScope?) throws(StagingError) {
+        expander = Expander(escape: lowering.recipe.dockerfile.directives.escape)
+        var inherited: EnvironmentList = []
+        switch lowering.references.bases[index] {
+        case .scratch:
+            // As in BuildKit, Windows sets its own PATH.
+            if lowering.recipe.platform.os != "windows" { config.environment["PATH"] = Self.defaultPath }
+            config.workingDirectory = "/"
+        case .image:
+            config = try lowering.baseName(of: index).flatMap { lowering.bases[$0] }?.config.config ?? config
+            if config.environment["PATH"] == nil { config.environment["PATH"] = Self.defaultPath }
+        case .stage(let parent):
+            if let scope = earlier(parent) {
+                (config, inherited, declared) = (scope.config, scope.variables, scope.declared)
+            }
+        }
         for (name, value) in inherited.pairs + config.environment.pairs { declare(name, value) }
     }
 
-    /// What a stage on nothing starts with.
-    static var scratch: ContainerConfig {
-        var config = ContainerConfig()
-        config.environment["PATH"] = defaultPath
-        config.workingDirectory = "/"
-        return config
+    /// ARG. Gives its arguments with their values.
+    @discardableResult
+    mutating func declare(
+        _ arg: ArgInstruction, at location: SourceLocation, given: [String: String], globals: GlobalArguments
+    ) throws(StagingError) -> [BuildArgument] {
+        try arg.arguments.map { argument throws(StagingError) in
+            var value = given[argument.key]
+            if value == nil, let written = argument.value {
+                value = try expander.expand(written, environment, at: location)
+            }
+            value = value ?? globals.values[argument.key]
+            if let value { declare(argument.key, value) }
+            if declared[argument.key] == nil { declared[argument.key] = declared.count }
+            return BuildArgument(key: argument.key, value: value)
+        }
     }
 
-    /// ARG: for this build only.
-    mutating func declare(_ name: String, _ value: String) {
+    /// What BuildKit's history has in front of a RUN's command: `|2 A=1 B=2`.
+    var historyWords: [String] {
+        let names = declared.sorted { $0.value < $1.value }.map(\.key)
+        return names.isEmpty ? [] : ["|\(names.count)"] + names.map { "\($0)=\(environment[$0, default: ""])" }
+    }
+
+    private mutating func declare(_ name: String, _ value: String) {
         if environment.updateValue(value, forKey: name) != nil { variables[name] = nil }
         variables[name] = value
     }

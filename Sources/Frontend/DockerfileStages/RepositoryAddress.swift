@@ -36,7 +36,8 @@ package struct RepositoryAddress {
 
     /// The ids of the secrets that may log in to a repository; the first that is given counts.
     package static func tokenSecrets(of address: String) -> [String] {
-        RemoteText.webHost(address).map { ["GIT_AUTH_TOKEN.\($0)", "GIT_AUTH_TOKEN"] } ?? []
+        let names = [RepositorySource.headerSecret, "GIT_AUTH_TOKEN"]
+        return RemoteText.webHost(address).map { host in names.map { "\($0).\(host)" } + names } ?? []
     }
 
     private func source(url: String) throws(StagingError) -> RepositorySource {

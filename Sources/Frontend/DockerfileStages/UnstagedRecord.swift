@@ -53,7 +53,8 @@ package struct UnstagedRecord {
             stage.instructions.contains { readsByVariable($0) || Revision.needsScope($0.instruction) }
         }
         for (index, instructions) in stages {
-            try record.hash(stage: index, instructions, needsVariables ? record.scope(of: index) : nil)
+            let scope = try needsVariables ? InstructionScope(of: index, in: lowering) { record.scopes[$0] } : nil
+            try record.hash(stage: index, instructions, scope)
         }
         return (record.hashes[lowering.references.target] ?? unknown, record.isRevised)
     }
@@ -67,21 +68,6 @@ package struct UnstagedRecord {
             default: []
             }
         return texts.contains { $0.utf8.contains(UInt8(ascii: "$")) }
-    }
-
-    /// The variables that a Dockerfile stage starts with, as lowering has them.
-    private func scope(of index: Int) throws -> InstructionScope {
-        var config = ContainerConfig()
-        var inherited: EnvironmentList = []
-        switch lowering.references.bases[index] {
-        case .scratch: config = InstructionScope.scratch
-        case .image:
-            config = try lowering.baseName(of: index).flatMap { lowering.bases[$0] }?.config.config ?? config
-            if config.environment["PATH"] == nil { config.environment["PATH"] = InstructionScope.defaultPath }
-        case .stage(let parent):
-            if let scope = scopes[parent] { (config, inherited) = (scope.config, scope.variables) }
-        }
-        return InstructionScope(config: config, inherited: inherited, escape: recipe.dockerfile.directives.escape)
     }
 
     private mutating func hash(stage index: Int, _ instructions: [LocatedInstruction], _ start: InstructionScope?)
@@ -125,7 +111,7 @@ package struct UnstagedRecord {
     private func apply(_ located: LocatedInstruction, to scope: inout InstructionScope?) throws {
         guard var changed = scope.take() else { return }
         if case .arg(let arg) = located.instruction {
-            try lowering.declare(arg, located.location, &changed)
+            try changed.declare(arg, at: located.location, given: given, globals: lowering.globals)
         } else if case .env = located.instruction,
             case .env(let pairs) = try located.expanded(with: expander, changed.environment).instruction
         {

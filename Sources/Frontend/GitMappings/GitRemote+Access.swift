@@ -16,9 +16,9 @@ extension RemoteRevision {
 
 extension GitRemote {
     /// - Parameter secret: reads the password from its source.
-    package func credentials(secret: (Secret) throws -> [UInt8]) rethrows -> Git.BasicAuth? {
+    package func credentials(secret: (Secret) throws -> [UInt8]) rethrows -> HTTPLogin? {
         try basicAuth.map {
-            Git.BasicAuth(username: $0.username, password: String(decoding: try secret($0.password), as: UTF8.self))
+            HTTPLogin(username: $0.username, password: String(decoding: try secret($0.password), as: UTF8.self))
         }
     }
 }

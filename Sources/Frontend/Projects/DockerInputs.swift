@@ -1,5 +1,6 @@
 // What `weft docker build` gives an image beside what werf.yaml can.
 import Images
+package import Stages
 
 package struct DockerInputs: Sendable, Equatable {
     package enum NamedContext: Sendable, Equatable {
@@ -10,6 +11,15 @@ package struct DockerInputs: Sendable, Equatable {
         case link(String)
     }
 
+    /// `--shm-size` and `--ulimit`, for each RUN.
+    package struct Resources: Sendable, Equatable {
+        package var sharedMemoryBytes: Int64?
+        package var ulimits: [Ulimit] = []
+
+        package init() {}
+    }
+
+    package var resources = Resources()
     /// Mounts get these agents and no others.
     package var ssh: [SSHSource]
     /// Go into the image itself, so that an image on top of it inherits them.

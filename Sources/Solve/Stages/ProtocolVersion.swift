@@ -4,7 +4,7 @@
 /// (Upgrading.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 8
+    package static let current: UInt32 = 9
     /// The first that forwards SSH agents.
     package static let sshAgents: UInt32 = 4
     /// The first that records the writes to cache mounts, and moves them. No work requires it: the solver keeps a step from
@@ -24,6 +24,7 @@ package enum ProtocolVersion {
     private static func required(for work: StageWork) -> UInt32 {
         switch work {
         case .run(let run):
+            if !run.ulimits.isEmpty { return 9 }
             let hasGateway = run.hosts.contains { $0.hasSuffix(":" + RunWork.hostGateway) }
             return run.mounts.map(required).reduce(run.hostname != nil ? 5 : hasGateway ? 3 : 1, max)
         case .stapel(let stapel): return stapel.protocolVersion

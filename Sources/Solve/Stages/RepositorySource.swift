@@ -12,8 +12,10 @@ package struct RepositorySource: Hashable, Sendable {
     package var checksum = ""
     package var keepsGitDirectory = false
     package var takesSubmodules = true
-    /// The image's secret that holds a token for the host.
+    /// The image's secret that holds a token for the host, or a whole header.
     package var tokenSecret: String?
+
+    package static let headerSecret = "GIT_AUTH_HEADER"
 
     package init(url: String) { self.url = url }
 

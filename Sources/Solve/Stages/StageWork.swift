@@ -86,6 +86,8 @@ package struct RunWork: Sendable {
     package let scriptName: String?
     /// Nil for the default.
     package var hostname: String?
+    /// At most one for each resource.
+    package var ulimits: [Ulimit] = []
 
     package init(
         arguments: [String], environment: [String], proxies: [String] = [], workingDirectory: String, user: String,

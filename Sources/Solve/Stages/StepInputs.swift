@@ -45,7 +45,9 @@ struct StepInputs {
 
     private func inputs(of work: RunWork) throws -> [NameInput] {
         let hostname: [NameInput] = work.hostname.map { [.measured("hostname", $0)] } ?? []
-        return try work.mounts.flatMap(inputs) + hostname + [
+        let ulimits: [NameInput] = work.ulimits.map { .measured("ulimit", $0.description) }
+        let optional = try work.mounts.flatMap(inputs) + hostname + ulimits
+        return optional + [
             .measured("arguments", work.arguments), .measured("environment", work.environment),
             .measured("directory", work.workingDirectory), .measured("user", work.user),
             .measured("network", work.network.rawValue), .measured("hosts", work.hosts),

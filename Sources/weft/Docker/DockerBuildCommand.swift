@@ -53,7 +53,9 @@ struct DockerBuildCommand: AsyncParsableCommand {
         let choice = try ProgressChoice(progress: progress, quiet: quiet, environment: variables)
         var request = try input.values(context: context).request(on: Self.caller(variables))
         request.caches = caches.options
-        let outputs = try OutputPlan(output.values, platforms: DockerBuild.platforms(of: request))
+        var outputFlags = output.values
+        outputFlags.multiPlatform = request.argument("BUILDKIT_MULTI_PLATFORM")
+        let outputs = try OutputPlan(outputFlags, platforms: DockerBuild.platforms(of: request))
         for warning in outputs.warnings { Failure.note("Warning: " + warning) }
         let console = try Console(Self.logFlags(choice.style), isResult: false, showsCacheHits: true, unitName: "step")
         // Without a network, BuildEnvironment would take that of WERF_BACKEND_NETWORK.

@@ -47,6 +47,12 @@ struct DockerInputFlags: ParsableArguments {
             valueName: "name=source"))
     var buildContext: [String] = []
 
+    @Option(help: ArgumentHelp("Size of /dev/shm in RUN steps (default: 64m).", valueName: "size"))
+    var shmSize: String?
+
+    @Option(help: ArgumentHelp("Resource limit of RUN steps; may be repeated.", valueName: "name=soft[:hard]"))
+    var ulimit: [String] = []
+
     @Flag(help: "Run all steps again.")
     var noCache = false
 
@@ -61,6 +67,7 @@ struct DockerInputFlags: ParsableArguments {
         (flags.file, flags.buildArguments, flags.target, flags.platforms) = (file, buildArg, target, platform)
         (flags.secrets, flags.ssh, flags.addHost, flags.network) = (secret, ssh, addHost, network)
         (flags.buildContexts, flags.noCache, flags.noCacheFilter) = (buildContext, noCache, noCacheFilter)
+        (flags.sharedMemory, flags.ulimits) = (shmSize, ulimit)
         return flags
     }
 }

@@ -60,9 +60,7 @@ struct ContextFetcher: Sendable {
         case .directory(let path): return .local(try Self.directory(path, called: "the build context"))
         case .caller: return .withCaller
         case .git(let address):
-            let keeps = request.arguments.first { $0.name == "BUILDKIT_CONTEXT_KEEP_GIT_DIR" }.flatMap {
-                goBool($0.value)
-            }
+            let keeps = request.argument("BUILDKIT_CONTEXT_KEEP_GIT_DIR").flatMap(goBool)
             return .fetched(
                 try await repository(
                     address, as: ContentSource.mainDirectory, keepsGitDirectory: keeps, place: "docker build"))
@@ -111,7 +109,7 @@ struct ContextFetcher: Sendable {
     private func repository(_ address: String, as name: String, keepsGitDirectory: Bool?, place: String) async throws
         -> FetchedContext
     {
-        let source = try RepositoryAddress.source(
+        var source = try RepositoryAddress.source(
             address, checksum: nil,
             keepsGitDirectory: keepsGitDirectory, secrets: request.secrets, place: place, subject: "the git URL")
         try caller?.checkFetch(of: source.url)
@@ -119,6 +117,7 @@ struct ContextFetcher: Sendable {
             .bytes(environment: variables)
         for id in RepositoryAddress.tokenSecrets(of: address) where token == nil {
             token = try await caller?.secret(id)
+            if token != nil { source.tokenSecret = id }
         }
         let context = try await repositories.open(source, token: token, hashes: openHashes())
         facts.note(

@@ -165,6 +165,7 @@ package struct DockerBuild {
         }
         image.docker = DockerInputs(contexts: contexts, ssh: request.ssh)
         image.docker?.labels = request.labels
+        image.docker?.resources = request.resources
         return image
     }
 

@@ -4,6 +4,7 @@ import DockerFlags
 import DockerOutputs
 import FoundationEssentials
 import Projects
+import Stages
 import SystemPackage
 
 extension FactCollector {
@@ -37,6 +38,9 @@ extension FactCollector {
         }
         options["target"] = request.target
         options["force-network-mode"] = request.network
+        options["shm-size"] = request.resources.sharedMemoryBytes.map { String($0) }
+        let ulimits = request.resources.ulimits.map(\.description)
+        if !ulimits.isEmpty { options["ulimit"] = ulimits.joined(separator: ",") }
         if !request.addHost.isEmpty { options["add-hosts"] = request.addHost.joined(separator: ",") }
         if request.noCache || !request.noCacheFilter.isEmpty {
             options["no-cache"] = request.noCacheFilter.joined(separator: ",")

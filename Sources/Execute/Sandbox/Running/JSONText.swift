@@ -4,6 +4,7 @@
 enum JSON: Sendable, ExpressibleByStringLiteral, ExpressibleByBooleanLiteral, ExpressibleByIntegerLiteral {
     case text(String)
     case number(Int64)
+    case unsigned(UInt64)
     case bool(Bool)
     case list([JSON])
     case object([(String, JSON)])
@@ -25,6 +26,7 @@ enum JSON: Sendable, ExpressibleByStringLiteral, ExpressibleByBooleanLiteral, Ex
         switch self {
         case .text(let text): Self.write(text, to: &bytes)
         case .number(let number): bytes += Array(String(number).utf8)
+        case .unsigned(let number): bytes += Array(String(number).utf8)
         case .bool(let value): bytes += Array((value ? "true" : "false").utf8)
         case .list(let values):
             bytes.append(UInt8(ascii: "["))

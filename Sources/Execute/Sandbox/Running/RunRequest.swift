@@ -1,6 +1,7 @@
 // What a step runs, and what came of it.
 package import Images
 package import Linux
+package import Stages
 package import SystemPackage
 
 /// One process in a container over a rootfs that is already mounted.
@@ -139,6 +140,7 @@ package struct StepLimits: Sendable {
     package var time: Duration?
     /// What it shares with others, if it has a limit of memory itself; made for the same state root.
     package var within: StepsGroup?
+    package var ulimits: [Ulimit] = []
     /// Measures a step that has a limit of memory.
     package var meter: MemoryMeter?
 

@@ -87,7 +87,7 @@ extension Runtime {
             compiledFilter: filters.text(devices: filtersDevices),
             users: request.userMap,
             userNamespace: request.userNamespace.map { "/proc/\(getpid())/fd/\($0.handle.raw)" })
-        spec.isRootless = Rootless.isActive
+        (spec.isRootless, spec.ulimits) = (Rootless.isActive, request.limits.ulimits)
         spec.terminalSize = request.terminal?.size
         if !filtersDevices { try Overlay.disableDevices(request.rootfs) }
         spec.mounts = try StepMounts.prepare(request, root: root, files: &files, stubs: &stubs)

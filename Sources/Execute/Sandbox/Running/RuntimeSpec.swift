@@ -1,5 +1,6 @@
 // The runtime's config.json for a step: a stranger on the host, with Docker's default restrictions.
 // Source: OCI runtime-spec 1.0.2 and Docker's defaults as BuildKit applies them.
+import Stages
 
 /// Everything that goes into config.json.
 struct RuntimeSpec {
@@ -37,6 +38,7 @@ struct RuntimeSpec {
     /// The step gets no cgroup, and in the host's network the host's /sys: a user namespace mounts only the sysfs of a
     /// network of its own.
     var isRootless = false
+    var ulimits: [Ulimit] = []
     var terminalSize: StepTerminal.Size?
 
     /// When memory runs out, the kernel kills a step before its runtime, weft or the host's services. The maximum, because a
@@ -133,7 +135,17 @@ struct RuntimeSpec {
                 ),
                 // As in BuildKit: images of users that are not root have sudo.
                 ("noNewPrivileges", false),
-            ] + consoleSize)
+            ] + consoleSize + rlimits)
+    }
+
+    private var rlimits: [(String, JSON)] {
+        let entries = ulimits.map {
+            JSON.object([
+                ("type", .text("RLIMIT_" + $0.name.uppercased())), ("soft", .unsigned($0.soft)),
+                ("hard", .unsigned($0.hard)),
+            ])
+        }
+        return entries.isEmpty ? [] : [("rlimits", .list(entries))]
     }
 
     private var consoleSize: [(String, JSON)] {

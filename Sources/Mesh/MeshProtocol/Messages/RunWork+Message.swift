@@ -16,6 +16,7 @@ extension RunWork: Message {
         fields.texts(10, proxies)
         fields.flag(11, wantsHostNetwork)
         fields.text(12, present: hostname)
+        fields.texts(13, ulimits.map(\.description))
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -34,7 +35,12 @@ extension RunWork: Message {
             wantsHostNetwork: try fields.flag(11, "wantsHostNetwork"), hosts: hosts,
             script: script, scriptName: scriptName)
         hostname = try fields.optionalText(12, "hostname")
-        // They are in no name: nothing else may come by that way.
+        let limits = try fields.texts(13, "ulimits")
+        ulimits = limits.compactMap(Ulimit.init)
+        guard Set(ulimits.map(\.resource)).count == limits.count else {
+            throw MessageError("ulimits", .invalid("include one that is malformed or repeated"))
+        }
+        // Proxies are in no cache key, so no other variable may be among them.
         guard proxies.allSatisfy(Self.isProxy) else {
             throw MessageError("proxies", .invalid("include a variable that is not a proxy setting"))
         }

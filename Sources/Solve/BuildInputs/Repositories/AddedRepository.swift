@@ -17,7 +17,10 @@ struct AddedRepository {
         let reference = source.reference
         let revision: RemoteRevision =
             reference.isEmpty ? .defaultBranch : ObjectID(reference) != nil ? .commit(reference) : .reference(reference)
-        let auth = token.map { BasicAuth(username: "x-access-token", password: String(decoding: $0, as: UTF8.self)) }
+        let isHeader = source.tokenSecret?.hasPrefix(RepositorySource.headerSecret) == true
+        let auth = token.map { String(decoding: $0, as: UTF8.self) }.map {
+            isHeader ? HTTPLogin(header: $0) : HTTPLogin(token: $0)
+        }
         (self.source, self.subject) = (source, subject)
         repository = try remotes.open(RemoteURL(source.url), at: revision, auth: auth)
         try verifyChecksum()
@@ -26,7 +29,7 @@ struct AddedRepository {
     private var title: String { "\(RemoteURL(source.url)) at \(repository.head)" }
 
     private func isNamed(_ reference: Repository.Reference) -> Bool {
-        ["", "refs/heads/", "refs/tags/"].contains { $0 + source.reference == reference.name }
+        ["", "refs/", "refs/heads/", "refs/tags/"].contains { $0 + source.reference == reference.name }
     }
 
     private func verifyChecksum() throws {
