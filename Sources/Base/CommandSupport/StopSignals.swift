@@ -71,6 +71,14 @@ package final class StopSignals: @unchecked Sendable {
         }
         if isStopped { stop() }
     }
+
+    /// Runs `work` in a task that a stop cancels.
+    package func cancelling<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value) async throws -> Value
+    {
+        let task = Task { try await work() }
+        call { task.cancel() }
+        return try await task.value
+    }
 }
 
 /// SIGHUP, once for all that come before somebody looks.

@@ -9,6 +9,12 @@ extension BuildOutcome {
         guard let failure else { return }
         for image in images {
             for stage in image.stages where failure.contains(stage.title.place + ":") {
+                let excluded = inputs.excludedSources(of: stage.work, image: image.number)
+                if let source = excluded.first(where: { failure.contains($0 + "\" not found") }) {
+                    self.failure =
+                        failure + "\n.dockerignore excludes \(source): remove its pattern, or add the line !\(source)"
+                    return
+                }
                 guard let missing = try? inputs.missingSources(of: stage.work, image: image.number),
                     let hint = inputs.ignoredSourceHint(missing, image: image.number)
                 else { continue }

@@ -48,7 +48,7 @@ package struct BuildSession {
     /// Builds the images that `patterns` select and everything that they need.
     func build(_ patterns: [String], delivering deliver: BuildDelivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
-        try refuseDigestsOfLocalImages(reading.images.map(\.image))
+        if environment.repos.isLocal { try reading.images.refuseImageDigests() }
         try reading.sources.check()
         try flags.introspection.check(reading.images.map(\.image))
         if !environment.repos.isLocal { try waitOutOutages(of: environment.repos.repository()) }
@@ -93,7 +93,9 @@ package struct BuildSession {
     func plan(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
         let (reading, mode) = (try read(patterns), BuildRequest.Mode.plan(expandsAll: expandsAll))
         let outcome = try await withBackend(reading, mode) { backend in
-            try await coordinator(reading, mode, on: backend, durations: [], report: environment.report).run()
+            let plan = try coordinator(reading, mode, on: backend, durations: [], report: environment.report)
+            if !opened.project.hasRepo { environment.signals.call { plan.stop(.user) } }
+            return await plan.run()
         }
         return (reading, outcome)
     }
@@ -182,19 +184,5 @@ package struct BuildSession {
         (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
         (world.terminal, world.remoteCaches) = (terminal, backend.caches.lookups)
         return Coordinator(request, world: world, isVerified: backend.isVerified)
-    }
-
-    /// A manifest digest exists in a registry only.
-    private func refuseDigestsOfLocalImages(_ images: [ProjectImage]) throws {
-        guard environment.repos.isLocal else { return }
-        for image in images {
-            let arguments = image.dockerfile?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetBuildArg) }
-            let variables = image.stapel?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetEnv) }
-            for (type, target) in arguments ?? variables ?? [] where type == .imageDigest {
-                throw UsageError(
-                    "\(image.location): \(target) of image \(image.displayName) is an ImageDigest, which "
-                        + "requires a registry: use --repo, or another type")
-            }
-        }
     }
 }

@@ -22,6 +22,19 @@ extension [ImageRequest] {
     func platforms(builtOn build: Platform) -> [ImagePlatforms] {
         map { ImagePlatforms(target: $0.target.platform, build: build, isExplicit: $0.target.isPlatformExplicit) }
     }
+
+    /// For a local repo: a manifest digest exists in a registry only.
+    func refuseImageDigests() throws {
+        for image in map(\.image) {
+            let arguments = image.dockerfile?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetBuildArg) }
+            let variables = image.stapel?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetEnv) }
+            for (type, target) in arguments ?? variables ?? [] where type == .imageDigest {
+                throw UsageError(
+                    "\(image.location): \(target) of image \(image.displayName) is an ImageDigest, which "
+                        + "requires a registry: use --repo, or another type")
+            }
+        }
+    }
 }
 
 extension OpenedProject {

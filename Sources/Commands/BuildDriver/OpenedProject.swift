@@ -1,6 +1,7 @@
 // A project as a command finds it: its images, the files that count, and its git part if it has one.
 import BuildInputs
 import CommandSupport
+import DockerfileFrontend
 import FileTrees
 import Git
 import Images

@@ -3,6 +3,7 @@ import BlobStore
 package import BuildDriver
 import CommandSupport
 import GRPC
+import HTTPMessages
 import Logging
 import MeshAccess
 import NodeDaemon
@@ -15,6 +16,8 @@ package struct ControlServer: Sendable {
     /// Between two readings of the TLS files.
     private static let reloadInterval = Duration.seconds(30)
 
+    /// `RUN --network=host` fails unless the caller has allowed it.
+    package var requiresEntitlements = false
     private let evictor: StoreEvictor
     private let options: ServerOptions
     private let environment: BuildEnvironment
@@ -43,7 +46,7 @@ package struct ControlServer: Sendable {
         switch options {
         case .socket(let path):
             let owner = CallerRights(name: "owner", isConfined: false, fetches: .any)
-            let service = GRPCService(ControlService(BuildServer(environment)) { _ in owner })
+            let service = service { _ in owner }
             await serve(
                 try await Listener.bind(socket: path, service: service, limits: .grpc, logger: environment.host.logger),
                 ready)
@@ -57,12 +60,16 @@ package struct ControlServer: Sendable {
         }
     }
 
+    private func service(admit: @escaping @Sendable (Caller) throws -> CallerRights) -> GRPCService {
+        GRPCService(ControlService(BuildServer(environment), requiresEntitlements: requiresEntitlements, admit: admit))
+    }
+
     private func serve(_ network: ServerOptions.Network, _ mesh: MeshClient, _ ready: (String) -> Void) async throws {
         let gate = CallerGate(network, mesh: mesh)
         let tls = try CurrentTLSContext(try gate.tlsSettings())
         let listener = try await Listener.bind(
             address: network.host, port: network.port, tls: tls,
-            service: GRPCService(ControlService(BuildServer(environment), admit: gate.admit)),
+            service: service(admit: gate.admit),
             limits: .grpc, logger: environment.host.logger)
         async let _: Void = reload(tls, from: gate, mesh)
         await serve(listener, ready)

@@ -26,12 +26,14 @@ final class ControlService: GRPCHandler {
     private let worker: WorkerInfo
     private let contexts: ContextCache
     private let server: BuildServer
+    private let requiresEntitlements: Bool
     private let builds = Rendezvous<Key, ServedBuild>()
     private let sessions = Rendezvous<Key, ClientSession>()
 
     /// - Parameter admit: asked at each call.
-    init(_ server: BuildServer, admit: @escaping @Sendable (Caller) throws -> CallerRights) {
-        (self.server, self.admit) = (server, admit)
+    init(_ server: BuildServer, requiresEntitlements: Bool, admit: @escaping @Sendable (Caller) throws -> CallerRights)
+    {
+        (self.server, self.admit, self.requiresEntitlements) = (server, admit, requiresEntitlements)
         let support = HostPlatforms.detect()
         worker = WorkerInfo(platforms: [support.host] + support.alsoNative + support.emulated)
         contexts = ContextCache(storage: StoredPacks(store: server.host.store))
@@ -54,8 +56,8 @@ final class ControlService: GRPCHandler {
         case Self.gateway + "Ping": try await call.stream.send(Capabilities.pongResponse(worker))
         case Self.gateway + "Solve":
             let (request, ref) = (try await call.stream.receive(GatewaySolve.self), Self.ref(of: call))
-            try await build(ref, of: rights).start(request) { builds[Key(caller: rights.name, id: $0)] }
-            try await call.stream.send(ResultLink.solveResponse(ref: ref))
+            let response = try await build(ref, of: rights).answer(request) { builds[Key(caller: rights.name, id: $0)] }
+            try await call.stream.send(response)
         case Self.gateway + "Evaluate":
             try await build(Self.ref(of: call), of: rights).evaluate()
             try await call.stream.send([])
@@ -121,7 +123,8 @@ final class ControlService: GRPCHandler {
     private func solve(_ call: GRPCCall, _ rights: CallerRights) async throws {
         let request = try await call.stream.receive(ControlSolve.self)
         let build = ServedBuild(request)
-        let host = ServedBuild.Host(server: server, rights: rights) { [sessions] id in
+        let host = ServedBuild.Host(server: server, rights: rights, requiresEntitlements: requiresEntitlements) {
+            [sessions] id in
             try await Self.arrived(Key(caller: rights.name, id: id), in: sessions, "session")
         }
         try await Self.holding(

@@ -10,7 +10,6 @@ import Stages
 package struct FrontendRequest: Sendable {
     private static let optionsMax = 100_000
     private static let refused = [
-        "requestid": "--call and --check",
         "contextsubdir": "the option contextsubdir", "hostname": "the option hostname",
     ]
     private static let ignored: Set = [
@@ -21,16 +20,18 @@ package struct FrontendRequest: Sendable {
         "filename", "target", "platform", "no-cache", "add-hosts", "force-network-mode", "context", "contextkey",
         "dockerfilekey", "multi-platform", "image-resolve-mode", "frontend.caps", "source", "cmdline", "cache-from",
         "cache-imports", "build-arg", "label", "attest", "vcs", "local-sessionid", "sharedkey", "input-metadata",
-        "input", "shm-size", "ulimit",
+        "input", "requestid", "shm-size", "ulimit",
     ]
 
     package private(set) var build: DockerBuildRequest
+    package let call: BuildCall?
     package let options: [String: String]
     package private(set) var warnings: [String] = []
 
     package init(_ solve: GatewaySolve, platform: Platform) throws {
         try Self.check(solve)
         options = solve.options
+        call = try options["requestid"].map { try BuildCall(named: String($0.trimmingPrefix("frontend."))) }
         let host = CallerHost(environment: [:], workingDirectory: "/", platform: platform) { _ in false }
         var flags = RequestFlags(context: "-")
         flags.buildArguments = Self.group("build-arg", of: options).map { "\($0)=\($1)" }
@@ -66,10 +67,8 @@ package struct FrontendRequest: Sendable {
         options["dockerfilekey"] ?? (options["context", default: ""].isEmpty ? "dockerfile" : nil)
     }
 
-    /// Refuses the frontend of a `# syntax=` line unless it is Docker's own, which weft implements. A mirror's prefix is allowed.
     package static func check(syntax: String, place: String) throws {
-        let path = (try? ImageReference(String(syntax.prefix { !$0.isWhitespace })))?.repository.path ?? ""
-        if ["/docker/dockerfile", "/docker/dockerfile-upstream"].contains(where: ("/" + path).hasSuffix) { return }
+        if Directives.isStandard(syntax: syntax) { return }
         throw UsageError(
             "\(place): weft does not support the frontend \(syntax). It builds Dockerfiles itself: use docker/dockerfile, "
                 + "or a BuildKit builder for this image")

@@ -16,6 +16,7 @@ final class ServedBuild: Sendable {
     struct Host: Sendable {
         let server: BuildServer
         let rights: CallerRights
+        let requiresEntitlements: Bool
         let findSession: @Sendable (_ id: String) async throws -> ClientSession
     }
 
@@ -41,8 +42,17 @@ final class ServedBuild: Sendable {
 
     // MARK: Gateway calls
 
-    /// Returns at once, as BuildKit does: bake starts a target only when those that it links to have answered.
-    func start(_ call: GatewaySolve, linked: (_ ref: String) -> ServedBuild?) throws {
+    /// The gateway's `SolveResponse`. For a build it comes at once, as in BuildKit: bake starts a target only when those that
+    /// it links to have answered.
+    func answer(_ call: GatewaySolve, linked: (_ ref: String) -> ServedBuild?) async throws -> [UInt8] {
+        try start(call, linked: linked)
+        guard plan.current??.request.call != nil, case .answered(_, let answer) = try await evaluate() else {
+            return ResultLink.solveResponse(ref: solve.ref)
+        }
+        return ResultLink.solveResponse(ref: solve.ref, metadata: answer.metadata)
+    }
+
+    private func start(_ call: GatewaySolve, linked: (_ ref: String) -> ServedBuild?) throws {
         // The calls that read its result tell what the client wants.
         if solve.isInternal, call.hasDefinition, solve.frontend.name.isEmpty, !solve.frontend.hasDefinition { return }
         guard !solve.hasPolicy, !call.hasPolicy, !solve.usesProxyNetwork else { throw UsageError(Refusal.policy) }
@@ -61,9 +71,12 @@ final class ServedBuild: Sendable {
 
     private var isStarted: Bool { plan.current != nil }
 
-    func evaluate() async throws {
+    @discardableResult
+    func evaluate() async throws -> SharedResult.Value {
         guard isStarted else { throw UsageError(Refusal.rawLLB) }
-        if case .failed(let status) = try await image.value() { throw status }
+        let value = try await image.value()
+        if case .failed(let status) = value { throw status }
+        return value
     }
 
     /// The error for a call that reads a file of a result. It also fails the client's internal build: bake takes any error of
@@ -134,7 +147,7 @@ final class ServedBuild: Sendable {
             let access = BuildServer.Caller(
                 credentials: session.credentials, isConfined: caller.isConfined, stop: stop, report: progress.note)
             let response = try await host.server.run(for: access) {
-                try await build(plan.request, for: caller, outputs, environment: $0)
+                try await build(plan.request, for: caller, outputs, on: host, environment: $0)
             }
             return response.merging(caller.cacheResponse) { $1 }
         } catch {
@@ -147,12 +160,20 @@ final class ServedBuild: Sendable {
 
     /// The outputs are written while the build still holds its layers on the nodes.
     private func build(
-        _ request: FrontendRequest, for caller: SessionCaller, _ outputs: OutputPlan, environment: BuildEnvironment
+        _ request: FrontendRequest, for caller: SessionCaller, _ outputs: OutputPlan, on host: Host,
+        environment: BuildEnvironment
     ) async throws -> [String: String] {
         var wanted = request.build
         wanted.caches = CacheOptions(clientImports: solve.caches.imports, exports: solve.caches.exports)
+        wanted.hostNetwork = solve.allowsHostNetwork ? .allowed : host.requiresEntitlements ? .refused : .warned
         let build = DockerBuild(
             wanted, named: outputs.displayName, for: caller, facts: caller.facts, environment: environment)
+        if let call = request.call {
+            let answer = try await build.answer(call)
+            try await image.offer(.answered(call, answer)) {}
+            if let failure = try await returned.value() { throw failure }
+            return answer.metadata
+        }
         return try await build.run(pushingTo: outputs.pushRepositories) { [self] images, date, export in
             let facts = caller.facts.finished
             try await image.offer(
@@ -171,5 +192,15 @@ final class ServedBuild: Sendable {
                 return written.response
             }
         }
+    }
+}
+
+extension CallAnswer {
+    fileprivate var metadata: [String: String] {
+        [
+            "result.json": json, "result.txt": lines.map { $0 + "\n" }.joined(),
+            "result.statuscode": hasFindings ? "1" : "0",
+            "version": "1.0.0",
+        ]
     }
 }

@@ -6,11 +6,13 @@ import CommandSupport
 import Digests
 import DockerFlags
 import DockerOutputs
+import DockerfileStages
 import Dockerfiles
 import Git
 import GoCompat
 import Images
 import RemoteCaching
+import Reports
 import Stages
 import Synchronization
 import SystemPackage
@@ -35,9 +37,9 @@ final class SessionCaller: BuildCaller, OutputClient {
     private let askedLinks = Mutex<Set<[String]>>([])
     private let progress: ProgressStream
     let facts: FactCollector
-    private let source = Mutex<SourceExcerpt?>(nil)
-    /// `DOCKERFILE.dockerignore`, which goes before the main context's own.
-    private let ownIgnore = Mutex<IgnorePatterns?>(nil)
+    private let source = Mutex<DockerfileSource?>(nil)
+    /// `DOCKERFILE.dockerignore`, or else the main context's own once that is read.
+    private let mainIgnore = Mutex<IgnorePatterns?>(nil)
     private let cacheIndex = Mutex<Descriptor?>(nil)
 
     /// - Parameter links: by the names of `FrontendRequest.links`.
@@ -56,7 +58,7 @@ final class SessionCaller: BuildCaller, OutputClient {
     var name: String { rights.name }
     var isConfined: Bool { rights.isConfined }
     /// Nil until the Dockerfile is known.
-    var excerpt: SourceExcerpt? { source.withLock { $0 } }
+    var excerpt: DockerfileSource? { source.withLock { $0 } }
 
     /// bake serves a directory that several targets use in a session of its own.
     private func session(of directory: String) async throws -> ClientSession {
@@ -72,20 +74,20 @@ final class SessionCaller: BuildCaller, OutputClient {
         let name = request.build.dockerfile ?? "Dockerfile"
         let spellings = name == "Dockerfile" ? [name, "dockerfile"] : [name]
         return try await progress.showing("[internal] load build definition from \(name)") {
-            let files = try await session(of: directory).files(spellings + [name + Self.ignoreName], in: directory)
+            let files = try await files(spellings + [name + Self.ignoreName], in: directory)
             guard let bytes = spellings.lazy.compactMap({ files[$0] }).first else {
                 throw UsageError("the Dockerfile \(name) was not found: name it with --file")
             }
             let ignore = try files[name + Self.ignoreName].map {
                 try IgnorePatterns.parse($0, name: name + Self.ignoreName)
             }
-            ownIgnore.withLock { $0 = ignore }
+            mainIgnore.withLock { $0 = ignore }
             return (name, bytes)
         }
     }
 
     func check(dockerfile: [UInt8], named name: String) throws {
-        source.withLock { $0 = SourceExcerpt(name: name, bytes: dockerfile) }
+        source.withLock { $0 = DockerfileSource(name: name, bytes: dockerfile) }
         // BUILDKIT_SYNTAX goes before the file's own line.
         guard request.options["source"] == nil, let syntax = Directives(atTopOf: dockerfile).syntax else { return }
         try FrontendRequest.check(syntax: syntax, place: name)
@@ -103,6 +105,25 @@ final class SessionCaller: BuildCaller, OutputClient {
         }
     }
 
+    private func files(_ names: [String], in directory: String) async throws -> [String: [UInt8]] {
+        try await session(of: directory).files(names, in: directory) { [progress] name in
+            if name.hasSuffix(Self.ignoreName) { progress.note(.warning(IgnorePatterns.warning(ofDeadLink: name))) }
+        }
+    }
+
+    func ignorePatterns() async throws -> IgnorePatterns {
+        if let known = mainIgnore.withLock({ $0 }) { return known }
+        guard case .caller(let directory) = request.build.context else { return IgnorePatterns() }
+        let patterns = try await ignorePatterns(in: directory)
+        mainIgnore.withLock { $0 = patterns }
+        return patterns
+    }
+
+    private func ignorePatterns(in directory: String) async throws -> IgnorePatterns {
+        try await IgnorePatterns.parse(
+            files([Self.ignoreName], in: directory)[Self.ignoreName] ?? [], name: Self.ignoreName)
+    }
+
     func directory(_ name: String, sources: [String]) async throws -> DirectorySpec {
         let isMain = name == ContentSource.mainDirectory
         guard
@@ -112,15 +133,12 @@ final class SessionCaller: BuildCaller, OutputClient {
         let title = isMain ? "[internal] load build context" : "[context \(name)] load from client"
         return try await progress.showing(title) {
             let session = try await session(of: directory)
-            var ignore = isMain ? ownIgnore.withLock { $0 } : nil
-            if ignore == nil, let bytes = try await session.files([Self.ignoreName], in: directory)[Self.ignoreName] {
-                ignore = try IgnorePatterns.parse(bytes, name: Self.ignoreName)
-            }
+            let ignore = try await isMain ? ignorePatterns() : ignorePatterns(in: directory)
             let listing = try await session.context(
-                directory, sources: sources, ignore: ignore ?? IgnorePatterns(),
+                directory, sources: sources, ignore: ignore,
                 sharedKey: isMain ? nil : request.options["sharedkey:localdir:" + name]
             ) { [progress] in progress.transferred($0, in: title) }
-            return DirectorySpec(listing, ignore: ignore ?? IgnorePatterns())
+            return DirectorySpec(listing, ignore: ignore)
         }
     }
 
@@ -131,16 +149,29 @@ final class SessionCaller: BuildCaller, OutputClient {
         let isFirst = askedLinks.withLock { $0.insert([name, platform.description, target.description]).inserted }
         var value = try await isFirst ? link.value() : link.checkedValue()
         if isFirst, case .built(_, _, needsFetch: true) = value { value = try await link.checkedValue() }
-        switch value {
-        case .failed(let status): throw UsageError("a linked target failed: \(status)")
-        case .built(let images, let linked, _):
+        func choose(_ images: [FinishedImage]) throws -> FinishedImage {
             guard let image = images.first(where: { images.count == 1 || $0.platform == platform }) else {
                 throw UsageError("the linked target \(name) is not built for \(platform): add that to its platforms")
             }
+            return image
+        }
+        switch value {
+        case .failed(let status): throw UsageError("a linked target failed: \(status)")
+        case .answered(let call, let answer):
+            guard request.call == call else {
+                throw UsageError(
+                    "the linked target \(name) has another `call`, and is not built: give both targets the same")
+            }
+            if answer.images.isEmpty, let error = answer.error { throw UsageError("a linked target failed: \(error)") }
+            return try choose(answer.images)
+        case .built(let images, let linked, _):
+            let image = try choose(images)
             facts.note(linked.materials[image.platform] ?? [], target: target)
             return image
         }
     }
+
+    func report(_ findings: [CheckFinding]) { if let excerpt { progress.note(findings, in: excerpt) } }
 
     func secret(_ id: String) async throws -> [UInt8]? { try await session.secret(id) }
     func hasSSHAgent(_ id: String) async throws -> Bool { try await session.hasAgent(id) }

@@ -1,4 +1,6 @@
 // The result of a served build, for its own client and for the builds that link to it.
+import BuildDriver
+import DockerFlags
 import DockerOutputs
 import GRPC
 import Stages
@@ -11,6 +13,7 @@ final class SharedResult: Sendable {
     enum Value: Sendable {
         /// `needsFetch`: some layers are only in a remote cache of that build until it has checked them.
         case built([FinishedImage], BuildFacts, needsFetch: Bool = false)
+        case answered(BuildCall, CallAnswer)
         case failed(GRPCStatus)
     }
 

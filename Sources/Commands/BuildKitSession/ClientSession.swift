@@ -57,9 +57,13 @@ package final class ClientSession: Sendable {
     // MARK: Inputs
 
     /// Never from the cache. Names are literal, symlinks are followed inside the directory, missing names are absent.
-    package func files(_ names: [String], in directory: String) async throws -> [String: [UInt8]] {
+    ///
+    /// - Parameter onDeadLink: gets each name that is a link to nothing in the directory.
+    package func files(
+        _ names: [String], in directory: String, onDeadLink: @escaping @Sendable (String) -> Void = { _ in }
+    ) async throws -> [String: [UInt8]] {
         try await onThreads("read the client's directory \"\(directory)\"") {
-            try await NamedFiles.read(names, in: directory, over: self.channel)
+            try await NamedFiles.read(names, in: directory, over: self.channel, onDeadLink: onDeadLink)
         }
     }
 

@@ -6,21 +6,28 @@ import GoCompat
 enum NamedFiles {
     static let fileBytesMax = 64 << 20
 
-    static func read(_ names: [String], in directory: String, over channel: any GRPCChannel) async throws
+    static func read(
+        _ names: [String], in directory: String, over channel: any GRPCChannel,
+        onDeadLink: @escaping @Sendable (String) -> Void
+    ) async throws
         -> [String: [UInt8]]
     {
         try await SyncRequest(directory: directory, paths: FollowPaths(names, as: .literal)).untilComplete { request in
             try await channel.call(FileReceiver.method, metadata: request.metadata) { stream in
                 let receiver = try await FileReceiver(stream)
                 let list = request.tree(of: receiver.list)
-                let files = request.paths.widened(for: list) == nil ? try await read(names, of: list, receiver) : [:]
+                let files =
+                    request.paths.widened(for: list) == nil
+                    ? try await read(names, of: list, receiver, onDeadLink) : [:]
                 try await receiver.finish()
                 return (list, files)
             }
         }
     }
 
-    private static func read(_ names: [String], of list: ListedTree, _ receiver: FileReceiver) async throws
+    private static func read(
+        _ names: [String], of list: ListedTree, _ receiver: FileReceiver, _ onDeadLink: (String) -> Void
+    ) async throws
         -> [String: [UInt8]]
     {
         var (ids, needs) = ([String: Int](), SourceNeeds(list))
@@ -28,7 +35,10 @@ enum NamedFiles {
             guard let path = needs.add(path: name) else {
                 throw SessionError("\(name) leads through too many symbolic links. Check them for a loop.")
             }
-            guard let node = list.node(at: path) else { continue }
+            guard let node = list.node(at: path) else {
+                if list.linkTarget(at: PathBytes(name.utf8)) != nil { onDeadLink(name) }
+                continue
+            }
             guard case .file(let id) = node.kind else { throw SessionError("\(name) is not a regular file.") }
             ids[name] = id
         }

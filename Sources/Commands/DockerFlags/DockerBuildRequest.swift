@@ -29,6 +29,9 @@ package enum NamedContextAddress: Sendable, Equatable {
 }
 
 package struct DockerBuildRequest: Sendable, Equatable {
+    /// What happens to `RUN --network=host`.
+    package enum HostNetwork: Sendable { case allowed, warned, refused }
+
     package var context: ContextAddress
     /// `-f` as written; `-` is standard input.
     package var dockerfile: String?
@@ -48,6 +51,7 @@ package struct DockerBuildRequest: Sendable, Equatable {
     /// Keyed by the familiar form of the name, without `:latest`, as in buildx.
     package var namedContexts: [String: NamedContextAddress] = [:]
     package var resources = DockerInputs.Resources()
+    package var hostNetwork = HostNetwork.warned
     package var noCache = false
     /// Names of stages that are built without the cache.
     package var noCacheFilter: [String] = []

@@ -19,6 +19,8 @@ package enum DockerFlagTable {
         DockerFlag("--metadata-file", nil, .single), DockerFlag("--progress", nil, .single),
         DockerFlag("--quiet", "q", .boolean), DockerFlag("--shm-size", nil, .single),
         DockerFlag("--ulimit", nil, .list),
+        DockerFlag("--allow", nil, .list), DockerFlag("--call", nil, .single) { $0 == "build" },
+        DockerFlag("--check", nil, .boolean),
         DockerFlag("--provenance", nil, .single) { goBool($0) == false || isDisabled($0) },
         DockerFlag("--attest", nil, .list) { isDisabled($0) },
     ]
@@ -58,15 +60,10 @@ package enum DockerFlagTable {
     private static let refused: [DockerFlag] = {
         func refused(_ advice: String) -> DockerFlag.Treatment { .refused(advice: advice) }
         let attestation = refused("weft attests provenance only. Remove the flag, and scan the pushed image with syft")
-        let call = refused("weft only builds. Run checks and outlines with docker buildx")
         let debugger = refused("weft has no buildx debugger or controller. Remove the flag")
         return [
             DockerFlag("--sbom", nil, .single, attestation) { goBool($0) == false || isDisabled($0) },
-            DockerFlag("--allow", nil, .list, refused("weft grants only network.host. Remove other entitlements")) {
-                $0 == "network.host"
-            },
-            DockerFlag("--call", nil, .single, call) { $0 == "build" },
-            DockerFlag("--check", nil, .boolean, call), DockerFlag("--print", nil, .single, call),
+            DockerFlag("--print", nil, .single, refused("it is the old name of --call. Use that")),
             DockerFlag("--policy", nil, .list, refused("weft evaluates no policies. Remove the flag to build without")),
             DockerFlag(
                 "--disable-content-trust", nil, .boolean,

@@ -20,6 +20,7 @@ package struct RequestFlags: Sendable {
     package var buildContexts: [String] = []
     package var sharedMemory: String?
     package var ulimits: [String] = []
+    package var entitlements: [String] = []
     package var noCache = false
     package var noCacheFilter: [String] = []
 
@@ -41,6 +42,11 @@ package struct RequestFlags: Sendable {
         request.addHost = try addHost.flatMap(Self.hosts)
         request.network = try networkMode()
         request.resources = try resources()
+        if let other = entitlements.first(where: { $0 != "network.host" }) {
+            throw UsageError(
+                "--allow=\(other) is not supported: weft grants only network.host. Remove other entitlements")
+        }
+        if !entitlements.isEmpty || network == "host" { request.hostNetwork = .allowed }
         request.namedContexts = try NamedContextAddress.all(buildContexts, on: host)
         request.noCacheFilter = noCacheFilter.flatMap { $0.split(separator: ",") }.map(String.init)
         return request

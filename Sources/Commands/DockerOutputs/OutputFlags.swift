@@ -15,4 +15,11 @@ package struct OutputFlags: Sendable {
     package var metadataFile: String?
 
     package init() {}
+
+    /// For `--call`, which writes nothing.
+    package var withoutDestinations: OutputFlags {
+        var flags = self
+        (flags.outputs, flags.push, flags.load, flags.imageIDFile, flags.metadataFile) = ([], false, false, nil, nil)
+        return flags
+    }
 }

@@ -10,6 +10,19 @@ package indirect enum CanonicalJSON {
 
     package static func texts(_ texts: [String]) -> CanonicalJSON { .array(texts.map(CanonicalJSON.text)) }
 
+    /// An object without its empty texts, empty arrays and false flags, as Go's `omitempty` writes it.
+    package static func sparse(_ members: [String: CanonicalJSON]) -> CanonicalJSON {
+        .object(
+            members.filter { _, value in
+                switch value {
+                case .text(let text): !text.isEmpty
+                case .array(let values): !values.isEmpty
+                case .flag(let flag): flag
+                default: true
+                }
+            })
+    }
+
     package var bytes: [UInt8] {
         var output: [UInt8] = []
         write(to: &output)

@@ -87,7 +87,9 @@ package final class ImageTable: Sendable {
 
     /// Of the images' Dockerfiles and ignore files, each file once. The build reports why one can't be read.
     package var warnings: [String] {
-        let numbers = Dictionary(dockerfileNumbers.map { (dockerfilePath($0), $0) }) { first, _ in first }
+        // In a Docker build, the build checks cover the parser's warnings.
+        let unchecked = dockerfileNumbers.filter { images[$0].dockerfile?.docker == nil }
+        let numbers = Dictionary(unchecked.map { (dockerfilePath($0), $0) }) { first, _ in first }
         return numbers.sorted { $0.key < $1.key }.flatMap { (try? dockerfile($0.value))?.warnings ?? [] }
             .map(\.description) + ignoreFiles.warnings(of: images.compactMap(\.dockerfile))
     }

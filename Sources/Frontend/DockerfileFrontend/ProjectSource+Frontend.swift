@@ -27,8 +27,8 @@ package struct PublisherInfo: Sendable {
 extension ProjectSource: Frontend {
     /// An unstaged image is one published stage, whose steps are only lowered on a cache miss.
     package func expand(_ request: ExpansionRequest) async throws -> Expansion {
+        if let image = try DockerImageSource(self, image: request.image) { return try await image.expansion() }
         let recipe = try recipe(request.image, arguments(of: images.image(request.image), request.dependencies))
-        if recipe.image.docker != nil { return try await dockerImage(recipe, image: request.image) }
         var stages: [Stage]
         var internalImages: [InternalImage] = []
         var last: StageIndex?
@@ -64,20 +64,7 @@ extension ProjectSource: Frontend {
     /// Dockerfile stages record no commits of git mappings.
     package func isAncestor(_ question: AncestryQuestion) -> Bool { false }
 
-    /// Has no label of werf's. Its bases and downloads are resolved in every build, since its name depends on them.
-    private func dockerImage(_ recipe: ImageRecipe, image: Int) async throws -> Expansion {
-        let bases = try await bases(of: recipe, image: image)
-        let remote = RemoteImageInputs(images.inputs, image: image)
-        let recipe = try await remote?.completing(recipe, bases: bases) ?? recipe
-        let lowered = try await lower(recipe, bases, image: image)
-        try await docker?.noteMaterials(of: lowered, bases, from: self.bases, images.inputs, target: recipe.platform)
-        let stage = lowered.dockerImage(
-            titled: Self.title(recipe.image), for: recipe.platform, labels: recipe.image.docker?.labels ?? [:])
-        return Expansion(
-            stages: lowered.stages + [stage], next: .done(last: StageIndex(image: image, number: lowered.stages.count)))
-    }
-
-    private static func title(_ image: DockerfileImage) -> StageTitle {
+    static func title(_ image: DockerfileImage) -> StageTitle {
         StageTitle(image: image.name, name: "dockerfile", text: image.dockerfile, place: image.location.description)
     }
 

@@ -1,5 +1,5 @@
 // Opens the images of a project for a coordinator: reads their Dockerfiles, names them, and turns them into stages.
-package import BuildInputs
+import BuildInputs
 import Digests
 package import DockerfileStages
 package import Fetching

@@ -44,7 +44,7 @@ extension DockerfileLowering {
     func title(_ walk: Walk, _ keyword: String, _ text: String, _ location: SourceLocation) -> StageTitle {
         StageTitle(
             image: walk.image, name: keyword + String(max(1, walk.instructionCount)), text: text,
-            place: location.description)
+            place: location.description, position: walk.steps.position)
     }
 
     private func stagedRule(_ keyword: String, _ inputs: [NameInput], _ walk: Walk) -> NameRule {

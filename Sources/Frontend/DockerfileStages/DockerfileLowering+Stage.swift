@@ -32,6 +32,7 @@ extension DockerfileLowering {
         let platform: StagePlatform
         var scope: InstructionScope
         var names: StagedScope
+        var steps: StepCounter
         /// The stage that the next one is built on.
         var last: StageIndex?
         /// What the chain of digests starts on.
@@ -57,14 +58,15 @@ extension DockerfileLowering {
         let base: NameWord?
     }
 
-    private mutating func start(_ index: Int) throws(StagingError) -> Walk {
+    private mutating func start(_ index: Int) throws -> Walk {
         let stage = recipe.dockerfile.stages[index]
         // An invalid `--platform` is an error also where it has no effect.
         _ = try requestedPlatform(of: stage)
         let scope = try InstructionScope(of: index, in: self) { finished[$0]?.scope }
+        let steps = try StepCounter(of: index, in: self)
         let start: Start
         if let name = try baseName(of: index) {
-            start = try from(image: name, stage)
+            start = try from(image: name, stage, steps)
         } else if case .stage(let other) = references.bases[index] {
             start = from(stage: other)
         } else {
@@ -74,6 +76,7 @@ extension DockerfileLowering {
             recipe: recipe, globals: stagedGlobals, baseEnvironment: scope.config.environment)
         return Walk(
             index: index, image: imageName(of: index), platform: start.platform, scope: scope, names: names,
+            steps: steps,
             last: start.last, base: start.base, pending: start.pending)
     }
 
@@ -86,8 +89,10 @@ extension DockerfileLowering {
     }
 
     /// A base without PATH gets the usual one; its triggers are spent here.
-    private mutating func from(image name: BaseName, _ stage: BuildStage) throws(StagingError) -> Start {
-        let last = try baseStage(named: name, place: stage.location)
+    private mutating func from(image name: BaseName, _ stage: BuildStage, _ steps: StepCounter) throws(StagingError)
+        -> Start
+    {
+        let last = try baseStage(named: name, place: stage.location, position: steps.position)
         var start = Start(
             platform: try platform(on: name, stage), last: last, base: .text(references.baseNames[stage.index]))
         let config = bases[name]?.config.config ?? ContainerConfig()
@@ -174,6 +179,7 @@ extension DockerfileLowering {
         var made = try make(expanded, located, &walk)
         made.isRevised = Revision.affects(expanded, user: walk.scope.config.user, hostname: builtIns.hostname)
         walk.instructionCount += 1
+        walk.steps.count(expanded)
         try append(made, located, names, &walk)
     }
 }

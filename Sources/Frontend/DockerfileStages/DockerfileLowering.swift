@@ -104,7 +104,7 @@ package struct DockerfileLowering {
     /// Dockerfile stages that the target needs, itself included, in the order of the file.
     func needed() throws(StagingError) -> [Int] {
         var needed: Set<Int> = []
-        var open = [references.target]
+        var open = recipe.needsAllStages ? Array(recipe.dockerfile.stages.indices) : [references.target]
         while let index = open.popLast() {
             guard needed.insert(index).inserted else { continue }
             try references.checkBase(of: index)
@@ -126,13 +126,16 @@ package struct DockerfileLowering {
     }
 
     /// The stage that stands for a registry's image, made at its first use.
-    mutating func baseStage(named key: BaseName, place: SourceLocation) throws(StagingError) -> StageIndex {
+    mutating func baseStage(named key: BaseName, place: SourceLocation, position: String = "") throws(StagingError)
+        -> StageIndex
+    {
         if let index = baseStages[key] { return index }
         let name = key.name
         guard let base = bases[key] else {
             throw StagingError(place: place.description, reason: "the image \(name) was not resolved")
         }
-        let title = StageTitle(image: recipe.image.name, name: "FROM", text: "FROM \(name)", place: place.description)
+        let title = StageTitle(
+            image: recipe.image.name, name: "FROM", text: "FROM \(name)", place: place.description, position: position)
         let rule = NameRule(platform: (key.platform ?? recipe.platform).nameInDigests, keyword: "FROM", inputs: [])
         let index = append(
             Stage(title: title, publicity: .base, parent: nil, work: .base(base), rule: rule))

@@ -9,8 +9,8 @@ package struct GlobalArguments: Sendable {
     package private(set) var values: [String: String]
 
     /// Each ARG sees those before it; a value given from outside wins over the default, for the platform's too.
-    package init(_ recipe: ImageRecipe) throws(StagingError) {
-        let given = recipe.givenArguments
+    package init(_ recipe: ImageRecipe, defaultsOnly: Bool = false) throws(StagingError) {
+        let given = defaultsOnly ? [:] : recipe.givenArguments
         values = Self.platformArguments(recipe.platforms)
         values["TARGETOSVERSION"] = ""
         values["BUILDOSVERSION"] = ""

@@ -17,6 +17,8 @@ package struct ImageRecipe: Sendable {
     let sshAgent: @Sendable (SSHSource) -> String?
     /// Every secret and SSH agent counts as given, and an agent has the id that the Dockerfile has for it.
     var assumesCredentials = false
+    /// Stages that the target does not need count too, as for `--check` without `--target`.
+    package var needsAllStages = false
 
     package init(
         image: DockerfileImage, dockerfile: Dockerfile, platforms: ImagePlatforms,

@@ -9,6 +9,7 @@ package struct Dockerfile: Sendable, Equatable {
     /// At least one, unless the file holds nothing but ARG.
     package let stages: [BuildStage]
     package let warnings: [DockerfileWarning]
+    package let notes: SourceNotes
 
     /// Reads `bytes` as BuildKit does. `name` is only used in messages.
     package static func parse(_ bytes: [UInt8], name: String) throws(DockerfileError) -> Dockerfile {

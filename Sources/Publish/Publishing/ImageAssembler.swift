@@ -35,11 +35,12 @@ package struct ImageAssembler: Sendable {
         self.now = now
     }
 
-    package func image(of order: AssemblyOrder) throws -> FinishedImage {
+    /// - Parameter isDryRun: the store does not remember the image's time.
+    package func image(of order: AssemblyOrder, isDryRun: Bool = false) throws -> FinishedImage {
         let root: BaseImage? = if case .base(let image) = order.content.root { image } else { nil }
         var base = order.linked?.config ?? root?.config ?? ImageConfig(platform: order.platform)
         if order.isPlatformExplicit { base.platform = order.platform }
-        let stamp = try stamp(of: order)
+        let stamp = try stamp(of: order, isDryRun: isDryRun)
         let draft = ImageDraft(order.content, on: base, root: root, created: Timestamp.text(milliseconds: stamp.time))
         var config = draft.config
         // A base that is a stage of a repo has these labels, and they would be wrong here.
@@ -54,11 +55,12 @@ package struct ImageAssembler: Sendable {
     }
 
     /// Of builds that finish one image at the same time, the first decides for all.
-    private func stamp(of order: AssemblyOrder) throws -> Stamp {
+    private func stamp(of order: AssemblyOrder, isDryRun: Bool) throws -> Stamp {
         let layers = order.content.layers.map(\.diffID)
         let key = BlobDigest(of: Array(([order.digest.hex] + layers.map(\.hex)).joined(separator: " ").utf8))
         if let known = Stamp.parse(store.imageTimes.text(for: key)) { return known }
         let first = try legacyStamp(of: order) ?? Stamp(time: now(), key: key)
+        if isDryRun { return first }
         return Stamp.parse(try store.imageTimes.update(key) { (Stamp.parse($0) ?? first).text }) ?? first
     }
 

@@ -5,6 +5,7 @@ package import Fetching
 package import FileTrees
 package import SSH
 package import Stages
+import Synchronization
 package import SystemPackage
 import Tasks
 
@@ -32,7 +33,7 @@ package final class InputTable: Sendable {
     package let requested: RequestedInputs?
     private let hasher: TreeHasher
     private let images: [Image]
-    private let directories: [String: DirectoryContext]
+    private let directories: Mutex<[String: DirectoryContext]>
     private let hashes: BlobHashes
     private let repositories: AddedRepositories
     private let environment: [String: String]
@@ -47,7 +48,7 @@ package final class InputTable: Sendable {
     ) {
         (self.requested, self.hasher) = (requested, hasher)
         source = commit.map { ContextSource($0, hashes: hashes, hasher: hasher) }
-        self.directories = directories.mapValues { DirectoryContext($0, hasher: hasher) }
+        self.directories = Mutex(directories.mapValues { DirectoryContext($0, hasher: hasher) })
         (self.images, self.hashes, self.downloads, self.repositories) = (images, hashes, downloads, repositories)
         (self.sshAgents, self.environment) = (sshAgents, environment)
         contexts = Dictionary(images.map { ($0.name, OnceValue()) }) { first, _ in first }
@@ -68,12 +69,27 @@ package final class InputTable: Sendable {
         }
     }
 
+    /// The first directory of a name stays: the keys of steps were made of its files.
+    package func add(_ directory: DirectorySpec, as name: String) {
+        directories.withLock { if $0[name] == nil { $0[name] = DirectoryContext(directory, hasher: hasher) } }
+    }
+
+    /// The sources of `work` that the ignore file of a directory excludes.
+    package func excludedSources(of work: StageWork, image: Int) -> [String] {
+        work.contextKeys.flatMap { key -> [String] in
+            guard case .directory(let name, let patterns) = key,
+                let directory = try? directory(name, of: StageIndex(image: image, number: 0))
+            else { return [] }
+            return patterns.filter(directory.excludes)
+        }
+    }
+
     /// Gets from a remote caller what the steps of an image read; see `RequestedInputs.request`.
     package func request(for works: [StageWork], tokens: [String], of image: Int) async throws -> RequestedInputs
         .Granted?
     {
         try await requested?.request(
-            for: works, tokens: tokens, of: image, known: Set(directories.keys), hasher: hasher)
+            for: works, tokens: tokens, of: image, known: directories.withLock { Set($0.keys) }, hasher: hasher)
     }
 
     /// Of a repository that was added and fetched.
@@ -157,7 +173,7 @@ package final class InputTable: Sendable {
     }
 
     private func directory(_ name: String, of stage: StageIndex) throws -> DirectoryContext {
-        guard let directory = directories[name] ?? requested?.directory(name, of: stage.image) else {
+        guard let directory = directories.withLock({ $0[name] }) ?? requested?.directory(name, of: stage.image) else {
             throw BuildingError("there is no build context \"\(name)\"")
         }
         return directory

@@ -65,7 +65,7 @@ extension StageWork {
     package var takesProjectFiles: Bool { !contextKeys.isEmpty || !remoteFiles.isEmpty }
 
     /// What it reads of contexts and commits, each once.
-    var contextKeys: [ContextKey] {
+    package var contextKeys: [ContextKey] {
         switch self {
         case .copy(let copy): sourceKeys + Set(copy.repositories.map(ContextKey.git)).sorted()
         case .run: Set(sourceKeys).sorted()

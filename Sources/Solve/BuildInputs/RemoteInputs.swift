@@ -1,7 +1,6 @@
 // A caller on another host or in another process, who gives a build its inputs on request.
 package import Digests
 package import Images
-package import Stages
 
 /// What a build read from elsewhere, for its provenance.
 package enum BuildMaterial: Hashable, Sendable {
@@ -12,13 +11,6 @@ package enum BuildMaterial: Hashable, Sendable {
     /// Addresses have no password.
     case git(address: String, commit: String)
     case download(address: String, BlobDigest)
-}
-
-/// What the frontend needs from the driver of a build by Docker's rules.
-package protocol DockerBuildInputs: Sendable {
-    /// The image of a named context that is in no registry: a linked target's, or one in an OCI layout.
-    func image(ofContext name: String, for platform: Platform, target: Platform) async throws -> BaseImage
-    func note(_ material: BuildMaterial, target: Platform)
 }
 
 package protocol RemoteInputs: Sendable {

@@ -6,6 +6,8 @@ package enum BuildEvent: Sendable {
     /// The sets of images, as werf prints them, before the first stage runs.
     case planned(sets: [[PlannedImage]], limit: Int?)
     case imageStarted(image: String)
+    /// A Docker build has looked a base up in its registry. `subject` is that of the transfers of its layers.
+    case baseResolved(line: String, subject: String)
     /// A stage that the repo has; nothing is fetched for it.
     case stageReused(StageTitle, StageFacts)
     /// A step whose result this node remembers.

@@ -9,9 +9,9 @@ extension ConsoleLog {
         guard style.options.level >= .verbose else {
             // The tag that gets deployed is on none of the platforms' lines.
             guard !isSilent, title == StageTitle(indexOf: title.image) else { return }
-            return say(.normal, ["\(LogStyle.name(title)) reused \(HarmlessText.title(facts.name))"])
+            return say(.normal, ["\(style.name(title)) reused \(HarmlessText.title(facts.name))"])
         }
-        let heading = "Use previously built image for \(LogStyle.name(title))"
+        let heading = "Use previously built image for \(style.name(title))"
         say(.verbose, [style.paint(heading, .title)] + style.info(facts))
     }
 
@@ -31,6 +31,7 @@ extension ConsoleLog {
             log?.append(line)
         }
         stages[key] = log
+        lastOutput = (key, entryCount)
     }
 
     mutating func sayProgress(at time: Duration) {
@@ -41,7 +42,7 @@ extension ConsoleLog {
 
     /// Stages log at the same time: each row says whose it is.
     private func prefixed(_ title: StageTitle, _ line: String) -> [String] {
-        let name = LogStyle.name(title)
+        let name = style.name(title)
         let prefix = style.paint(name, plan.paint(title.image)) + "  "
         guard let width = style.options.width else { return [prefix + line] }
         let columns = max(Self.wrapColumnsMin, width - TextWidth.columns(name) - 2)
@@ -86,12 +87,19 @@ extension ConsoleLog {
     /// Where, what was run, the end of what it printed, and why it failed.
     mutating func failed(_ title: StageTitle, _ message: String, at time: Duration) {
         let log = stages.removeValue(forKey: StageKey(title))
-        var rows = [title.place, title.text].filter { !$0.isEmpty }.map(HarmlessText.title)
-        rows += (log?.tail ?? stoppedTails[StageKey(title)] ?? []).flatMap { prefixed(title, $0) }
-        rows += HarmlessText.lines(message).map { style.paint($0, .failure) }
-        let took = log.map { " " + LogStyle.seconds(time - $0.startedAt) } ?? ""
+        let tail = (log?.tail ?? stoppedTails[StageKey(title)] ?? []).flatMap { prefixed(title, $0) }
+        let reason = HarmlessText.lines(message).map { style.paint($0, .failure) }
+        let ending = (log.map { " " + LogStyle.seconds(time - $0.startedAt) } ?? "") + " FAILED"
         let heading = style.heading(log?.activity, title) + place(of: title)
-        let block = style.block(heading, rows, ending: took + " FAILED", paint: .failure)
+        if style.options.isForDocker, failures.isEmpty {
+            // The build's error follows, with the place, the command and the reason.
+            let isTailAbove = lastOutput.map { $0 == (StageKey(title), entryCount - 1) } ?? false
+            let rows = tail + [style.paint(heading + ending, .failure)]
+            failures.append(Failure(rows: rows, entry: entryCount))
+            return complain(isTailAbove ? rows.suffix(1) : rows)
+        }
+        let rows = [title.place, title.text].filter { !$0.isEmpty }.map(HarmlessText.title) + tail + reason
+        let block = style.block(heading, rows, ending: ending, paint: .failure)
         failures.append(Failure(rows: block, entry: entryCount))
         complain(block)
     }

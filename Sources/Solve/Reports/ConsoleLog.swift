@@ -40,6 +40,10 @@ package struct ConsoleLog: Sendable {
     var warnings: [String] = []
     var unlistedWarningCount = 0
     var failures: [Failure] = []
+    /// The subjects of transfers that are pulls of base images.
+    private var bases: Set<String> = []
+    /// The step whose lines are the last in the log, with the entry of the last one.
+    var lastOutput: (step: StageKey, entry: Int)?
     var transfers = TransferMeter()
     /// A live view shows transfers itself.
     let showsTransfers: Bool
@@ -110,13 +114,17 @@ package struct ConsoleLog: Sendable {
         case .stageProgress(let title, let line): stages[StageKey(title)]?.progress = HarmlessText.lines(line).last
         case .planned(let sets, let limit): planned(sets, limit)
         case .imageStarted(let image): say(.verbose, [label(image)])
+        case .baseResolved(let line, let subject):
+            if bases.insert(subject).inserted { say(.normal, [style.paint(HarmlessText.title(line), .title)]) }
         case .stageReused(let title, let facts): reused(title, facts)
         case .stepRemembered(let title):
             // A step may turn out to be cached after it has begun.
             stages[StageKey(title)] = nil
-            say(.normal, ["Use cached step \(LogStyle.name(title))"])
+            let text = style.options.isForDocker ? " " + HarmlessText.title(title.text) : ""
+            say(.normal, ["Use cached step \(style.name(title))" + text])
         // What it is assigned for is said when that starts.
         case .assigned(let title, let assignment):
+            style.rememberName(of: title)
             nodes[StageKey(title)] = assignment.nodeName.isEmpty ? nil : HarmlessText.title(assignment.nodeName)
         case .stageStarted(let title): started(title, at: time)
         case .stageOutput(let title, let line, _): output(title, line)
@@ -132,7 +140,7 @@ package struct ConsoleLog: Sendable {
         case .warning(let text): warn(text)
         case .detail(let text): say(.verbose, HarmlessText.lines(text))
         case .missing(let title, let digest):
-            complain(["Stage \(LogStyle.name(title)) is not in the repo: no stage with digest \(digest)"])
+            complain(["Stage \(style.name(title)) is not in the repo: no stage with digest \(digest)"])
         }
         return takeLines()
     }
@@ -178,10 +186,10 @@ package struct ConsoleLog: Sendable {
     private mutating func verified(_ title: StageTitle, _ node: String, _ differences: [String]) {
         let place = node.isEmpty ? "" : " on " + HarmlessText.title(node)
         guard !differences.isEmpty else {
-            return say(.normal, ["Stage \(LogStyle.name(title)) is reproducible: same files when rebuilt\(place)"])
+            return say(.normal, ["Stage \(style.name(title)) is reproducible: same files when rebuilt\(place)"])
         }
         let rows = differences.map { "\n  " + HarmlessText.title($0) }.joined()
-        warn("stage \(LogStyle.name(title)) is not reproducible: files differ when rebuilt\(place):" + rows)
+        warn("stage \(style.name(title)) is not reproducible: files differ when rebuilt\(place):" + rows)
     }
 
     private mutating func transferred(_ transfer: Transfer, _ count: Int64, _ total: Int64?, at time: Duration) {
@@ -191,7 +199,9 @@ package struct ConsoleLog: Sendable {
         if count == total {
             let verb = transfer.direction == .pull ? "Pulled" : "Pushed"
             let size = ReadableNumber.bytes(count)
-            say(.verbose, ["\(verb) \(transfer.blob.short) of \(HarmlessText.title(transfer.subject)), \(size)"])
+            say(
+                bases.contains(transfer.subject) ? .normal : .verbose,
+                ["\(verb) \(transfer.blob.short) of \(HarmlessText.title(transfer.subject)), \(size)"])
         }
         guard time >= nextTransferNotice else { return }
         nextTransferNotice = time + Self.transferNoticeInterval

@@ -59,6 +59,6 @@ struct LiveBlock {
         let padding = String(repeating: " ", count: max(0, Self.secondsColumns - seconds.utf8.count))
         let what = running.isStore ? "storing" : HarmlessText.title(running.title.text)
         let place = running.node.isEmpty ? "" : " on " + HarmlessText.title(running.node)
-        return row("  \(padding)\(seconds)  \(LogStyle.name(running.title))\(place)  \(what)", nil)
+        return row("  \(padding)\(seconds)  \(style.name(running.title))\(place)  \(what)", nil)
     }
 }

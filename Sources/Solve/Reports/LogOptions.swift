@@ -22,8 +22,11 @@ package struct LogOptions: Sendable {
     package var timePrefix: (@Sendable (Duration) -> String)?
     /// A build of cache hits alone prints only warnings: for commands whose result is something else.
     package var isSilentWhenCached = false
+    /// The log of `weft docker build`.
+    package var isForDocker = false
+
     /// What the log calls a unit of work: werf's `stage`, or Docker's `step`.
-    package var unitName = "stage"
+    var unitName: String { isForDocker ? "step" : "stage" }
 
     package init(
         level: Level = .normal, isPretty: Bool = true, hasColours: Bool = false, width: Int? = nil,

@@ -4,6 +4,10 @@ import Stages
 
 struct LogStyle: Sendable {
     var options: LogOptions
+    /// Events from nodes lack `StageTitle.position`.
+    private var stepNames: [StageKey: String] = [:]
+
+    init(options: LogOptions) { self.options = options }
 
     enum Paint: String {
         case finalImage = "33;1"
@@ -46,6 +50,9 @@ struct LogStyle: Sendable {
 
     static func seconds(_ duration: Duration) -> String { "(\(ReadableNumber.seconds(duration)) seconds)" }
 
-    /// `IMAGE/STAGE`
-    static func name(_ title: StageTitle) -> String { HarmlessText.title(title.description) }
+    mutating func rememberName(of title: StageTitle) {
+        if !title.position.isEmpty { stepNames[StageKey(title)] = title.displayName }
+    }
+
+    func name(_ title: StageTitle) -> String { HarmlessText.title(stepNames[StageKey(title)] ?? title.displayName) }
 }

@@ -56,7 +56,7 @@ struct StageLog: Sendable {
 
 extension LogStyle {
     func heading(_ activity: StageLog.Activity?, _ title: StageTitle) -> String {
-        let name = Self.name(title)
+        let name = name(title)
         guard case .store(let repo) = activity else { return "Building \(options.unitName) \(name)" }
         return "Store stage \(name) into \(HarmlessText.title(repo))"
     }

@@ -48,7 +48,7 @@ package struct BuildRequest: Sendable {
     /// What messages call a unit of work. For Docker's users a stage is what begins with FROM.
     var unitName: String { returnsImages ? "step" : "stage" }
 
-    func failure(of title: StageTitle, _ message: String) -> String { "\(unitName) \(title): \(message)" }
+    func failure(of title: StageTitle, _ message: String) -> String { "\(unitName) \(title.displayName): \(message)" }
 
     /// As in werf.
     package static let retriesMax = 3

@@ -11,6 +11,8 @@ package struct DistinctTitles {
         let count = counts[key, default: 0] + 1
         counts[key] = count
         guard count > 1 else { return title }
-        return StageTitle(image: title.image, name: "\(title.name).\(count)", text: title.text, place: title.place)
+        var distinct = title
+        distinct.name += ".\(count)"
+        return distinct
     }
 }

@@ -25,13 +25,17 @@ package struct StageTitle: Hashable, Sendable, CustomStringConvertible {
     /// and in a build of several platforms `backend [linux/arm64]`.
     package var image: String
     /// `dockerfile`, or the instruction with its number: `RUN1`, `COPY2`, and `RUN1.2` from `DistinctTitles`.
-    package let name: String
+    package internal(set) var name: String
     /// The instruction's text, for people.
     package let text: String
     /// `Dockerfile:12`; empty when the stage stands for no single line.
     package let place: String
+    /// In a Docker build, the Dockerfile's stage and the step's number in it: `build 2/4`. Otherwise empty. It is not on the
+    /// wire and does not count for equality, so a log takes it from the coordinator's first event of the step.
+    package var position: String
 
-    package init(image: String, name: String, text: String, place: String) {
+    package init(image: String, name: String, text: String, place: String, position: String = "") {
+        self.position = position
         self.image = image
         self.name = name
         self.text = text
@@ -47,6 +51,23 @@ package struct StageTitle: Hashable, Sendable, CustomStringConvertible {
 
     /// `IMAGE/STAGE`, the tag in front of a log line.
     package var description: String { (image.isEmpty ? "~" : image) + "/" + name }
+
+    /// `[linux/arm64 build 2/4]` in a Docker build, and otherwise the description.
+    package var displayName: String {
+        guard !position.isEmpty else { return description }
+        let platform = image.firstRange(of: " [").map { image[$0.upperBound...].dropLast() + " " } ?? ""
+        return "[\(platform)\(position)]"
+    }
+
+    package static func == (left: StageTitle, right: StageTitle) -> Bool {
+        (left.image, left.name, left.place, left.text) == (right.image, right.name, right.place, right.text)
+    }
+
+    package func hash(into hasher: inout Swift.Hasher) {
+        hasher.combine(image)
+        hasher.combine(name)
+        hasher.combine(place)
+    }
 }
 
 /// Whether a stage gets a name in the repo.

@@ -2,6 +2,7 @@
 import ArgumentParser
 import BuildDriver
 import Projects
+import Reports
 
 struct IncludesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -37,7 +37,7 @@ final class Console: Sendable {
 
     /// `isResult` false keeps standard output free for what a command is asked for, and a build of cache hits
     /// silent unless `showsCacheHits`.
-    init(_ flags: LogFlags, isResult: Bool = true, showsCacheHits: Bool = false, unitName: String = "stage") throws {
+    init(_ flags: LogFlags, isResult: Bool = true, showsCacheHits: Bool = false, isForDocker: Bool = false) throws {
         output = isResult ? STDOUT_FILENO : STDERR_FILENO
         let isTerminal = isatty(output) == 1
         let colours = try Self.colours(flags.logColorMode, isTerminal: isTerminal)
@@ -45,10 +45,10 @@ final class Console: Sendable {
         var options = LogOptions()
         options.level = Self.level(flags)
         options.isPretty = flags.logPretty
-        options.unitName = unitName
+        options.isForDocker = isForDocker
         options.hasColours = colours
         options.isSilentWhenCached = !isResult && !showsCacheHits
-        options.width = flags.width ?? (isTerminal ? size.columns : Self.defaultWidth)
+        options.width = flags.width ?? (isTerminal ? size.columns : isForDocker ? nil : Self.defaultWidth)
         if flags.logTime { options.timePrefix = { _ in Self.clock() + " " } }
         let isLive: Bool = isTerminal && flags.logPretty && options.level != .quiet
         let live = isLive ? LiveView(options, columns: size.columns, rows: size.rows) : nil

@@ -5,6 +5,7 @@ import CommandSupport
 import DockerFlags
 import DockerOutputs
 import FoundationEssentials
+import Reports
 import Sandbox
 
 /// Its arguments come from `DockerArguments`, so a new flag also needs a row in `DockerFlagTable`.
@@ -48,6 +49,15 @@ struct DockerBuildCommand: AsyncParsableCommand {
     @Flag(name: .shortAndLong, help: "Print no log, and the image ID on success.")
     var quiet = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Instead of building: check, outline, plan or targets, with an optional ,format=json.", valueName: "name"),
+        completion: .list(["build", "check", "outline", "plan", "targets"]))
+    var call: String?
+
+    @Flag(help: "Run the build checks, like --call check.")
+    var check = false
+
     func run() async throws {
         let variables = ProcessInfo.processInfo.environment
         let choice = try ProgressChoice(progress: progress, quiet: quiet, environment: variables)
@@ -55,27 +65,48 @@ struct DockerBuildCommand: AsyncParsableCommand {
         request.caches = caches.options
         var outputFlags = output.values
         outputFlags.multiPlatform = request.argument("BUILDKIT_MULTI_PLATFORM")
-        let outputs = try OutputPlan(outputFlags, platforms: DockerBuild.platforms(of: request))
+        let call = try CallFlag(call ?? (check ? "check" : "build"))
+        let platforms = DockerBuild.platforms(of: request)
+        let outputs = try OutputPlan(call == nil ? outputFlags : outputFlags.withoutDestinations, platforms: platforms)
+        if let call {
+            let answer = try await logging(request, outputs, choice, showsSteps: false) {
+                try await $0.answer(call.call)
+            }
+            for line in call.isJSON ? [answer.json] : answer.lines { Output.line(line) }
+            if let error = answer.error { throw UsageError(error) }
+            if answer.hasFindings, !call.ignoresStatus { throw ExitCode(1) }
+            return
+        }
         for warning in outputs.warnings { Failure.note("Warning: " + warning) }
-        let console = try Console(Self.logFlags(choice.style), isResult: false, showsCacheHits: true, unitName: "step")
+        let written = try await logging(request, outputs, choice, showsSteps: true) {
+            try await $0.run(writing: outputs)
+        }
+        if choice.style != .silent { for line in written.summary { Failure.note(line) } }
+        if choice.printsImageID, !outputs.usesStandardOutput, let id = written.imageID { Output.line(id) }
+    }
+
+    private func logging<Value>(
+        _ request: DockerBuildRequest, _ outputs: OutputPlan, _ choice: ProgressChoice, showsSteps: Bool,
+        _ work: (DockerBuild) async throws -> Value
+    ) async throws -> Value {
+        let console = try Console(
+            Self.logFlags(choice.style), isResult: false, showsCacheHits: showsSteps, isForDocker: true)
         // Without a network, BuildEnvironment would take that of WERF_BACKEND_NETWORK.
         let environment = try BuildEnvironment(
             hostOptions, network: request.network ?? BackendNetwork.standard.rawValue
         ) {
-            console.show($0)
+            if case .warning = $0 { console.show($0) } else if showsSteps { console.show($0) }
         }
-        let written: WrittenOutputs
         do {
-            written = try await DockerBuild.run(request, writing: outputs, in: environment)
+            let value = try await work(DockerBuild(request, outputs: outputs, environment: environment))
+            console.end()
+            await environment.close()
+            return value
         } catch {
             console.end(failure: "\(error)")
             await environment.close()
             throw ExitCode(1)
         }
-        console.end()
-        await environment.close()
-        if choice.style != .silent { for line in written.summary { Failure.note(line) } }
-        if choice.printsImageID, !outputs.usesStandardOutput, let id = written.imageID { Output.line(id) }
     }
 
     static func logFlags(_ style: ProgressChoice.Style) throws -> LogFlags {

@@ -6,7 +6,7 @@ struct DockerInputFlags: ParsableArguments {
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp(
-            "The Dockerfile, or - for standard input (default: Dockerfile in the context).", valueName: "path"),
+            "The Dockerfile, its URL, or - for standard input (default: Dockerfile in the context).", valueName: "path"),
         completion: .file())
     var file: String?
 
@@ -53,6 +53,9 @@ struct DockerInputFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Resource limit of RUN steps; may be repeated.", valueName: "name=soft[:hard]"))
     var ulimit: [String] = []
 
+    @Option(help: ArgumentHelp("network.host allows RUN --network=host without a warning.", valueName: "entitlement"))
+    var allow: [String] = []
+
     @Flag(help: "Run all steps again.")
     var noCache = false
 
@@ -67,7 +70,7 @@ struct DockerInputFlags: ParsableArguments {
         (flags.file, flags.buildArguments, flags.target, flags.platforms) = (file, buildArg, target, platform)
         (flags.secrets, flags.ssh, flags.addHost, flags.network) = (secret, ssh, addHost, network)
         (flags.buildContexts, flags.noCache, flags.noCacheFilter) = (buildContext, noCache, noCacheFilter)
-        (flags.sharedMemory, flags.ulimits) = (shmSize, ulimit)
+        (flags.sharedMemory, flags.ulimits, flags.entitlements) = (shmSize, ulimit, allow)
         return flags
     }
 }

@@ -46,6 +46,9 @@ struct DockerServeCommand: AsyncParsableCommand {
         transform: HostSizes.bytes)
     var storeReserve: Int64?
 
+    @Flag(help: "Refuse RUN --network=host without --allow network.host, instead of warning.")
+    var requireEntitlements = false
+
     @OptionGroup(title: "Mesh, store and registries") var host: DockerHostFlags
 
     /// The flag is declared only so that its refusal can say why.
@@ -64,9 +67,10 @@ struct DockerServeCommand: AsyncParsableCommand {
         let environment = try BuildEnvironment(host.options(dockerConfig: nil)) { event in
             if case .warning(let text) = event { Failure.note("Warning: " + text) }
         }
+        var server = ControlServer(options, budget: storeBudget, reserve: storeReserve, environment: environment)
+        server.requiresEntitlements = requireEntitlements
         do {
-            try await ControlServer(options, budget: storeBudget, reserve: storeReserve, environment: environment).run {
-                command in
+            try await server.run { command in
                 Failure.note("Listening. To build here, run:")
                 Output.line(command)
             }

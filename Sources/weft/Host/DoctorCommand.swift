@@ -6,6 +6,7 @@ import FoundationEssentials
 import HostChecks
 import MeshAccess
 import Registry
+import Reports
 
 struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
     static let configuration = CommandConfiguration(

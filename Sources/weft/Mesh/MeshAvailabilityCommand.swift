@@ -6,6 +6,7 @@ import Gossip
 import MeshAccess
 import MeshProtocol
 import PKI
+import Reports
 import Stages
 
 private struct AvailabilityRow: Encodable {

@@ -7,6 +7,7 @@ import Logging
 import MeshAccess
 import MeshProtocol
 import NodeState
+import Reports
 import Tasks
 import VoterSupervisor
 

@@ -4,6 +4,7 @@ import CommandSupport
 import Enrollment
 import MeshAdmin
 import MeshSetup
+import Reports
 import Settings
 
 extension JoinRole: ExpressibleByArgument {}

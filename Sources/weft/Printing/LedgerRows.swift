@@ -4,6 +4,7 @@ import Digests
 import Images
 import LedgerRPC
 import Ledgers
+import Reports
 
 struct LedgerRow: Encodable {
     let stage: String

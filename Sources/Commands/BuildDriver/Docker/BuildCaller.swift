@@ -2,6 +2,8 @@
 package import BuildInputs
 package import Digests
 package import DockerFlags
+package import DockerfileStages
+package import GoCompat
 package import Images
 package import RemoteCaching
 package import Stages
@@ -13,6 +15,9 @@ package protocol BuildCaller: RemoteInputs {
     var isConfined: Bool { get }
     /// Nil when it is in a context that the server fetches.
     func dockerfile() async throws -> (name: String, bytes: [UInt8])?
+    /// Those of the main context, which is one of the caller's directories.
+    func ignorePatterns() async throws -> IgnorePatterns
+    func report(_ findings: [CheckFinding])
     /// Saves what the caller has read from its standard input.
     func saveInput(to file: FilePath) async throws
     func exchange(_ request: [[UInt8]], withAgent id: String) async throws -> [UInt8]

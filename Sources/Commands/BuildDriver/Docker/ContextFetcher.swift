@@ -32,6 +32,7 @@ struct ContextFetcher: Sendable {
     /// How long Ctrl-C may wait while standard input is silent.
     private static let pollMilliseconds: Int32 = 100
 
+    let warn: @Sendable (String) -> Void
     private let request: DockerBuildRequest
     private let caller: (any BuildCaller)?
     private let facts: FactCollector
@@ -50,9 +51,8 @@ struct ContextFetcher: Sendable {
         if request.noCache { downloads.ignoreCache() }
         openHashes = environment.openBlobHashes
         variables = environment.variables
-        repositories = AddedRepositories(remotes, threads: threads, scratch: downloads.makeDirectory) {
-            [report = environment.report] in report(.warning($0))
-        }
+        warn = { [report = environment.report] in report(.warning($0)) }
+        repositories = AddedRepositories(remotes, threads: threads, scratch: downloads.makeDirectory, warn: warn)
     }
 
     func main() async throws -> Main {
@@ -64,9 +64,7 @@ struct ContextFetcher: Sendable {
             return .fetched(
                 try await repository(
                     address, as: ContentSource.mainDirectory, keepsGitDirectory: keeps, place: "docker build"))
-        case .url(let address):
-            let file = try await download(address, as: ContentSource.mainDirectory)
-            return try await unpacked(file.folder.appending(file.name))
+        case .url(let address): return try await unpacked(download(address, isMain: true))
         case .standardInput: return try await unpacked(try await standardInput())
         }
     }
@@ -79,10 +77,10 @@ struct ContextFetcher: Sendable {
         case .caller: return nil
         case .git(let address): return try await repository(address, as: name, keepsGitDirectory: nil, place: flag)
         case .url(let address):
-            let (file, directory) = (try await download(address, as: name), try downloads.makeDirectory())
+            let (file, directory) = (try await download(address, isMain: false), try downloads.makeDirectory())
             // ADD may need the same download under its own name.
             try FileManager.default.linkItem(
-                atPath: file.folder.appending(file.name).string, toPath: directory.appending("context").string)
+                atPath: file.string, toPath: directory.appending("context").string)
             return .directory(directory)
         case .standardInput: throw UsageError("\(flag): only the main context can come from standard input")
         }
@@ -97,13 +95,11 @@ struct ContextFetcher: Sendable {
         return FilePath(path)
     }
 
-    private func download(_ address: String, as name: String) async throws -> FetchedFile {
+    func download(_ address: String, isMain: Bool) async throws -> FilePath {
         try caller?.checkFetch(of: address)
         let file = try await downloads.file(address, checksum: nil)
-        facts.note(
-            context: .download(address: RemoteText.withoutCredentials(address), file.digest),
-            isMain: name == ContentSource.mainDirectory)
-        return file
+        facts.note(context: .download(address: RemoteText.withoutCredentials(address), file.digest), isMain: isMain)
+        return file.folder.appending(file.name)
     }
 
     private func repository(_ address: String, as name: String, keepsGitDirectory: Bool?, place: String) async throws

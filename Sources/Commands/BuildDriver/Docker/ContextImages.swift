@@ -12,7 +12,7 @@ import Publishing
 import Stages
 import SystemPackage
 
-struct ContextImages: DockerBuildInputs {
+struct ContextImages: Sendable {
     let contexts: [String: NamedContextAddress]
     let caller: (any BuildCaller)?
     let facts: FactCollector
@@ -33,14 +33,12 @@ struct ContextImages: DockerBuildInputs {
             let image = try await withTaskExecutorPreference(host.threads) {
                 try await layout.image(at: root, for: platform, named: name)
             }
-            note(.layout((try? ImageReference(name)) ?? image.reference, platform, root), target: target)
+            facts.note([.layout((try? ImageReference(name)) ?? image.reference, platform, root)], target: target)
             return image
         } catch  where !(error is CancellationError) {
             throw UsageError("--build-context \(name): cannot use the OCI layout: \(error)")
         }
     }
-
-    func note(_ material: BuildMaterial, target: Platform) { facts.note([material], target: target) }
 
     private func open(_ address: LayoutAddress) throws -> (root: BlobDigest, LayoutImport) {
         if let caller {

@@ -4,6 +4,7 @@ import BuildInputs
 import CommandSupport
 package import DockerFlags
 package import DockerOutputs
+import Dockerfiles
 import Git
 import GoCompat
 package import Images
@@ -46,13 +47,14 @@ package struct DockerBuild {
         request.platforms.isEmpty ? [BuildHost.platform] : request.platforms
     }
 
-    /// The build of `weft docker build`.
-    package static func run(
-        _ request: DockerBuildRequest, writing outputs: OutputPlan, in environment: BuildEnvironment
-    ) async throws -> WrittenOutputs {
+    /// For `weft docker build`.
+    package init(_ request: DockerBuildRequest, outputs: OutputPlan, environment: BuildEnvironment) {
         let facts = FactCollector(ofCommand: request, labels: outputs.labelNames)
-        let build = DockerBuild(request, named: outputs.displayName, for: nil, facts: facts, environment: environment)
-        return try await build.run(pushingTo: outputs.pushRepositories) { images, date, export in
+        self.init(request, named: outputs.displayName, for: nil, facts: facts, environment: environment)
+    }
+
+    package func run(writing outputs: OutputPlan) async throws -> WrittenOutputs {
+        try await run(pushingTo: outputs.pushRepositories) { [facts, environment] images, date, export in
             try await outputs.write(
                 OutputSource(images, sourceDate: date, facts: facts.finished), through: export,
                 threads: environment.threads)
@@ -71,7 +73,7 @@ package struct DockerBuild {
         while true {
             do {
                 let project =
-                    if let opened { opened } else { try await open { path in changed.withLock { $0 = path } } }
+                    if let opened { opened } else { try await open { path in changed.withLock { $0 = path } }.project }
                 opened = project
                 return try await build(project, repositories, deliver)
             } catch {
@@ -92,15 +94,26 @@ package struct DockerBuild {
         }
     }
 
-    private func build<Value: Sendable>(
-        _ opened: OpenedProject, _ repositories: [RepositoryName], _ deliver: @escaping Delivery<Value>
-    ) async throws -> Value {
+    /// Answers `--call`, and builds nothing.
+    package func answer(_ call: BuildCall) async throws -> CallAnswer {
+        let (project, dockerfile) = try await open { _ in }
+        return try await CallRunner(session: session(project), dockerfile: dockerfile, hasTarget: request.target != nil)
+            .answer(call)
+    }
+
+    private func session(_ opened: OpenedProject) -> BuildSession {
         var flags = BuildOptions(
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
         flags.emptiesCacheMounts = true
         (flags.caches, flags.cacheOwner) = (request.caches, caller)
-        let session = BuildSession(opened: opened, environment: environment, flags: flags)
+        return BuildSession(opened: opened, environment: environment, flags: flags)
+    }
+
+    private func build<Value: Sendable>(
+        _ opened: OpenedProject, _ repositories: [RepositoryName], _ deliver: @escaping Delivery<Value>
+    ) async throws -> Value {
+        let session = session(opened)
         for repository in repositories {
             environment.client.expectPush(to: repository)
             try session.waitOutOutages(of: repository)
@@ -118,7 +131,9 @@ package struct DockerBuild {
         return value
     }
 
-    private func open(onChange: @escaping @Sendable (String) -> Void) async throws -> OpenedProject {
+    private func open(onChange: @escaping @Sendable (String) -> Void) async throws -> (
+        project: OpenedProject, dockerfile: DockerfileSource
+    ) {
         if let source = request.ssh.first(where: \.paths.isEmpty),
             environment.variables["SSH_AUTH_SOCK", default: ""].isEmpty
         {
@@ -126,21 +141,22 @@ package struct DockerBuild {
                 "--ssh \(source.id): SSH_AUTH_SOCK is not set. Start an agent, or write --ssh \(source.id)=KEY")
         }
         let git = try GitAccess(for: caller, environment)
-        let opening = Task { [request, caller, facts, environment] in
-            try await DockerSources(
-                request, from: ContextFetcher(request, remotes: git.clones, caller: caller, facts: facts, environment),
-                caller: caller
-            )
+        let fetcher = ContextFetcher(request, remotes: git.clones, caller: caller, facts: facts, environment)
+        let sources = try await environment.signals.cancelling { [request, caller] in
+            try await DockerSources(request, from: fetcher, caller: caller)
         }
-        environment.signals.call { opening.cancel() }
-        let sources = try await opening.value
-        var directories = sources.directories
-        for name in directories.keys { directories[name]?.onChange = onChange }
-        return OpenedProject(
-            image(named: sources.dockerfile.name), dockerfile: sources.dockerfile.bytes, directories: directories,
-            sshAgents: git.agents, clones: git.clones, caller: caller,
-            docker: ContextImages(contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host)
-        )
+        var main = sources.main
+        main?.onChange = onChange
+        let images = ContextImages(
+            contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host)
+        let project = OpenedProject(
+            image(named: sources.dockerfile.name), dockerfile: sources.dockerfile.bytes,
+            directories: main.map { [ContentSource.mainDirectory: $0] } ?? [:], sshAgents: git.agents,
+            clones: git.clones,
+            caller: caller,
+            docker: BuildContexts(
+                request, main: main, fetcher: fetcher, images: images, report: environment.report, onChange: onChange))
+        return (project, sources.dockerfile)
     }
 
     private func image(named dockerfile: String) -> DockerfileImage {

@@ -2,7 +2,9 @@
 import BuildInputs
 import CommandSupport
 import DockerFlags
+import DockerfileStages
 import Dockerfiles
+import FoundationEssentials
 import Git
 import GoCompat
 import Linux
@@ -10,33 +12,28 @@ import Stages
 import SystemPackage
 
 struct DockerSources: Sendable {
-    struct File: Sendable {
-        /// For messages.
-        let name: String
-        let bytes: [UInt8]
-    }
+    typealias File = DockerfileSource
 
     private static let ignoreName = ".dockerignore"
     private static let fileBytesMax = 64 << 20
 
     let dockerfile: File
-    /// By the names of `ContentSource.directory`.
-    private(set) var directories: [String: DirectorySpec] = [:]
+    /// Nil for a remote caller's directory.
+    let main: DirectorySpec?
 
     init(_ request: DockerBuildRequest, from fetcher: ContextFetcher, caller: (any BuildCaller)?) async throws {
         let piped =
             if let caller {
                 try await caller.dockerfile().map(File.init)
             } else {
-                request.dockerfile == "-" ? try Self.unnamed(at: await fetcher.standardInput()) : nil
+                try await Self.fetchedDockerfile(request.dockerfile, from: fetcher)
             }
-        let main: DirectorySpec?
         switch try await fetcher.main() {
         case .withCaller:
             guard let piped else { throw UsageError("the caller sent no Dockerfile") }
             (dockerfile, main) = (piped, nil)
         case .local(let root):
-            (dockerfile, main) = try Self.local(root, dockerfile: request.dockerfile, piped: piped)
+            (dockerfile, main) = try Self.local(root, dockerfile: request.dockerfile, piped: piped, fetcher.warn)
         case .fetched(let root):
             // As in BuildKit, whoever made the archive or the commit has chosen its files.
             main = try Self.spec(root, ignore: nil)
@@ -56,30 +53,58 @@ struct DockerSources: Sendable {
             (dockerfile, main) = (try piped ?? Self.unnamed(at: path), DirectorySpec(empty))
         }
         try caller?.check(dockerfile: dockerfile.bytes, named: dockerfile.name)
-        directories[ContentSource.mainDirectory] = main
-        for case (let name, .files(let address)) in request.namedContexts.sorted(by: { $0.key < $1.key }) {
-            guard let root = try await fetcher.named(name, at: address) else { continue }
-            let ignore: File? = if case .directory = address { try Self.file(Self.ignoreName, in: root) } else { nil }
-            directories[name] = try Self.spec(root, ignore: ignore)
+        let syntax = request.argument("BUILDKIT_SYNTAX") ?? Directives(atTopOf: dockerfile.bytes).syntax ?? ""
+        if caller == nil, !syntax.isEmpty, !Directives.isStandard(syntax: syntax) {
+            fetcher.warn(
+                "\(dockerfile.name): the frontend \(syntax) is not used: weft reads the file as a standard Dockerfile")
         }
     }
 
+    /// Nil for a remote caller's directory.
+    static func context(_ name: String, at address: ContextAddress, from fetcher: ContextFetcher) async throws
+        -> DirectorySpec?
+    {
+        guard let root = try await fetcher.named(name, at: address) else { return nil }
+        guard case .directory(let path) = address else { return try spec(root, ignore: nil) }
+        return try spec(root, ignore: ignoreFile(ignoreName, in: FilePath(path), fetcher.warn))
+    }
+
+    /// A Dockerfile that is in no directory: from standard input or the web.
+    private static func fetchedDockerfile(_ path: String?, from fetcher: ContextFetcher) async throws -> File? {
+        guard let path, path == "-" || RemoteText.isFile(path) else { return nil }
+        return try await unnamed(at: path == "-" ? fetcher.standardInput() : fetcher.download(path, isMain: false))
+    }
+
+    private static func ignoreFile(_ name: String, in directory: FilePath, _ warn: (String) -> Void) throws -> File? {
+        try file(name, in: .directory(directory)) ?? absent(directory.appending(name).string, warn)
+    }
+
+    /// For an ignore file that was not found. Gives nil, with a warning if a link has its name.
+    private static func absent(_ path: String, _ warn: (String) -> Void) -> File? {
+        if (try? FileManager.default.destinationOfSymbolicLink(atPath: path)) != nil {
+            warn(IgnorePatterns.warning(ofDeadLink: path))
+        }
+        return nil
+    }
+
     /// `DOCKERFILE.dockerignore` goes before the context's own.
-    private static func local(_ directory: FilePath, dockerfile path: String?, piped: File?) throws -> (
-        File, DirectorySpec
-    ) {
+    private static func local(_ directory: FilePath, dockerfile path: String?, piped: File?, _ warn: (String) -> Void)
+        throws -> (
+            File, DirectorySpec
+        )
+    {
         let root = FetchedContext.directory(directory)
         let (dockerfile, ownIgnore): (File, File?)
         if let piped {
             (dockerfile, ownIgnore) = (piped, nil)
         } else if let path {
             dockerfile = try named(path)
-            ownIgnore = try namedIfPresent(dockerfile.name + ignoreName)
+            ownIgnore = try namedIfPresent(dockerfile.name + ignoreName) ?? absent(dockerfile.name + ignoreName, warn)
         } else {
             dockerfile = try Self.dockerfile(nil, in: root, called: directory.string)
-            ownIgnore = try file(dockerfile.name + ignoreName, in: root)
+            ownIgnore = try ignoreFile(dockerfile.name + ignoreName, in: directory, warn)
         }
-        return (dockerfile, try spec(root, ignore: ownIgnore ?? file(ignoreName, in: root)))
+        return (dockerfile, try spec(root, ignore: ownIgnore ?? ignoreFile(ignoreName, in: directory, warn)))
     }
 
     private static func spec(_ root: FetchedContext, ignore: File?) throws -> DirectorySpec {

@@ -16,6 +16,7 @@ package struct ControlSolve: ProtoMessage, Sendable {
     private(set) var policySession = ""
     /// The client's own question, and no build of the user's.
     private(set) var isInternal = false
+    private(set) var allowsHostNetwork = false
     private(set) var usesProxyNetwork = false
     /// Clients before BuildKit 0.13 have one exporter, in fields of its own; later ones repeat their first there.
     private var oldExporter = ClientExporter()
@@ -34,6 +35,7 @@ package struct ControlSolve: ProtoMessage, Sendable {
         case 6: frontend.name = try field.text()
         case 7: try field.addEntry(to: &frontend.options)
         case 8: caches = try field.message(Caches.self)
+        case 9: if try field.text() == "network.host" { allowsHostNetwork = true }
         case 11: isInternal = try field.flag()
         case 12: hasPolicy = try !field.bytes().isEmpty
         case 13: exporters.append(try field.message(Exporter.self).value)

@@ -44,7 +44,7 @@ struct ResultLink: ProtoMessage {
     }
 
     /// The gateway's `SolveResponse`. One ref stands for all platforms.
-    static func solveResponse(ref: String) -> [UInt8] {
+    static func solveResponse(ref: String, metadata: [String: String] = [:]) -> [UInt8] {
         let source = ProtoWriter.message { $0.message(3) { $0.text(1, scheme + ref) } }
         let digest = BlobDigest(of: source).description
         let definition = ProtoWriter.message { fields in
@@ -62,6 +62,7 @@ struct ResultLink: ProtoMessage {
                     fields.text(1, ref)
                     fields.data(2, definition)
                 }
+                result.map(10, metadata)
             }
         }
     }

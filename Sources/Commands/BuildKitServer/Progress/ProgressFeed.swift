@@ -1,5 +1,7 @@
 // Turns the events of a build into the messages of BuildKit's `Control.Status`.
 import Digests
+import DockerfileStages
+import Dockerfiles
 import Reports
 import Stages
 
@@ -44,6 +46,13 @@ struct ProgressFeed: Sendable {
         openIndex(.own(name)).map { close($0, error.map { .failed($0) } ?? .done, now) }
     }
 
+    mutating func warn(_ finding: CheckFinding, in source: DockerfileSource, now: Int64) -> [UInt8] {
+        let name = "[internal] check \(source.name)"
+        let index = index(.own(name), name: name)
+        return (vertexes[index].outcome == nil ? close(index, .done, now) : [])
+            + vertexes[index].warn(finding, in: source)
+    }
+
     /// `error` goes to the server's own open vertexes, unless a vertex has failed before; the rest is cancelled.
     mutating func finish(error: String?, now: Int64) -> [UInt8]? {
         let own = Set(indexes.compactMap { key, index in if case .own = key { index } else { nil } })
@@ -62,6 +71,9 @@ struct ProgressFeed: Sendable {
             let index = index(of: title)
             vertexes[index].name = HarmlessText.title(title.vertexName(node: assignment.nodeName))
             return nil
+        case .baseResolved(let line, let subject):
+            let key = Key.transfers(.pull, subject: subject)
+            return indexes[key] == nil ? close(index(key, name: line), .done, now) : nil
         case .stageStarted(let title): return open(index(of: title), now)
         case .stageOutput(let title, let line, let isError):
             return output(title, now) { $0.log(line, isError: isError, at: now) }
@@ -71,7 +83,10 @@ struct ProgressFeed: Sendable {
         case .stageStopped(let title): return openIndex(.step(title)).map { close($0, .cancelled, now) }
         case .stageFailed(let title, let message):
             if failedPlace == nil, !title.place.isEmpty { failedPlace = title.place }
-            return close(index(of: title), .failed(message), now)
+            // The name of the vertex has the command already.
+            let reason =
+                title.text.isEmpty ? message : message.replacing(": " + title.text, with: "", maxReplacements: 1)
+            return close(index(of: title), .failed(reason), now)
         case .transferred(let transfer, let byteCount, let total): return transferred(transfer, byteCount, total, now)
         case .warning(let text): return notice("WARNING: " + text, now)
         case .verified(let title, _, let differences) where !differences.isEmpty:
@@ -156,15 +171,10 @@ struct ProgressFeed: Sendable {
 }
 
 extension StageTitle {
-    /// `[linux/arm64 Dockerfile:12 on NODE] RUN make`. bake puts the target's name inside the bracket.
+    /// `[linux/arm64 build 2/4 on NODE] RUN make`. bake puts the target's name inside the bracket.
     fileprivate func vertexName(node: String = "") -> String {
-        let platform = image.firstRange(of: " [").map { String(image[$0.upperBound...].prefix { $0 != "]" }) }
-        // Without its column.
-        let line = place.split(separator: ":", omittingEmptySubsequences: false)
-        let hasColumn = line.count > 2 && line.suffix(2).allSatisfy { Int($0) != nil }
-        let place = hasColumn ? line.dropLast().joined(separator: ":") : place
-        let tags = [platform ?? "", place, node.isEmpty ? "" : "on \(node)"].filter { !$0.isEmpty }
-        return (tags.isEmpty ? "" : "[\(tags.joined(separator: " "))] ") + (text.isEmpty ? name : text)
+        guard !position.isEmpty else { return text.isEmpty ? name : text }
+        return displayName.dropLast() + (node.isEmpty ? "" : " on \(node)") + "] " + text
     }
 }
 

@@ -1,5 +1,7 @@
 // Holds a build's progress until its `Status` call sends it. A slow reader never slows the build.
 import CommandSupport
+import DockerfileStages
+import Dockerfiles
 import GRPC
 import Reports
 import Synchronization
@@ -36,6 +38,10 @@ final class ProgressStream: Sendable {
             return true
         }
         if !isDropped { add { $0.step(event, now: $1) } }
+    }
+
+    func note(_ findings: [CheckFinding], in source: DockerfileSource) {
+        for finding in findings { add { $0.warn(finding, in: source, now: $1) } }
     }
 
     /// Shows `work` as a vertex of its own.

@@ -1,5 +1,7 @@
 // One entry of buildx's progress display, and the fields of `moby.buildkit.v1.StatusResponse` that change it.
 import Digests
+import DockerfileStages
+import Dockerfiles
 import GRPC
 import Reports
 
@@ -81,6 +83,29 @@ struct ProgressVertex: Sendable {
         guard Self.isDue(now, after: unfinishedLineAt, Self.unfinishedLineInterval) else { return [] }
         unfinishedLineAt = now
         return log(line, isError: false, at: now)
+    }
+
+    /// A `VertexWarning`. buildx repeats these after the build, and CI actions make annotations of them.
+    func warn(_ finding: CheckFinding, in source: DockerfileSource) -> [UInt8] {
+        ProtoWriter.message { response in
+            response.message(4) { warning in
+                warning.text(1, digest)
+                warning.number(2, Int64(1))
+                warning.text(
+                    3,
+                    "\(finding.rule.rawValue): \(HarmlessText.title(finding.message)) (line \(finding.location.line))")
+                warning.text(4, finding.rule.summary)
+                warning.message(6) { info in
+                    info.text(1, source.name)
+                    info.data(2, source.isQuotable ? source.bytes : [])
+                    info.text(4, "Dockerfile")
+                }
+                warning.message(7) { range in
+                    range.message(1) { $0.number(1, Int64(finding.location.line)) }
+                    range.message(2) { $0.number(1, Int64(finding.location.endLine)) }
+                }
+            }
+        }
     }
 
     /// The wall clock may go back.

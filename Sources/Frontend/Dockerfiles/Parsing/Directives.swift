@@ -1,4 +1,5 @@
 // Parser directives: the `# name=value` comments at the very top of a Dockerfile.
+import Images
 
 package struct Directives: Sendable, Equatable {
     /// The frontend that the author asks for, such as `docker/dockerfile:1`. Reported, never fetched.
@@ -22,6 +23,17 @@ package struct Directives: Sendable, Equatable {
         }
         self = reader.directives
     }
+
+    /// The options of a comment `check=OPTIONS` above an instruction; the comment comes without its `#`.
+    package static func check(inComment text: String) -> String? {
+        Directives(atTopOf: Array(("#" + text).utf8)).check
+    }
+
+    /// Whether a value of `syntax` names Docker's own frontend, which weft implements. A mirror's prefix is allowed.
+    package static func isStandard(syntax: String) -> Bool {
+        let path = (try? ImageReference(String(syntax.prefix { !$0.isWhitespace })))?.repository.path ?? ""
+        return ["/docker/dockerfile", "/docker/dockerfile-upstream"].contains(where: ("/" + path).hasSuffix)
+    }
 }
 
 package enum EscapeToken: String, Sendable, Equatable {
@@ -36,7 +48,7 @@ package enum EscapeToken: String, Sendable, Equatable {
 struct DirectiveReader {
     private(set) var directives = Directives()
     private var seen: Set<String> = []
-    private var isDone = false
+    private(set) var isDone = false
 
     /// `line` has neither its newline nor leading white space.
     mutating func read(_ line: ArraySlice<UInt8>) throws(Fault) {

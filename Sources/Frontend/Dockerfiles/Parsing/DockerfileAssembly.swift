@@ -4,6 +4,7 @@ struct DockerfileAssembly {
     private let source: SourceText
     private let statements: [StatementReader.Located]
     private let directives: Directives
+    private let notes: SourceNotes
     private var warnings: [DockerfileWarning]
     private var metaArgs: [ArgInstruction] = []
     private var stages: [BuildStage] = []
@@ -26,6 +27,7 @@ struct DockerfileAssembly {
         self.statements = statements
         directives = reader.directives
         warnings = reader.warnings
+        notes = reader.notes
     }
 
     mutating func dockerfile() throws(DockerfileError) -> Dockerfile {
@@ -37,7 +39,8 @@ struct DockerfileAssembly {
             }
         }
         return Dockerfile(
-            name: source.file, directives: directives, metaArgs: metaArgs, stages: stages, warnings: warnings)
+            name: source.file, directives: directives, metaArgs: metaArgs, stages: stages, warnings: warnings,
+            notes: notes)
     }
 
     private mutating func take(_ located: StatementReader.Located) throws(Fault) {

@@ -6,6 +6,8 @@ struct StatementReader {
     private var directiveReader = DirectiveReader()
     private(set) var warnings: [DockerfileWarning] = []
 
+    private(set) var notes = SourceNotes()
+
     var directives: Directives { directiveReader.directives }
 
     init(_ source: SourceText) { self.source = source }
@@ -19,6 +21,7 @@ struct StatementReader {
 
     /// The next statement, or nil at the end of the file.
     mutating func read() throws(DockerfileError) -> Located? {
+        var comments: [String] = []
         while next < source.lineCount {
             let physical = takeLine()
             let line = beginning(of: physical, isFirst: next == 1)
@@ -29,6 +32,12 @@ struct StatementReader {
             } catch {
                 throw source.error(error)
             }
+            if !isText, directiveReader.isDone {
+                let comment = line.dropFirst().trimmingSpace().text
+                if comment.isEmpty { comments = [] } else { comments.append(comment) }
+            }
+            if isText, !line.isEmpty, !comments.isEmpty { notes.comments[next] = comments }
+            if line.isEmpty { comments = [] }
             var logical = LogicalLine(start: line.startIndex)
             let isContinued = append(isText ? line : line.prefix(0), to: &logical)
             if isContinued {
@@ -73,6 +82,7 @@ struct StatementReader {
     /// Comments and empty lines between continuation lines vanish; leading blanks of the lines stay.
     private mutating func joinContinuations(_ logical: inout LogicalLine) throws(DockerfileError) {
         var hasWarned = false
+        defer { if hasWarned { notes.emptyContinuations.append(next) } }
         while next < source.lineCount {
             let line = takeLine().trimmingNewline()
             if isComment(line) { continue }

@@ -1,6 +1,6 @@
 // The known word that is most like an unknown one, and how messages repeat what a user wrote.
 
-enum Suggestion {
+package enum Suggestion {
     /// How many letters may differ; the same bound as BuildKit's.
     private static let distanceMax = 2
 
@@ -17,7 +17,7 @@ enum Suggestion {
         return best.option
     }
 
-    static func hint(for word: String, in options: [String], prefix: String = "") -> String? {
+    package static func hint(for word: String, in options: [String], prefix: String = "") -> String? {
         nearest(to: word, in: options).map { "did you mean \(prefix)\($0)?" }
     }
 

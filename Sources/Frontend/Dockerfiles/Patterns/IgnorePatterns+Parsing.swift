@@ -2,6 +2,10 @@
 package import GoCompat
 
 extension IgnorePatterns {
+    package static func warning(ofDeadLink name: String) -> String {
+        "\(name) is not applied: it is a link whose target is missing or outside its directory. Replace it by a copy"
+    }
+
     /// Reads the bytes of an ignore file; `name` is only used in messages.
     package static func parse(_ bytes: [UInt8], name: String) throws(DockerfileError) -> IgnorePatterns {
         let source = try SourceText(bytes, file: name)

@@ -14,7 +14,7 @@ package struct DirectorySpec: Sendable {
     }
 
     let files: Files
-    let ignore: IgnorePatterns
+    package let ignore: IgnorePatterns
     /// Gets the path of a file that changed during the build, which then fails.
     package var onChange: @Sendable (String) -> Void = { _ in }
 
@@ -45,6 +45,8 @@ final class DirectoryContext: ContextListing, Sendable {
 
     /// The `ContextName` of what `patterns` can read.
     func name(of patterns: [String]) throws -> String { try selected(patterns).name }
+
+    func excludes(_ source: String) -> Bool { source != "." && !ignore.isMatched(PathBytes(source.utf8)) }
 
     func snapshot(_ patterns: [String]) throws -> ContextSnapshot {
         ContextSnapshot(try selected(patterns).context, from: files)

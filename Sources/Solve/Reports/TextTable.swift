@@ -1,8 +1,8 @@
 // Rows of words as columns for people.
 
-enum TextTable {
+package enum TextTable {
     /// Every column as wide as its widest word.
-    static func lines(_ rows: [[String]]) -> [String] {
+    package static func lines(_ rows: [[String]]) -> [String] {
         let widths = rows.reduce(into: [Int]()) { widths, row in
             for (column, word) in row.enumerated() {
                 if column == widths.count { widths.append(0) }
