@@ -67,15 +67,35 @@ final class ControlService: GRPCHandler {
             try await call.stream.send([])
         case Self.gateway + "NewContainer", Self.gateway + "ExecProcess":
             throw GRPCStatus(.unimplemented, Refusal.debugger)
-        case Self.gateway + "StatFile":
-            // buildx looks for a policy in a remote context. The build refuses one when it has fetched that context.
-            let path = try await call.stream.receive(StatFileRequest.self).path
-            if path.hasSuffix(".rego") { throw GRPCStatus(.notFound, "no such file") }
-            throw try await build(Self.ref(of: call), of: rights).refuseFileAccess()
-        case Self.gateway + "ReadFile", Self.gateway + "ReadDir":
-            throw try await build(Self.ref(of: call), of: rights).refuseFileAccess()
+        case Self.gateway + "StatFile": try await statFile(call, rights)
+        case Self.gateway + "ReadFile": try await readFile(call, rights)
+        case Self.gateway + "ReadDir": throw GRPCStatus(.unimplemented, Refusal.rawLLB)
         default: throw GRPCStatus(.unimplemented, "weft does not support the call \(call.method.prefix(200))")
         }
+    }
+
+    private func statFile(_ call: GRPCCall, _ rights: CallerRights) async throws {
+        let request = try await call.stream.receive(FileRequest.self)
+        // buildx looks for a policy in a remote context. The build refuses one when it has fetched that context.
+        if request.path.hasSuffix(".rego") { throw GRPCStatus(.notFound, "no such file") }
+        let file = try await build(Self.ref(of: call), of: rights).file(request)
+        let stat = ProtoWriter.message { fields in
+            fields.text(1, request.path)
+            fields.number(5, file.size)
+        }
+        try await call.stream.send(ProtoWriter.message { $0.data(1, present: stat) })
+    }
+
+    /// buildx's only range is the first 1,024 bytes of a download. It gets more, since it takes them for the whole bake file
+    /// unless they begin an archive (bake/remote.go).
+    private func readFile(_ call: GRPCCall, _ rights: CallerRights) async throws {
+        let request = try await call.stream.receive(FileRequest.self)
+        let file = try await build(Self.ref(of: call), of: rights).file(request)
+        guard request.hasRange || file.size == file.beginning.count else {
+            throw UsageError(
+                "\(request.path.prefix(200)) has more than \(RemoteSourceReader.bytesMax >> 20) MiB: split it")
+        }
+        try await call.stream.send(ProtoWriter.message { $0.data(1, file.beginning) })
     }
 
     private static func ref(of call: GRPCCall) -> String {

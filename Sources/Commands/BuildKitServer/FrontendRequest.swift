@@ -43,7 +43,7 @@ package struct FrontendRequest: Sendable {
         (flags.sharedMemory, flags.ulimits) = (options["shm-size"], Self.list(options["ulimit"]))
         build = try flags.request(on: host)
         (build.dockerfile, build.labels) = (options["filename"], Self.group("label", of: options))
-        build.context = try mainContext()
+        build.context = try mainContext(solve.inputs)
         for (name, value) in Self.group("context", of: options).sorted(by: { $0.key < $1.key }) {
             guard !name.isEmpty else { throw UsageError("a named build context has no name: write NAME=SOURCE") }
             build.namedContexts[name] = try context(name, value, solve.inputs, on: host)
@@ -64,7 +64,7 @@ package struct FrontendRequest: Sendable {
 
     /// The client's directory with the Dockerfile; nil when that is in a context that the server fetches.
     var dockerfileDirectory: String? {
-        options["dockerfilekey"] ?? (options["context", default: ""].isEmpty ? "dockerfile" : nil)
+        if case .caller = build.context { options["dockerfilekey"] ?? "dockerfile" } else { options["dockerfilekey"] }
     }
 
     package static func check(syntax: String, place: String) throws {
@@ -75,7 +75,7 @@ package struct FrontendRequest: Sendable {
     }
 
     private static func check(_ solve: GatewaySolve) throws {
-        guard !solve.hasDefinition, !solve.name.isEmpty, !solve.inputs.values.contains("") else {
+        guard !solve.hasDefinition, !solve.name.isEmpty, solve.inputs.values.allSatisfy({ $0.address != nil }) else {
             throw UsageError(Refusal.rawLLB)
         }
         guard solve.options.count <= optionsMax else { throw UsageError("a build may have \(optionsMax) options") }
@@ -100,7 +100,8 @@ package struct FrontendRequest: Sendable {
         return found
     }
 
-    private func mainContext() throws -> ContextAddress {
+    private func mainContext(_ inputs: [String: Definition]) throws -> ContextAddress {
+        if case .files(let address)? = inputs["context"]?.address { return address }
         guard let text = options["context"], !text.isEmpty else { return .caller(options["contextkey"] ?? "context") }
         if upload != nil { return .standardInput }
         if RemoteText.isRepository(text) { return .git(text) }
@@ -109,17 +110,17 @@ package struct FrontendRequest: Sendable {
     }
 
     private func context(
-        _ name: String, _ value: String, _ inputs: [String: String], on host: CallerHost
+        _ name: String, _ value: String, _ inputs: [String: Definition], on host: CallerHost
     ) throws -> NamedContextAddress? {
         switch goCut(value, at: ":") {
         case ("local", let directory?): return .files(.caller(directory))
         case ("oci-layout", _) where value.hasPrefix(LayoutAddress.scheme):
             return .layout(try LayoutAddress(value, role: "--build-context \(name):"))
         case ("input", let key?):
-            guard let ref = inputs[key] else {
+            guard let address = inputs[key]?.address else {
                 throw UsageError("the context \(name) names an input that was not sent")
             }
-            return .link(ref: ref)
+            return address
         default: return try NamedContextAddress.all(["\(name)=\(value)"], on: host).values.first
         }
     }

@@ -2,9 +2,6 @@
 
 enum Refusal {
     static let rawLLB = "weft does not support raw LLB: build a Dockerfile, or use a BuildKit builder"
-    static let remoteDefinition =
-        "weft does not support reading a bake file or Dockerfile from a URL, as `buildx bake URL` and `--file URL` do: "
-        + "clone or download it and build there, or use a BuildKit builder. docker/bake-action needs `source: .`"
     static let policy = "weft does not support build policies: pass --policy disabled=true, or use a BuildKit builder"
     static let debugger = "weft does not support `buildx debug`: with a werf.yaml, use `weft build --introspect-error`"
 }

@@ -23,6 +23,8 @@ final class ServedBuild: Sendable {
     private struct Plan: Sendable {
         let request: FrontendRequest
         let links: [String: SharedResult]
+        /// Nothing is built: the client reads files of remote sources.
+        var onlyReads = false
     }
 
     /// For a client's last calls, which would otherwise find no build and hide its result behind their own errors.
@@ -36,6 +38,7 @@ final class ServedBuild: Sendable {
     private let plan = SharedAnswer<Plan?>()
     /// The failure with which the client's calls have ended, if any.
     private let returned = SharedAnswer<GRPCStatus?>()
+    private let sources = SourceReads()
     private let stop = StopSignals.manual()
 
     init(_ solve: ControlSolve) { (self.solve, progress) = (solve, ProgressStream(ref: solve.ref)) }
@@ -45,6 +48,7 @@ final class ServedBuild: Sendable {
     /// The gateway's `SolveResponse`. For a build it comes at once, as in BuildKit: bake starts a target only when those that
     /// it links to have answered.
     func answer(_ call: GatewaySolve, linked: (_ ref: String) -> ServedBuild?) async throws -> [UInt8] {
+        if mayReadSources, call.hasDefinition { return ResultLink.solveResponse(ref: try sources.add(call.definition)) }
         try start(call, linked: linked)
         guard plan.current??.request.call != nil, case .answered(_, let answer) = try await evaluate() else {
             return ResultLink.solveResponse(ref: solve.ref)
@@ -53,8 +57,6 @@ final class ServedBuild: Sendable {
     }
 
     private func start(_ call: GatewaySolve, linked: (_ ref: String) -> ServedBuild?) throws {
-        // The calls that read its result tell what the client wants.
-        if solve.isInternal, call.hasDefinition, solve.frontend.name.isEmpty, !solve.frontend.hasDefinition { return }
         guard !solve.hasPolicy, !call.hasPolicy, !solve.usesProxyNetwork else { throw UsageError(Refusal.policy) }
         let request = try FrontendRequest(call, platform: HostPlatforms.host)
         let links = try request.links.mapValues { ref in
@@ -79,13 +81,22 @@ final class ServedBuild: Sendable {
         return value
     }
 
-    /// The error for a call that reads a file of a result. It also fails the client's internal build: bake takes any error of
-    /// `StatFile` for a missing file, and would go on without the repository's bake file.
-    func refuseFileAccess() -> GRPCStatus {
-        guard solve.isInternal else { return GRPCStatus(.unimplemented, Refusal.rawLLB) }
-        let refusal = GRPCStatus(.unimplemented, Refusal.remoteDefinition)
-        noteReturn(refusal)
-        return refusal
+    /// A failure also fails the client's internal build: bake takes any error of `StatFile` for a missing file, and would go
+    /// on without the repository's bake file.
+    func file(_ request: FileRequest) async throws -> RemoteSourceReader.File {
+        guard mayReadSources else { throw GRPCStatus(.unimplemented, Refusal.rawLLB) }
+        var empty = GatewaySolve()
+        empty.name = "dockerfile.v0"
+        plan.give(Plan(request: try FrontendRequest(empty, platform: HostPlatforms.host), links: [:], onlyReads: true))
+        guard plan.current??.onlyReads == true else { throw GRPCStatus(.unimplemented, Refusal.rawLLB) }
+        do { return try await sources.file(request) } catch let status as GRPCStatus where status.code != .notFound {
+            noteReturn(status)
+            throw status
+        }
+    }
+
+    private var mayReadSources: Bool {
+        solve.isInternal && solve.frontend.name.isEmpty && !solve.frontend.hasDefinition
     }
 
     func end(failure: GRPCStatus?) {
@@ -97,6 +108,7 @@ final class ServedBuild: Sendable {
     private func noteReturn(_ failure: GRPCStatus?) {
         returned.give(failure)
         image.close()
+        sources.close(with: failure)
     }
 
     // MARK: The build
@@ -113,6 +125,7 @@ final class ServedBuild: Sendable {
         var failure: GRPCStatus?
         if case .failure(let error) = result { failure = error as? GRPCStatus ?? GRPCStatus(.unknown, "\(error)") }
         image.end(with: failure ?? GRPCStatus(.notFound, "the build has no result"))
+        await sources.end(with: failure)
         progress.finish(error: failure?.message)
         await returned.wait(atMost: Self.lateCallTimeMax)
         await progress.hasReader.wait(atMost: Self.lateCallTimeMax)
@@ -147,7 +160,12 @@ final class ServedBuild: Sendable {
             let access = BuildServer.Caller(
                 credentials: session.credentials, isConfined: caller.isConfined, stop: stop, report: progress.note)
             let response = try await host.server.run(for: access) {
-                try await build(plan.request, for: caller, outputs, on: host, environment: $0)
+                if plan.onlyReads {
+                    await sources.serve(with: try RemoteSourceReader(for: caller, facts: caller.facts, environment: $0))
+                    if let failure = try await returned.value() { throw failure }
+                    return [String: String]()
+                }
+                return try await build(plan.request, for: caller, outputs, on: host, environment: $0)
             }
             return response.merging(caller.cacheResponse) { $1 }
         } catch {

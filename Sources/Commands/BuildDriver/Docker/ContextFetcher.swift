@@ -63,25 +63,28 @@ struct ContextFetcher: Sendable {
             let keeps = request.argument("BUILDKIT_CONTEXT_KEEP_GIT_DIR").flatMap(goBool)
             return .fetched(
                 try await repository(
-                    address, as: ContentSource.mainDirectory, keepsGitDirectory: keeps, place: "docker build"))
+                    address, isMain: true, keepsGitDirectory: keeps, place: "docker build"))
         case .url(let address): return try await unpacked(download(address, isMain: true))
+        case .archive(let address, let directory): return .fetched(try await archive(address, directory, isMain: true))
         case .standardInput: return try await unpacked(try await standardInput())
         }
     }
 
     /// As in BuildKit, a file of the web is not unpacked, and is called `context`. Nil for a remote caller's directory.
-    func named(_ name: String, at address: ContextAddress) async throws -> FetchedContext? {
-        let flag = "--build-context \(name)"
+    ///
+    /// - Parameter flag: what names the context, for errors.
+    func named(_ flag: String, at address: ContextAddress) async throws -> FetchedContext? {
         switch address {
         case .directory(let path): return .directory(try Self.directory(path, called: flag))
         case .caller: return nil
-        case .git(let address): return try await repository(address, as: name, keepsGitDirectory: nil, place: flag)
+        case .git(let address): return try await repository(address, isMain: false, keepsGitDirectory: nil, place: flag)
         case .url(let address):
             let (file, directory) = (try await download(address, isMain: false), try downloads.makeDirectory())
             // ADD may need the same download under its own name.
             try FileManager.default.linkItem(
                 atPath: file.string, toPath: directory.appending("context").string)
             return .directory(directory)
+        case .archive(let address, let directory): return try await archive(address, directory, isMain: false)
         case .standardInput: throw UsageError("\(flag): only the main context can come from standard input")
         }
     }
@@ -102,7 +105,21 @@ struct ContextFetcher: Sendable {
         return file.folder.appending(file.name)
     }
 
-    private func repository(_ address: String, as name: String, keepsGitDirectory: Bool?, place: String) async throws
+    private func archive(_ address: String, _ directory: String, isMain: Bool) async throws -> FetchedContext {
+        // Links in the archive may lead anywhere on this host.
+        guard case .fetched(.directory(let root)) = try await unpacked(download(address, isMain: isMain)),
+            let path = try? Kernel.realPath(FilePath("\(root)/\(directory)")),
+            try path.starts(with: Kernel.realPath(root)),
+            (try? DiskFolder(path)) != nil
+        else {
+            throw UsageError(
+                "\(RemoteText.withoutCredentials(address)) is no archive with the directory \(directory): check the target's context"
+            )
+        }
+        return .directory(path)
+    }
+
+    private func repository(_ address: String, isMain: Bool, keepsGitDirectory: Bool?, place: String) async throws
         -> FetchedContext
     {
         var source = try RepositoryAddress.source(
@@ -117,7 +134,7 @@ struct ContextFetcher: Sendable {
         }
         let context = try await repositories.open(source, token: token, hashes: openHashes())
         facts.note(
-            context: source.material(at: repositories.commit(of: source)), isMain: name == ContentSource.mainDirectory)
+            context: source.material(at: repositories.commit(of: source)), isMain: isMain)
         return context
     }
 

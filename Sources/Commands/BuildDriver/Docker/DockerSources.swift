@@ -64,7 +64,7 @@ struct DockerSources: Sendable {
     static func context(_ name: String, at address: ContextAddress, from fetcher: ContextFetcher) async throws
         -> DirectorySpec?
     {
-        guard let root = try await fetcher.named(name, at: address) else { return nil }
+        guard let root = try await fetcher.named("--build-context \(name)", at: address) else { return nil }
         guard case .directory(let path) = address else { return try spec(root, ignore: nil) }
         return try spec(root, ignore: ignoreFile(ignoreName, in: FilePath(path), fetcher.warn))
     }

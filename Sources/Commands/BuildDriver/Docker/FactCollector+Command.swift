@@ -15,7 +15,7 @@ extension FactCollector {
         let file = request.dockerfile.flatMap { $0 == "-" ? nil : FilePath($0) }
         options["filename"] = file?.lastComponent?.string
         switch request.context {
-        case .git(let address), .url(let address):
+        case .git(let address), .url(let address), .archive(let address, _):
             options["context"] = address
             if let file, file.isRelative {
                 options["filename"] = file.string

@@ -8,19 +8,19 @@ package struct GatewaySolve: ProtoMessage, Sendable {
     /// Raw LLB.
     var hasDefinition = false
     private(set) var hasPolicy = false
-    /// By the key of each input, the ref of the build that it stands for; empty for other LLB.
-    private(set) var inputs: [String: String] = [:]
+    private(set) var definition = Definition()
+    private(set) var inputs: [String: Definition] = [:]
 
     package init() {}
 
     package mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
-        case 1: hasDefinition = try !field.bytes().isEmpty
+        case 1: (hasDefinition, definition) = try (!field.bytes().isEmpty, field.message())
         case 2: name = try field.text()
         case 3: try field.addEntry(to: &options)
         case 13:
             let (key, value) = try field.entry()
-            inputs[key] = try value?.message(ResultLink.self).ref ?? ""
+            inputs[key] = try value?.message() ?? Definition()
         case 15: hasPolicy = true
         default: break
         }
@@ -29,19 +29,8 @@ package struct GatewaySolve: ProtoMessage, Sendable {
 
 /// A build's result as an LLB `Definition`, which bake hands back unread when another target links to it: one source op that
 /// names the build, and the final op that refers to it.
-struct ResultLink: ProtoMessage {
-    private static let scheme = "weft-build://"
-
-    private var identifiers: [String] = []
-
-    var ref: String? {
-        guard identifiers.count == 2, identifiers[0].hasPrefix(Self.scheme) else { return nil }
-        return String(identifiers[0].dropFirst(Self.scheme.count))
-    }
-
-    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
-        if field.tag == 1 { identifiers.append(try field.message(Operation.self).identifier) }
-    }
+enum ResultLink {
+    static let scheme = "weft-build://"
 
     /// The gateway's `SolveResponse`. One ref stands for all platforms.
     static func solveResponse(ref: String, metadata: [String: String] = [:]) -> [UInt8] {
@@ -64,14 +53,6 @@ struct ResultLink: ProtoMessage {
                 }
                 result.map(10, metadata)
             }
-        }
-    }
-
-    private struct Operation: ProtoMessage {
-        var identifier = ""
-
-        mutating func take(_ field: ProtoField) throws(MalformedMessage) {
-            if field.tag == 3 { identifier = try field.message(RefMessage.self).ref }
         }
     }
 }
@@ -101,10 +82,17 @@ package struct GatewayReturn: ProtoMessage {
     }
 }
 
-struct StatFileRequest: ProtoMessage {
+/// `StatFileRequest` and `ReadFileRequest`.
+struct FileRequest: ProtoMessage, Sendable {
+    private(set) var ref = ""
     private(set) var path = ""
+    private(set) var hasRange = false
 
-    mutating func take(_ field: ProtoField) throws(MalformedMessage) { if field.tag == 2 { path = try field.text() } }
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+        if field.tag == 1 { ref = try field.text() }
+        if field.tag == 2 { path = try field.text() }
+        if field.tag == 3 { hasRange = true }
+    }
 }
 
 enum Capabilities {
@@ -115,8 +103,7 @@ enum Capabilities {
     ]
     /// Without those of caches, buildx drops `cache-from` and `cache-to` of their types, and no note could be given.
     private static let llb = ["exporter.multiple", "exporter.image.attestations", "cache.gha", "cache.s3"] + probeOps
-    /// A client checks the ops of raw LLB against these before it sends any: for a policy in a remote context, or for a
-    /// Dockerfile on the web.
+    /// A client checks the ops of raw LLB against these before it sends any: for a remote bake file, Dockerfile or policy.
     private static let probeOps =
         ["file.base", "constraints", "platform", "meta.description", "source.http", "source.git"]
         + [
