@@ -246,8 +246,8 @@ let modules: [Target] = [
     module(
         "DockerOutputs", in: .commands,
         uses: [
-            "BlobStore", "BuildInputs", "CommandSupport", "Digests", "Dockerfiles", "GoCompat", "HTTPClient", "Images",
-            "Layers", "Linux", "Publishing", "Stages", .system,
+            "BlobStore", "BuildInputs", "CommandSupport", "Digests", "DockerfileStages", "Dockerfiles", "GoCompat",
+            "HTTPClient", "Images", "Layers", "Linux", "Publishing", "Stages", .system,
         ]),
     module(
         "DockerFlags", in: .commands,

@@ -40,6 +40,7 @@ import Testing
 
     /// Where else Foundation is used, and for what.
     static let foundation: [String: String] = [
+        "DockerOutputs/ScanResult.swift": "JSONDecoder",
         "Images/DocumentDecoding.swift": "JSONDecoder",
         "Publishing/Referrers/ReferrerLists.swift": "JSONDecoder, JSONEncoder",
         "RegistryCleanup/Inventory/DocumentLinks.swift": "JSONDecoder",

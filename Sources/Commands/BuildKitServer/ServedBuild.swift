@@ -183,6 +183,7 @@ final class ServedBuild: Sendable {
     ) async throws -> [String: String] {
         var wanted = request.build
         wanted.caches = CacheOptions(clientImports: solve.caches.imports, exports: solve.caches.exports)
+        wanted.scanner = outputs.scanner
         wanted.hostNetwork = solve.allowsHostNetwork ? .allowed : host.requiresEntitlements ? .refused : .warned
         let build = DockerBuild(
             wanted, named: outputs.displayName, for: caller, facts: caller.facts, environment: environment)

@@ -52,6 +52,7 @@ package struct DockerBuildRequest: Sendable, Equatable {
     package var network: String?
     /// Keyed by the familiar form of the name, without `:latest`, as in buildx.
     package var namedContexts: [String: NamedContextAddress] = [:]
+    package var scanner: SBOMScanner?
     package var resources = DockerInputs.Resources()
     package var hostNetwork = HostNetwork.warned
     package var noCache = false

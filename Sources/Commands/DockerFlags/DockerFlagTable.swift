@@ -22,6 +22,7 @@ package enum DockerFlagTable {
         DockerFlag("--allow", nil, .list), DockerFlag("--call", nil, .single) { $0 == "build" },
         DockerFlag("--check", nil, .boolean),
         DockerFlag("--provenance", nil, .single) { goBool($0) == false || isDisabled($0) },
+        DockerFlag("--sbom", nil, .single) { goBool($0) == false || isDisabled($0) },
         DockerFlag("--attest", nil, .list) { isDisabled($0) },
     ]
 
@@ -59,10 +60,8 @@ package enum DockerFlagTable {
 
     private static let refused: [DockerFlag] = {
         func refused(_ advice: String) -> DockerFlag.Treatment { .refused(advice: advice) }
-        let attestation = refused("weft attests provenance only. Remove the flag, and scan the pushed image with syft")
         let debugger = refused("weft has no buildx debugger or controller. Remove the flag")
         return [
-            DockerFlag("--sbom", nil, .single, attestation) { goBool($0) == false || isDisabled($0) },
             DockerFlag("--print", nil, .single, refused("it is the old name of --call. Use that")),
             DockerFlag("--policy", nil, .list, refused("weft evaluates no policies. Remove the flag to build without")),
             DockerFlag(

@@ -1,8 +1,23 @@
 // What a build's provenance is made from.
 package import BuildInputs
+package import DockerfileStages
+import Dockerfiles
 package import Images
+package import Stages
 
 package struct BuildFacts: Sendable {
+    /// What `mode=max` adds for one platform.
+    package struct Definition: Sendable {
+        let steps: LoweredImage
+        let parameters: @Sendable () -> TargetParameters?
+
+        package init(_ steps: LoweredImage, parameters: @escaping @Sendable () -> TargetParameters?) {
+            (self.steps, self.parameters) = (steps, parameters)
+        }
+    }
+
+    var dockerfile: DockerfileSource?
+    var definitions: [Platform: Definition] = [:]
     /// The client's name for the build.
     package var ref = ""
     /// Those of `dockerfile.v0`, as the client sent them.

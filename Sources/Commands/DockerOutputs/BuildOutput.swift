@@ -2,6 +2,7 @@
 import CommandSupport
 import Images
 import Publishing
+import Stages
 import SystemPackage
 
 struct BuildOutput: Equatable, Sendable {
@@ -41,7 +42,10 @@ struct BuildOutput: Equatable, Sendable {
         let platforms: [Platform]
         /// One platform, too, gets an index or a directory of its own.
         let isMultiPlatform: Bool
-        let provenance: ProvenanceRequest?
+        let attestations: AttestationRequest?
+
+        var provenance: ProvenanceRequest? { attestations?.provenance }
+        var scanner: SBOMScanner? { attestations?.scanner }
     }
 
     let kind: Kind
@@ -49,6 +53,7 @@ struct BuildOutput: Equatable, Sendable {
     var image = ImageOptions()
     /// Set by `resolve`.
     private(set) var hasProvenance = false
+    private(set) var hasIndex = false
     /// The form of the attestation's manifest.
     private(set) var isArtifact = true
     /// Nil where the number of platforms decides.
@@ -115,19 +120,21 @@ struct BuildOutput: Equatable, Sendable {
         }
         // Inline-only provenance makes an index for type=image alone, and joins any index that is there anyway
         // (BuildKit, exporter/containerimage/writer.go).
-        hasProvenance =
-            build.provenance.map { !$0.isInlineOnly || takesInlineProvenance || build.isMultiPlatform } ?? false
-        let hasIndex = build.isMultiPlatform || hasProvenance
+        let needsIndex = build.isMultiPlatform || build.scanner != nil
+        hasProvenance = build.provenance.map { !$0.isInlineOnly || takesInlineProvenance || needsIndex } ?? false
+        hasIndex = needsIndex || hasProvenance
+        let attestation =
+            build.scanner != nil ? ("an SBOM", "add --sbom=false") : ("provenance", "add --provenance=false")
         if kind == .docker, hasIndex {
             let (cause, cure) =
                 build.isMultiPlatform
-                ? ("a multi-platform image", "choose one with --platform") : ("provenance", "add --provenance=false")
+                ? ("a multi-platform image", "choose one with --platform") : attestation
             throw UsageError(
                 "--load and type=docker take one platform and can't hold an index, which \(cause) needs: \(cure), "
                     + "or use --push or --output type=oci,dest=FILE")
         }
-        if hasProvenance, image.usesOCITypes == false {
-            throw UsageError("provenance needs OCI media types: remove oci-mediatypes=false, or add --provenance=false")
+        if hasProvenance || build.scanner != nil, image.usesOCITypes == false {
+            throw UsageError("\(attestation.0) needs OCI media types: remove oci-mediatypes=false, or \(attestation.1)")
         }
         if destination == .registry, image.names.isEmpty {
             throw UsageError("the image can't be pushed without a name: add --tag REGISTRY/NAME:TAG")

@@ -1,6 +1,7 @@
 // Gathers what a build reads, for its provenance and for the builds that link to it.
 package import BuildInputs
 import CommandSupport
+package import Dockerfiles
 package import Images
 import Synchronization
 
@@ -20,6 +21,12 @@ package final class FactCollector: Sendable {
         var all = facts.withLock { $0 }
         all.finishedAt = Clock.milliseconds()
         return all
+    }
+
+    package func note(dockerfile: DockerfileSource) { facts.withLock { $0.dockerfile = dockerfile } }
+
+    package func note(_ definition: BuildFacts.Definition, target: Platform) {
+        facts.withLock { $0.definitions[target] = definition }
     }
 
     package func note(directory: String) { _ = facts.withLock { $0.localDirectories.insert(directory) } }

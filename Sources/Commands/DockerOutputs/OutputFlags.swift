@@ -6,6 +6,7 @@ package struct OutputFlags: Sendable {
     package var labels: [String] = []
     package var annotations: [String] = []
     package var provenance: String?
+    package var sbom: String?
     package var attestations: [String] = []
     /// The build argument `BUILDKIT_MULTI_PLATFORM`.
     package var multiPlatform: String?

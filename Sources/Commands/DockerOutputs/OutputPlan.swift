@@ -4,6 +4,7 @@ import Glibc
 package import Images
 package import Linux
 package import Publishing
+package import Stages
 import Synchronization
 import SystemPackage
 
@@ -57,7 +58,8 @@ package struct OutputPlan: Sendable {
             + (request.outputs.contains(where: \.hasProvenance) ? request.build.provenance?.warnings ?? [] : [])
     }
 
-    package var labelNames: [String] { Array(request.labels.keys) }
+    package var labels: [String: String] { request.labels }
+    package var scanner: SBOMScanner? { request.build.scanner }
 
     package var usesStandardOutput: Bool { request.streams.contains(.standardOutput) }
 

@@ -20,7 +20,7 @@ struct OutputRequest: Sendable {
     init(_ flags: OutputFlags, platforms: [Platform]) throws(UsageError) {
         build = BuildOutput.Build(
             platforms: platforms, isMultiPlatform: platforms.count > 1 || flags.multiPlatform.flatMap(goBool) == true,
-            provenance: try ProvenanceRequest(flags))
+            attestations: try AttestationRequest(flags))
         tags = try ImageOptions.names(flags.tags, of: "--tag")
         imageIDFile = flags.imageIDFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
         metadataFile = flags.metadataFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
@@ -53,7 +53,7 @@ struct OutputRequest: Sendable {
         }
         build = BuildOutput.Build(
             platforms: platforms, isMultiPlatform: isForced || platforms.count > 1,
-            provenance: try ProvenanceRequest(options: options))
+            attestations: try AttestationRequest(options: options))
         for (place, exporter) in exporters.enumerated() {
             var output = try BuildOutput(OutputFields(exporter), exporter: place, warnings: &warnings)
             try output.resolve(for: build)
@@ -68,7 +68,7 @@ struct OutputRequest: Sendable {
     )
         throws(UsageError)
     {
-        build = BuildOutput.Build(platforms: platforms, isMultiPlatform: platforms.count > 1, provenance: nil)
+        build = BuildOutput.Build(platforms: platforms, isMultiPlatform: platforms.count > 1, attestations: nil)
         self.labels = labels
         var output = try BuildOutput(fields, warnings: &warnings)
         guard output.stream != .standardOutput else {

@@ -13,6 +13,8 @@ package struct OutputSource: Sendable {
     /// Nil where the inputs are unknown, so that there can be no provenance.
     let facts: BuildFacts?
     let read: Reader
+    /// Empty for a repo's stage.
+    private(set) var images: [FinishedImage] = []
 
     package init(sourceDate: Int64?, facts: BuildFacts? = nil, read: @escaping Reader) {
         self.sourceDate = sourceDate
@@ -26,5 +28,6 @@ package struct OutputSource: Sendable {
             for image in images { entries.append((image.platform, try await export.image(of: image, with: changes))) }
             return entries
         }
+        self.images = images
     }
 }

@@ -4,6 +4,7 @@ import Digests
 import Images
 import Layers
 import Publishing
+import Stages
 import SystemPackage
 
 // Safety: sinks get bytes for the length of a call only.
@@ -23,9 +24,29 @@ struct OutputWriter: Sendable {
         return output.kind.isImage ? try await writeImage(output) : (nil, try await writeFiles(output))
     }
 
-    private func provenance(of output: BuildOutput) -> Provenance? {
-        guard output.hasProvenance, let wanted = request.build.provenance else { return nil }
-        return source.facts.map { Provenance(wanted, facts: $0) }
+    /// Gives the statements for a platform and the blobs of its layers. Nil if the output has none.
+    private func statements(for output: BuildOutput) async throws -> (
+        @Sendable (Platform, [Descriptor]) -> [Statement]
+    )? {
+        var sboms: [Platform: [Statement]] = [:]
+        for image in source.images where request.build.scanner != nil {
+            guard let layer = image.scan else { throw ScanResult.nothingWritten }
+            sboms[image.platform] = try await reading(ExportedImage(layer, for: image.platform), ScanResult.statements)
+        }
+        let wanted = output.hasProvenance ? request.build.provenance : nil
+        let provenance = wanted.flatMap { wanted in
+            source.facts.map { Provenance(wanted, facts: $0, images: source.images) }
+        }
+        guard provenance != nil || !sboms.isEmpty else { return nil }
+        return { [sboms] in sboms[$0, default: []] + [provenance?.statement(for: $0, layers: $1)].compactMap(\.self) }
+    }
+
+    private func attestation(for output: BuildOutput) async throws -> ImageAttestation? {
+        guard let statements = try await statements(for: output) else { return nil }
+        return ImageAttestation(isArtifact: output.isArtifact) { platform, manifest, layers in
+            let subjects = output.image.names.map { (ProvenanceNames.packageURL($0, platform), manifest) }
+            return statements(platform, layers).map { ($0.predicateType, $0.bytes(about: subjects)) }
+        }
     }
 
     private func sender() throws -> ClientSender {
@@ -41,7 +62,7 @@ struct OutputWriter: Sendable {
         let content = try await content(for: output, export)
         let style = ImageStyle(
             isOCI: options.usesOCITypes ?? false, annotations: options.annotations,
-            attestation: provenance(of: output)?.attestation(of: names, isArtifact: output.isArtifact))
+            attestation: try await attestation(for: output))
         let title = names.isEmpty ? "the image" : names.map(DockerArchive.familiar).joined(separator: ", ")
         let format = output.kind == .docker ? "a Docker archive" : "an OCI archive"
         func archive() async throws -> LayoutArchive {
@@ -94,7 +115,7 @@ struct OutputWriter: Sendable {
         changes.rewritesTimestamps = output.image.rewritesTimestamps
         changes.forcesCompression = output.image.forcesCompression
         let entries = try await source.read(export, changes).sorted { $0.platform < $1.platform }
-        let hasIndex = entries.count != 1 || request.build.isMultiPlatform || output.hasProvenance
+        let hasIndex = entries.count != 1 || output.hasIndex
         return hasIndex ? .index(entries) : .image(entries[0].image)
     }
 
@@ -132,14 +153,15 @@ struct OutputWriter: Sendable {
         let isMultiPlatform = request.build.isMultiPlatform || images.count > 1
         let splitsPlatforms = output.splitsPlatforms ?? isMultiPlatform
         let files = try emptyFiles()
+        let statements = try await statements(for: output)
         for (platform, image) in images {
             let name = platform.description.replacing("/", with: "_")
             try await export.addLayers(of: image, to: files)
-            if let provenance = provenance(of: output) {
-                let statement = provenance.statement(about: try await subjects(of: image), for: platform)
-                try Self.add(
-                    isMultiPlatform && !splitsPlatforms ? "provenance.\(name).json" : "provenance.json", statement,
-                    to: files)
+            let subjects = try await statements == nil ? [] : reading(image) { try $0.digests() }
+            for statement in statements?(platform, []) ?? [] {
+                var path = FilePath(statement.fileName)
+                if isMultiPlatform, !splitsPlatforms { path.extension = "\(name).\(path.extension ?? "json")" }
+                try Self.add(path.string, statement.bytes(about: subjects), to: files)
             }
             guard let path = files.finishImage(in: splitsPlatforms ? name : nil) else { continue }
             throw PublishingError(
@@ -149,14 +171,13 @@ struct OutputWriter: Sendable {
         return files
     }
 
-    /// The regular files of one platform.
-    private func subjects(of image: ExportedImage) async throws -> [Provenance.Subject] {
+    private func reading<Value>(_ image: ExportedImage, _ read: (WrittenTree) throws -> Value) async throws -> Value {
         let files = try emptyFiles()
         try await export.addLayers(of: image, to: files)
         _ = files.finishImage(in: nil)
         return try await export.store.withPrivateDirectory { directory in
             try files.write(into: directory)
-            return try WrittenTree(directory).digests()
+            return try read(WrittenTree(directory))
         }
     }
 

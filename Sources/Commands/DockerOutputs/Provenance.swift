@@ -1,14 +1,15 @@
-// A build's SLSA v1 provenance as an in-toto statement, in BuildKit's minimal mode (its slsa-definitions.md).
+// A build's SLSA v1 provenance as an in-toto statement, in BuildKit's form (its slsa-definitions.md).
 import BuildInputs
 import Digests
+import GoCompat
 import Images
 import Publishing
+import Stages
 
 struct Provenance: Sendable {
-    typealias Subject = (name: String, digest: BlobDigest)
-
     private let request: ProvenanceRequest
     private let facts: BuildFacts
+    private let images: [FinishedImage]
 
     private static let predicateType = "https://slsa.dev/provenance/v1"
     /// Readers choose the schema of the parameters by it.
@@ -20,52 +21,62 @@ struct Provenance: Sendable {
     ]
     /// The request is complete without these: they stand elsewhere in the statement, or concern only one host.
     private static let omittedOptions: Set = [
-        "context", "input:context", "filename", "platform", "cgroup-parent", "image-resolve-mode", "cache-imports",
+        "context", "filename", "platform", "cgroup-parent", "image-resolve-mode", "cache-imports",
     ]
-    private static let omittedPrefixes = ["attest:", "vcs:", "local-sessionid:", "sharedkey:"]
+    private static let omittedPrefixes = ["attest:", "vcs:", "local-sessionid:", "sharedkey:", "input:"]
 
-    init(_ request: ProvenanceRequest, facts: BuildFacts) { (self.request, self.facts) = (request, facts) }
-
-    func attestation(of names: [ImageReference], isArtifact: Bool) -> ImageAttestation {
-        ImageAttestation(predicateType: Self.predicateType, isArtifact: isArtifact) { platform, manifest in
-            statement(about: names.map { (ProvenanceNames.packageURL($0, platform), manifest) }, for: platform)
-        }
+    init(_ request: ProvenanceRequest, facts: BuildFacts, images: [FinishedImage] = []) {
+        (self.request, self.facts, self.images) = (request, facts, images)
     }
 
-    func statement(about subjects: [Subject], for platform: Platform) -> [UInt8] {
-        let (parameters, isComplete) = parameters
+    /// - Parameter layers: the blobs of the image; empty for an output of files.
+    func statement(for platform: Platform, layers: [Descriptor]) -> Statement {
+        let steps = request.isMaximal ? facts.definitions[platform].map(ProvenanceSteps.init) : nil
+        let (parameters, isComplete) = parameters(adding: steps?.credentials ?? [:])
+        var own: [String: CanonicalJSON] = ["builderPlatform": .text(facts.builderPlatform.description)]
+        own["buildConfig"] = steps?.buildConfig
+        var extra: [String: CanonicalJSON] = [:]
+        extra["source"] = facts.dockerfile.flatMap { steps?.source($0, named: fileName) }
+        extra["layers"] = images.first { $0.platform == platform }.flatMap { steps?.layers(layers, of: $0.config) }
         var definition: [String: CanonicalJSON] = [
             "buildType": .text(Self.buildType),
             "externalParameters": .object(["configSource": configSource, "request": parameters]),
-            "internalParameters": .object(["builderPlatform": .text(facts.builderPlatform.description)]),
+            "internalParameters": .object(own),
         ]
         let dependencies = dependencies(of: platform)
         if !dependencies.isEmpty { definition["resolvedDependencies"] = .array(dependencies) }
         let details: [String: CanonicalJSON] = [
             "builder": .object(["id": .text(ProvenanceNames.redacted(request.builderID))]),
-            "metadata": metadata(isRequestComplete: isComplete),
+            "metadata": metadata(extra, isRequestComplete: isComplete),
         ]
-        let named: [CanonicalJSON] = subjects.map {
-            .object(["name": .text($0.name), "digest": .object(["sha256": .text($0.digest.hex)])])
-        }
-        return CanonicalJSON.object([
-            "_type": .text("https://in-toto.io/Statement/v1"), "predicateType": .text(Self.predicateType),
-            "subject": .array(named),
-            "predicate": .object(["buildDefinition": .object(definition), "runDetails": .object(details)]),
-        ]).bytes
+        return Statement(
+            fileName: "provenance.json", predicateType: Self.predicateType,
+            predicate: .object(["buildDefinition": .object(definition), "runDetails": .object(details)]))
     }
 
-    private var parameters: (json: CanonicalJSON, isComplete: Bool) {
+    private var fileName: String { facts.options["filename"] ?? "Dockerfile" }
+
+    /// Nil for an option that is not published. Docker's CLI adds the user's proxies, with their passwords, to each build.
+    private func published(_ key: String, _ value: String) -> String? {
+        switch goCut(key, at: ":") {
+        case ("context", _?): ProvenanceNames.redacted(value)
+        case ("build-arg", let name?):
+            request.isMaximal && !RunWork.proxyNames.contains(name.lowercased()) ? value : nil
+        case ("label", _?): request.isMaximal ? value : nil
+        default: Self.publishedOptions.contains(key) ? value : nil
+        }
+    }
+
+    private func parameters(adding credentials: [String: CanonicalJSON]) -> (json: CanonicalJSON, isComplete: Bool) {
         var (arguments, isComplete) = ([String: CanonicalJSON](), true)
         for (key, value) in facts.options
         where !Self.omittedOptions.contains(key) && !Self.omittedPrefixes.contains(where: key.hasPrefix) {
-            let kept =
-                key.hasPrefix("context:")
-                ? ProvenanceNames.redacted(value) : Self.publishedOptions.contains(key) ? value : nil
+            let kept = published(key, value)
             arguments[key] = kept.map(CanonicalJSON.text)
             if kept != value { isComplete = false }
         }
-        var members: [String: CanonicalJSON] = ["frontend": .text("dockerfile.v0")]
+        var members = credentials
+        members["frontend"] = .text("dockerfile.v0")
         if !arguments.isEmpty { members["args"] = .object(arguments) }
         let locals: [CanonicalJSON] = facts.localDirectories.sorted().map { .object(["name": .text($0)]) }
         if !locals.isEmpty { members["locals"] = .array(locals) }
@@ -73,7 +84,7 @@ struct Provenance: Sendable {
     }
 
     private var configSource: CanonicalJSON {
-        var members: [String: CanonicalJSON] = ["path": .text(facts.options["filename"] ?? "Dockerfile")]
+        var members: [String: CanonicalJSON] = ["path": .text(fileName)]
         if let context = facts.remoteContext.map(Self.resource) {
             // The client's spelling has the branch and the subdirectory.
             let spelled = facts.options["input:context"] ?? facts.options["context"]
@@ -103,7 +114,7 @@ struct Provenance: Sendable {
     }
 
     /// `buildkit_hermetic` is never claimed: the facts don't say whether a step had a network.
-    private func metadata(isRequestComplete: Bool) -> CanonicalJSON {
+    private func metadata(_ extra: [String: CanonicalJSON], isRequestComplete: Bool) -> CanonicalJSON {
         var vcs: [String: CanonicalJSON] = [:]
         for (key, value) in facts.options where key.hasPrefix("vcs:") && !value.isEmpty {
             vcs[String(key.dropFirst("vcs:".count))] = .text(
@@ -115,7 +126,7 @@ struct Provenance: Sendable {
         var members: [String: CanonicalJSON] = [
             "invocationId": .text(facts.ref), "startedOn": .text(Timestamp.text(milliseconds: facts.startedAt)),
             "finishedOn": .text(Timestamp.text(milliseconds: facts.finishedAt)),
-            "buildkit_metadata": .object(vcs.isEmpty ? [:] : ["vcs": .object(vcs)]),
+            "buildkit_metadata": .object(extra.merging(vcs.isEmpty ? [:] : ["vcs": .object(vcs)]) { $1 }),
             "buildkit_completeness": .object([
                 "request": .flag(isRequestComplete), "resolvedDependencies": .flag(isResolved),
             ]),

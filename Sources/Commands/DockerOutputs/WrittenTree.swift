@@ -3,6 +3,7 @@ import Digests
 import Glibc
 import Layers
 import Linux
+import Publishing
 import SystemPackage
 
 /// Nobody else changes the tree, so a path whose parents were seen as directories leads through no link.
@@ -27,6 +28,25 @@ struct WrittenTree {
             files.append((String(decoding: path, as: UTF8.self), BlobDigest(finishing: hasher)))
         }
         return files.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
+    }
+
+    /// The regular files directly in an absolute `directory`.
+    ///
+    /// - Parameter bytesMax: of all together.
+    func files(in directory: String, bytesMax: Int) throws -> [(name: String, bytes: [UInt8])] {
+        let prefix = Array((directory + "/").utf8.dropFirst())
+        var (files, left) = ([(name: String, bytes: [UInt8])](), bytesMax)
+        _ = try walk { path in
+            let name = path.dropFirst(prefix.count)
+            guard path.starts(with: prefix), !name.contains(UInt8(ascii: "/")) else { return }
+            let file = try Kernel.open(FileName(bytes: path), at: root, flags: O_RDONLY | O_NOFOLLOW)
+            left -= Int(try Kernel.status(of: file).size)
+            guard left >= 0 else {
+                throw PublishingError("the files in \(directory) have more than \(bytesMax >> 20) MiB")
+            }
+            files.append((String(decoding: name, as: UTF8.self), try Kernel.readAll(file, limit: bytesMax)))
+        }
+        return files
     }
 
     private func walk(_ visitFile: ([UInt8]) throws -> Void) throws -> Int {

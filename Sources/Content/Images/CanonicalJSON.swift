@@ -1,12 +1,14 @@
 // The only way JSON is written here: sorted keys, no spaces, no needless escapes, so that equal values are equal bytes.
 
 /// A JSON value to be written. Empty members are left out by the caller through `Members`.
-package indirect enum CanonicalJSON {
+package indirect enum CanonicalJSON: Sendable {
     case object([String: CanonicalJSON])
     case array([CanonicalJSON])
     case text(String)
     case number(Int64)
     case flag(Bool)
+    /// A valid JSON value that another program wrote, which is kept byte for byte.
+    case encoded(ArraySlice<UInt8>)
 
     package static func texts(_ texts: [String]) -> CanonicalJSON { .array(texts.map(CanonicalJSON.text)) }
 
@@ -39,6 +41,7 @@ package indirect enum CanonicalJSON {
                 value.write(to: &output)
             }
             output.append(UInt8(ascii: "]"))
+        case .encoded(let bytes): output += bytes
         case .text(let text): Self.write(text, to: &output)
         case .number(let number): output += Array(String(number).utf8)
         case .flag(let flag): output += Array((flag ? "true" : "false").utf8)

@@ -38,6 +38,7 @@ package struct DockerImageSource: Sendable {
         if let failure = report.failure { throw failure }
         let lowered = try await source.lower(requestInputs(bases), bases, image: number)
         try await noteMaterials(of: lowered, bases)
+        docker.note(lowered, target: recipe.platform) { [recipe] in try? TargetParameters(recipe, bases: bases) }
         return Expansion(
             stages: completed(lowered), next: .done(last: StageIndex(image: number, number: lowered.stages.count)))
     }
@@ -46,6 +47,7 @@ package struct DockerImageSource: Sendable {
     package func survey(ofAllStages: Bool) async throws -> Survey {
         var recipe = recipe
         recipe.needsAllStages = ofAllStages
+        recipe.image.docker?.scanner = nil
         let bases: [BaseName: BaseImage]
         do { bases = try await source.bases(of: recipe, image: number) } catch  where !(error is CancellationError) {
             return Survey(report: CheckReport(recipe, bases: nil), result: .failure(error))

@@ -23,7 +23,9 @@ extension LoweredImage {
         let rule = NameRule(
             platform: platform.nameInDigests, keyword: "weft-image",
             inputs: [.labelled("config", config.description), NameInput("steps", words: steps)])
-        var stage = Stage(title: title, publicity: .published, parent: last, work: .collect, rule: rule)
+        var stage = Stage(
+            title: title, publicity: .published, parent: last, sources: [scan].compactMap(\.self), work: .collect,
+            rule: rule)
         stage.labels = labels.mapValues(StageLabel.text)
         return stage
     }

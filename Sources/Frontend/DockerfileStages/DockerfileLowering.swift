@@ -64,7 +64,7 @@ package struct DockerfileLowering {
     /// a base's ONBUILD triggers can refer to images, too.
     package static func missingBases(_ recipe: ImageRecipe, known: [BaseName: BaseImage]) throws -> [BaseName] {
         let lowering = try DockerfileLowering(recipe, bases: known, names: NoContextNames(), imageNumber: 0)
-        var missing: Set<BaseName> = []
+        var missing = Set([ScanSteps(recipe)?.base].compactMap(\.self))
         for index in try lowering.needed() {
             if let name = try lowering.baseName(of: index) { missing.insert(name) }
             for use in SourceUse.all(of: try lowering.instructions(of: index)) {
@@ -89,8 +89,9 @@ package struct DockerfileLowering {
         let needed = try lowering.needed()
         for index in needed { try lowering.lower(stage: index) }
         if recipe.image.staged { try StagedRecords.fill(&lowering.stages, recipe, names: names) }
+        let scan = try ScanSteps(recipe)?.append(to: &lowering)
         var lowered = try lowering.result(needed)
-        lowered.repositories = lowering.repositories
+        (lowered.repositories, lowered.scan) = (lowering.repositories, scan)
         return lowered
     }
 

@@ -19,6 +19,7 @@ package struct DockerInputs: Sendable, Equatable {
         package init() {}
     }
 
+    package var scanner: SBOMScanner?
     package var resources = Resources()
     /// Mounts get these agents and no others.
     package var ssh: [SSHSource]

@@ -1,12 +1,18 @@
 // An image as an output gets it, with its final config.
 import Digests
 package import Images
+package import Stages
 
 package struct ExportedImage: Sendable {
     /// The configuration that containers get.
     let config: ImageConfig
     /// From the lowest to the highest.
     let layers: [ImageLayer]
+
+    /// The files of one step alone.
+    package init(_ layer: LayerName, for platform: Platform) {
+        self.init(config: ImageConfig(platform: platform), layers: [ImageLayer(layer)], addedLabels: [:])
+    }
 
     init(config: ImageConfig, layers: [ImageLayer], addedLabels: [String: String]) {
         var config = config

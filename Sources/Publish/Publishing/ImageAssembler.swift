@@ -51,7 +51,7 @@ package struct ImageAssembler: Sendable {
             // A base whose only layer is a placeholder has lost it.
             base: draft.layers.count > order.content.layers.count ? root : nil,
             baseHistoryCount: order.linked?.baseHistoryCount ?? draft.inheritedHistoryCount,
-            builtLayers: order.content.layers, holders: order.holders)
+            builtLayers: order.content.layers, holders: order.holders, scan: order.scan)
     }
 
     /// Of builds that finish one image at the same time, the first decides for all.

@@ -1,42 +1,43 @@
-// An in-toto statement about each image of an index, stored as BuildKit does (its attestation-storage.md).
+// The in-toto statements about each image of an index, stored as BuildKit does (its attestation-storage.md).
 package import Digests
 package import Images
 
 package struct ImageAttestation: Sendable {
+    package typealias Statement = (predicateType: String, bytes: [UInt8])
+    package typealias Source = @Sendable (Platform, _ manifest: BlobDigest, _ layers: [Descriptor]) -> [Statement]
+
     struct Documents {
-        /// The config and the statement.
+        /// The config and the statements.
         let blobs: [EncodedDocument]
         let manifest: EncodedDocument
         /// For the index.
         let entry: Descriptor
     }
 
-    private let predicateType: String
     private let isArtifact: Bool
-    private let statement: @Sendable (Platform, BlobDigest) -> [UInt8]
+    private let statements: Source
 
     private static let artifactType = "application/vnd.docker.attestation.manifest.v1+json"
     /// Keeps engines from running it.
     private static let platform = Platform(os: "unknown", architecture: "unknown")
 
-    /// - Parameters:
-    ///   - isArtifact: false for the older form, which has an image's config and no subject.
-    ///   - statement: about a platform's manifest; the same bytes at each call.
-    package init(
-        predicateType: String, isArtifact: Bool, statement: @escaping @Sendable (Platform, BlobDigest) -> [UInt8]
-    ) {
-        (self.predicateType, self.isArtifact, self.statement) = (predicateType, isArtifact, statement)
+    /// - Parameter isArtifact: false for the older form, which has an image's config and no subject.
+    package init(isArtifact: Bool, statements: @escaping Source) {
+        (self.isArtifact, self.statements) = (isArtifact, statements)
     }
 
-    func documents(about image: Descriptor, for platform: Platform) -> Documents {
-        let statement = EncodedDocument(bytes: statement(platform, image.digest), mediaType: .inToto)
-        let layer = Descriptor(
-            mediaType: .inToto, digest: statement.digest, size: statement.descriptor.size,
-            annotations: ["in-toto.io/predicate-type": predicateType])
-        let config = config(of: statement)
+    func documents(about image: Descriptor, layers: [Descriptor], for platform: Platform) -> Documents {
+        let statements = statements(platform, image.digest, layers)
+        let blobs = statements.map { EncodedDocument(bytes: $0.bytes, mediaType: .inToto) }
+        let layers = zip(blobs, statements).map {
+            Descriptor(
+                mediaType: .inToto, digest: $0.digest, size: $0.descriptor.size,
+                annotations: ["in-toto.io/predicate-type": $1.predicateType])
+        }
+        let config = config(of: blobs)
         var members: [String: CanonicalJSON] = [
             "schemaVersion": .number(2), "mediaType": .text(MediaType.ociManifest.name),
-            "config": config.descriptor.json, "layers": .array([layer.json]),
+            "config": config.descriptor.json, "layers": .array(layers.map(\.json)),
         ]
         if isArtifact {
             members["artifactType"] = .text(Self.artifactType)
@@ -49,13 +50,13 @@ package struct ImageAttestation: Sendable {
                 "vnd.docker.reference.type": "attestation-manifest",
                 "vnd.docker.reference.digest": image.digest.description,
             ])
-        return Documents(blobs: [config, statement], manifest: manifest, entry: entry)
+        return Documents(blobs: [config] + blobs, manifest: manifest, entry: entry)
     }
 
-    private func config(of statement: EncodedDocument) -> EncodedDocument {
+    private func config(of statements: [EncodedDocument]) -> EncodedDocument {
         guard !isArtifact else { return EncodedDocument(bytes: Array("{}".utf8), mediaType: .ociEmpty) }
         var config = ImageConfig(platform: Self.platform)
-        config.diffIDs = [statement.digest]
+        config.diffIDs = statements.map(\.digest)
         return config.encoded(as: .ociConfig)
     }
 }

@@ -45,11 +45,16 @@ package struct ImageDocuments: Sendable {
             identity = ImageIdentity(descriptor: descriptor, config: documents[0].digest)
         case .index(let entries):
             var manifests: [(platform: Platform, manifest: Descriptor)] = []
-            for (platform, image) in entries { manifests.append((platform, try await add(image, for: platform))) }
-            for attested in manifests.compactMap({ style.attestation?.documents(about: $1, for: $0) }) {
-                documents += attested.blobs + [attested.manifest]
+            var attested: [ImageAttestation.Documents] = []
+            for (platform, image) in entries {
+                let manifest = try await add(image, for: platform)
+                manifests.append((platform, manifest))
+                guard let attestation = style.attestation else { continue }
+                let blobs = layers.suffix(image.layers.count).map(\.blob)
+                attested.append(attestation.documents(about: manifest, layers: blobs, for: platform))
             }
-            let index = style.index(manifests).encoded()
+            documents += attested.flatMap { $0.blobs + [$0.manifest] }
+            let index = style.index(manifests, attested: attested.map(\.entry)).encoded()
             documents.append(index)
             identity = ImageIdentity(descriptor: style.descriptor(of: index.descriptor, for: nil), config: nil)
         }

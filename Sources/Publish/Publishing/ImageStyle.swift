@@ -44,9 +44,8 @@ package struct ImageStyle: Sendable {
             annotations: values(at: .manifest, for: platform))
     }
 
-    func index(_ images: [(platform: Platform, manifest: Descriptor)]) -> ManifestIndex {
-        let attested = images.compactMap { attestation?.documents(about: $1, for: $0).entry }
-        return ManifestIndex(
+    func index(_ images: [(platform: Platform, manifest: Descriptor)], attested: [Descriptor]) -> ManifestIndex {
+        ManifestIndex(
             mediaType: ManifestIndex(images).mediaType,
             manifests: images.map { descriptor(of: $1, for: $0) } + attested,
             annotations: values(at: .index, for: nil))

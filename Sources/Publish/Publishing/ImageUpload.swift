@@ -34,10 +34,12 @@ struct ImageUpload: Sendable {
             identity = ImageIdentity(
                 descriptor: style.descriptor(of: manifest.descriptor, for: platform), config: pushed.config.digest)
         case .index(let images):
-            let manifests = try await mapBounded(images, atOnce: Self.platformsAtOnce) {
-                (platform: $0.platform, manifest: try await push($0.image, for: $0.platform, style: style))
+            let pushed = try await mapBounded(images, atOnce: Self.platformsAtOnce) {
+                try await push($0.image, for: $0.platform, style: style)
             }
-            stored = try await put(style.index(manifests), at: targets.first)
+            let index = style.index(
+                zip(images, pushed).map { ($0.platform, $1.manifest) }, attested: pushed.compactMap(\.attestation))
+            stored = try await put(index, at: targets.first)
             identity = ImageIdentity(descriptor: style.descriptor(of: stored.descriptor, for: nil), config: nil)
         }
         // One at a time: each rewrites the repository's link to the manifest in Docker's registry 2.
@@ -120,10 +122,13 @@ struct ImageUpload: Sendable {
     }
 
     /// An image of an index, and its attestation.
-    private func push(_ image: ExportedImage, for platform: Platform, style: ImageStyle) async throws -> Descriptor {
+    private func push(_ image: ExportedImage, for platform: Platform, style: ImageStyle) async throws -> (
+        manifest: Descriptor, attestation: Descriptor?
+    ) {
         let pushed = try await pushBlobs(of: image, for: platform, style: style)
         // An attested manifest has OCI's form, which is stored byte for byte: its digest is known from here on.
-        let attested = style.attestation?.documents(about: pushed.document.descriptor, for: platform)
+        let attested = style.attestation?.documents(
+            about: pushed.document.descriptor, layers: pushed.manifest.layers, for: platform)
         async let stored = put(pushed, of: image.layers, at: nil)
         _ = try await mapBounded(attested?.blobs ?? [], atOnce: Self.layersAtOnce) {
             try await client.push($0, to: repository)
@@ -137,7 +142,7 @@ struct ImageUpload: Sendable {
                 }
             }
         }
-        return descriptor
+        return (descriptor, attested?.entry)
     }
 
     /// Gives the form that was stored.

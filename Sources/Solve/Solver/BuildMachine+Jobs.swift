@@ -12,7 +12,7 @@ extension BuildMachine {
             noteUser(jobs[0].vertex, of: [order.content])
             let assigned = assigned(jobs[0], index, .publish, isQueued: true)
             guard images[index.image].target.isPublished else {
-                let assembly = AssemblyOrder(replacing: order, of: images[index.image], nodeNames: nodeNames)
+                let assembly = AssemblyOrder(replacing: order, in: self)
                 return [assigned, .assemble(jobs[0], assembly)]
             }
             return [assigned, .report(.publishStarted(order.title, repo: request.repo)), .publish(jobs[0], order)]

@@ -25,6 +25,7 @@ package struct AssemblyOrder: Sendable {
     package var labels: [String: String] = [:]
     /// As in `FinishedImage`.
     package var holders: [BlobDigest: [String]] = [:]
+    package var scan: LayerName?
 
     package init(digest: StageDigest, content: StageContent, platform: Platform) {
         self.digest = digest
@@ -35,12 +36,17 @@ package struct AssemblyOrder: Sendable {
 
 extension AssemblyOrder {
     /// For a target that is not published, what takes the place of `order`.
-    init(replacing order: PublishOrder, of image: ImageState, nodeNames: [Scheduler.NodeID: String]) {
+    init(replacing order: PublishOrder, in machine: BuildMachine) {
+        let image = machine.images[order.stage.image]
         self.init(digest: order.digest, content: order.content, platform: image.target.platform)
         isPlatformExplicit = image.target.isPlatformExplicit
         let chain = sequence(first: order.stage) { image.stages[$0.number].parent }
         linked = chain.compactMap { image.stages[$0.number].linkedImage }.first
         labels = order.labels
-        holders = order.holders.mapValues { $0.filter { $0 != BuildMachine.ownNode }.compactMap { nodeNames[$0] } }
+        scan = image.stages[order.stage.number].sources.first.flatMap { machine.layer(of: $0) ?? nil }
+        let all = machine.places.holders(of: [
+            order.content, StageContent(root: .scratch, layers: [scan].compactMap(\.self)),
+        ])
+        holders = all.mapValues { $0.filter { $0 != BuildMachine.ownNode }.compactMap { machine.nodeNames[$0] } }
     }
 }

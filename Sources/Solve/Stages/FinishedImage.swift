@@ -17,11 +17,14 @@ package final class FinishedImage: Sendable {
     package let builtLayers: [LayerName]
     /// By diff ID, the names of the nodes that have a built layer. One without an entry is on the coordinator's host.
     package let holders: [BlobDigest: [String]]
+    /// What the SBOM scanner wrote. It is no layer of the image.
+    package let scan: LayerName?
 
     package init(
         platform: Platform, config: ImageConfig, key: BlobDigest, base: BaseImage?, baseHistoryCount: Int,
-        builtLayers: [LayerName], holders: [BlobDigest: [String]]
+        builtLayers: [LayerName], holders: [BlobDigest: [String]], scan: LayerName? = nil
     ) {
+        self.scan = scan
         self.platform = platform
         self.config = config
         self.key = key

@@ -12,6 +12,8 @@ package struct LoweredImage: Sendable {
     package let unknownRemotes: [RemoteUse]
     /// The git repositories that ADD copies.
     package var repositories: [RepositoryUse] = []
+    /// The step whose layer has the image's SBOMs.
+    package var scan: StageIndex?
 
     package init(
         stages: [Stage], last: StageIndex, internalImages: [InternalImage] = [], unknownRemotes: [RemoteUse] = []

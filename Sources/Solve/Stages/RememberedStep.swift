@@ -57,6 +57,7 @@ package struct LayerChains: Sendable {
     package func fits(_ step: RememberedStep) -> Bool {
         let sources = current?.work.sourceStages ?? []
         guard step.sources.count == sources.count,
+            current?.needsExactSources != true || sources.allSatisfy({ isWhole[$0.number] }),
             zip(step.sources, sources).allSatisfy({ !isWhole[$1.number] || $0 == chains[$1.number] })
         else { return false }
         return switch step.base {

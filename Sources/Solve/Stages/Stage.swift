@@ -101,6 +101,9 @@ package struct Stage: Sendable {
     package var selection = Selection()
     /// It is built again whatever repos and step caches hold.
     package var ignoresCache = false
+    /// A cached result counts only if the layers that it read are known to be those of its sources. Otherwise the keys of
+    /// the sources are enough, and a source that is built again may get other files.
+    package var needsExactSources = false
     /// A published stage that can only be looked up. On a cache miss its frontend is asked for what builds it.
     package var isDeferred = false
     /// Of a deferred stage, the cache mounts of the work that built it.

@@ -26,10 +26,13 @@ struct DockerResultFlags: ParsableArguments {
     var annotation: [String] = []
 
     @Option(
-        help: ArgumentHelp("Attach SLSA provenance: true, or attributes such as builder-id=URL.", valueName: "fields"))
+        help: ArgumentHelp("Attach SLSA provenance: true, or attributes such as mode=max.", valueName: "fields"))
     var provenance: String?
 
-    @Option(help: ArgumentHelp("The same as type=provenance[,KEY=VALUE].", valueName: "fields"))
+    @Option(help: ArgumentHelp("Attach an SBOM: true, or generator=IMAGE.", valueName: "fields"))
+    var sbom: String?
+
+    @Option(help: ArgumentHelp("Either of them, as type=provenance|sbom[,KEY=VALUE].", valueName: "fields"))
     var attest: [String] = []
 
     @Option(help: ArgumentHelp("Write the image ID to a file.", valueName: "file"), completion: .file())
@@ -45,6 +48,7 @@ struct DockerResultFlags: ParsableArguments {
         (flags.tags, flags.outputs, flags.labels, flags.annotations) = (tag, output, label, annotation)
         (flags.push, flags.load, flags.imageIDFile, flags.metadataFile) = (push, load, iidfile, metadataFile)
         flags.provenance = provenance
+        flags.sbom = sbom
         flags.attestations = attest
         return flags
     }

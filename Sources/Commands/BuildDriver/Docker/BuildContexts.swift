@@ -64,6 +64,10 @@ final class BuildContexts: DockerBuildInputs {
 
     func note(_ material: BuildMaterial, target: Platform) { images.facts.note([material], target: target) }
 
+    func note(_ steps: LoweredImage, target: Platform, parameters: @escaping @Sendable () -> TargetParameters?) {
+        images.facts.note(BuildFacts.Definition(steps, parameters: parameters), target: target)
+    }
+
     func report(_ findings: [CheckFinding]) {
         let new = reported.withLock { reported in findings.filter { reported.insert($0).inserted } }
         if let caller = images.caller { return caller.report(new) }

@@ -49,7 +49,9 @@ package struct DockerBuild {
 
     /// For `weft docker build`.
     package init(_ request: DockerBuildRequest, outputs: OutputPlan, environment: BuildEnvironment) {
-        let facts = FactCollector(ofCommand: request, labels: outputs.labelNames)
+        let facts = FactCollector(ofCommand: request, labels: outputs.labels)
+        var request = request
+        request.scanner = outputs.scanner
         self.init(request, named: outputs.displayName, for: nil, facts: facts, environment: environment)
     }
 
@@ -145,6 +147,7 @@ package struct DockerBuild {
         let sources = try await environment.signals.cancelling { [request, caller] in
             try await DockerSources(request, from: fetcher, caller: caller)
         }
+        facts.note(dockerfile: sources.dockerfile)
         var main = sources.main
         main?.onChange = onChange
         let images = ContextImages(
@@ -182,6 +185,7 @@ package struct DockerBuild {
         image.docker = DockerInputs(contexts: contexts, ssh: request.ssh)
         image.docker?.labels = request.labels
         image.docker?.resources = request.resources
+        image.docker?.scanner = request.scanner
         return image
     }
 

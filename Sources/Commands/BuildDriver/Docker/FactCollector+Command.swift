@@ -2,17 +2,18 @@
 import Digests
 import DockerFlags
 import DockerOutputs
+import DockerfileStages
 import FoundationEssentials
 import Projects
 import Stages
 import SystemPackage
 
 extension FactCollector {
-    /// No path of this host is among the facts, and no value of an argument or a label.
-    convenience init(ofCommand request: DockerBuildRequest, labels: [String]) {
+    /// No path of this host is among the facts.
+    convenience init(ofCommand request: DockerBuildRequest, labels: [String: String]) {
         var options: [String: String] = [:]
         var directories: [String] = []
-        let file = request.dockerfile.flatMap { $0 == "-" ? nil : FilePath($0) }
+        let file = request.dockerfile.flatMap { $0 == "-" || RemoteText.isFile($0) ? nil : FilePath($0) }
         options["filename"] = file?.lastComponent?.string
         switch request.context {
         case .git(let address), .url(let address), .archive(let address, _):
@@ -45,9 +46,8 @@ extension FactCollector {
         if request.noCache || !request.noCacheFilter.isEmpty {
             options["no-cache"] = request.noCacheFilter.joined(separator: ",")
         }
-        // These are not published, but they make the published request incomplete.
-        for argument in request.arguments { options["build-arg:" + argument.name] = "" }
-        for label in labels { options["label:" + label] = "" }
+        for argument in request.arguments { options["build-arg:" + argument.name] = argument.value }
+        for (name, value) in labels { options["label:" + name] = value }
         self.init(
             ref: UUID().uuidString.lowercased(), options: options, platforms: DockerBuild.platforms(of: request),
             builder: BuildHost.platform)
