@@ -70,7 +70,7 @@ import Testing
 
     @Test func `may disable attestations`() throws {
         let options = ["attest:sbom": "type=sbom,disabled=true", "attest:provenance": "disabled=true"]
-        #expect(try ProvenanceRequest(options: options) == nil)
+        #expect(try AttestationRequest(options: options).provenance == nil)
     }
 
     @Test func `gets provenance where BuildKit attaches it`() throws {

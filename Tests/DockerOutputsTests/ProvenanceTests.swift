@@ -11,8 +11,8 @@ import Testing
     private let commit = String(repeating: "c", count: 40)
 
     private func statement(_ facts: BuildFacts) throws -> String {
-        let request = try #require(try ProvenanceRequest(options: facts.options))
-        let bytes = Provenance(request, facts: facts).statement(about: [("app", digest)], for: amd64)
+        let request = try #require(try AttestationRequest(options: facts.options).provenance)
+        let bytes = Provenance(request, facts: facts).statement(for: amd64, layers: []).bytes(about: [("app", digest)])
         return String(decoding: bytes, as: UTF8.self)
     }
 

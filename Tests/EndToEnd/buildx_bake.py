@@ -5,9 +5,8 @@ import os
 import shlex
 from pathlib import Path
 
-import git_servers
 from buildx_world import assert_refused, buildx_program, served
-from docker_world import STAMP, WebServer
+from docker_world import STAMP
 from world import need
 
 PARENT = STAMP + 'ENV ORIGIN=parent\nLABEL team=blue kind=parent\nWORKDIR /work\nEXPOSE 80\nCMD ["serve"]\nCOPY shared /\n'
@@ -55,27 +54,6 @@ def test_linked_targets(world):
     run = bake('--push')
     assert_refused(run, 'base.Dockerfile:2')
     assert 'broke-42' in run.errors and buildx.registry.digests('app') == after, run
-
-
-def test_a_bake_file_at_a_url_is_refused_and_never_skipped(world):
-    _, buildx = served(world)
-    bake = 'target "default" {\n  target = "release"\n}\n'
-    dockerfile = 'FROM scratch AS release\nCOPY Dockerfile /release\nFROM scratch\nCOPY Dockerfile /debug\n'
-    repository = git_servers.repository(world, 'r.git', {'Dockerfile': dockerfile, 'docker-bake.hcl': bake})
-    url, web = git_servers.Backend(world).url(repository), WebServer(world, {'docker-bake.hcl': bake.encode()})
-    directory = buildx.directory('', {'extra.hcl': 'target "default" {\n  output = ["out"]\n}\n'})
-    for words in (['-f', 'cwd://extra.hcl', url], ['-f', 'cwd://extra.hcl', '--print', url], [url],
-                  ['-f', 'docker-bake.hcl', url], ['-f', 'cwd://extra.hcl', f'{web.url}/docker-bake.hcl']):
-        run = buildx.docker('buildx', 'bake', *words, directory=directory)
-        assert_refused(run, 'does not support', '`buildx bake URL`')
-        assert not run.output and not os.path.exists(directory.path('out')), run
-
-    # What the message advises, and a target whose context is the repository.
-    run = buildx.docker('buildx', 'bake', '--set=*.output=out', directory=repository)
-    assert run.code == 0 and os.listdir(f'{repository.folder}/out') == ['release'], run
-    run = buildx.docker('buildx', 'bake', '-f', 'extra.hcl', f'--set=*.context={url}', '--set=*.target=release',
-                        directory=directory)
-    assert run.code == 0 and os.listdir(directory.path('out')) == ['release'], run
 
 
 def report_package_version(buildx):

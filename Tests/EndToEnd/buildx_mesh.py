@@ -133,6 +133,7 @@ def test_callers_over_tcp(world):
     host = unlisted.url.removeprefix('http://')
     ann.fails(ann.directory(f'ADD {unlisted.url}/page /\n'), says=[f'--allow-fetch {host}'])
     ann.fails(forbidden, context=f'{unlisted.url}/page', says=[f'--allow-fetch {host}'])
+    assert_refused(ann.docker('buildx', 'bake', f'{unlisted.url}/page'), f'--allow-fetch {host}')
     assert not fetched
     assert bob.image(bob.directory(f'ADD {listed.url}/page /\n'))['/page'].data == b'listed'
 

@@ -110,7 +110,7 @@ def test_provenance_and_the_files_with_digests(world):
         assert statement['predicate']['runDetails']['builder']['id'] == run_url, statement
         assert definition['externalParameters']['configSource'] == {'path': 'Dockerfile', 'uri': url, 'digest': {'sha1': commit}}
         assert base_dependency in definition['resolvedDependencies'], definition
-        assert 'swordfish' not in json.dumps(statement) and 'hunter22' not in json.dumps(statement), statement
+        assert ('swordfish' in json.dumps(statement)) == (tag == 'public') and 'hunter22' not in json.dumps(statement), statement
 
     os.remove(world.path('iid'))
     iid = build('plain', '--provenance=false')

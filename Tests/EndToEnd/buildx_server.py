@@ -94,12 +94,10 @@ def test_an_error_shows_its_line_of_the_dockerfile(world):
 def test_the_rest_is_refused_by_name(world):
     _, buildx = served(world)
     plain, frontend = 'FROM scratch\nCOPY Dockerfile /\n', f'{buildx.registry.host}/frontend:1'
-    directory, web = buildx.directory(plain), WebServer(world, {'Dockerfile': plain.encode()})
+    directory = buildx.directory(plain)
     for flags, says in [
             ([f'--build-arg=BUILDKIT_SYNTAX={frontend}'], ['does not support the frontend', frontend]),
-            (['--sbom=true', '--push', '-t', buildx.name('sbom')], ['sbom', 'not supported']),
-            (['--check'], ['does not support', '--check']), (['--call=outline'], ['does not support', '--call']),
-            (['-f', f'{web.url}/Dockerfile'], ['does not support', '--file URL'])]:
+            (['--attest=type=other', '--push', '-t', buildx.name('other')], ['type=other', 'not supported'])]:
         buildx.fails(directory, *flags, says=says)
     assert buildx.registry.tags('app') == []
     assert_refused(buildx.docker('buildx', 'du'), 'does not support `buildx du`')

@@ -185,3 +185,9 @@ def served(world):
     """A server on this host, and a client of it."""
     server = Server(world)
     return server, Buildx(world, server.create)
+
+
+def both_ways(world):
+    """buildx with a server, and `weft docker build`. They share a registry, and no store."""
+    _, buildx = served(world)
+    return buildx, Builder(world, buildx.registry)

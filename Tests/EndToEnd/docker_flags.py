@@ -179,7 +179,7 @@ def test_source_date_epoch_is_the_creation_time(world):
 def test_other_flags_are_refused_by_name_or_ignored_with_a_warning(world):
     builder = Builder(world)
     directory = builder.directory(STAMP)
-    for flag in '--sbom=true', '--check', '--call=outline':
+    for flag in '--attest=type=other', '--allow=security.insecure', '--policy=strict=true':
         builder.fails(directory, '--push', '-t', builder.name('refused'), flag, says=[flag.partition('=')[0]])
     assert builder.registry.tags('app') == []
     run = builder.build(directory, '--push', '-t', builder.name('1'), '--cache-from', 'type=gha', '--cache-to=type=inline')

@@ -10,7 +10,9 @@ extension BuildOutcome {
         for image in images {
             for stage in image.stages where failure.contains(stage.title.place + ":") {
                 let excluded = inputs.excludedSources(of: stage.work, image: image.number)
-                if let source = excluded.first(where: { failure.contains($0 + "\" not found") }) {
+                if let source = excluded.first(where: {
+                    failure.contains($0 + "\" not found") || failure.contains($0 + " does not exist")
+                }) {
                     self.failure =
                         failure + "\n.dockerignore excludes \(source): remove its pattern, or add the line !\(source)"
                     return

@@ -81,18 +81,13 @@ final class ServedBuild: Sendable {
         return value
     }
 
-    /// A failure also fails the client's internal build: bake takes any error of `StatFile` for a missing file, and would go
-    /// on without the repository's bake file.
     func file(_ request: FileRequest) async throws -> RemoteSourceReader.File {
         guard mayReadSources else { throw GRPCStatus(.unimplemented, Refusal.rawLLB) }
         var empty = GatewaySolve()
         empty.name = "dockerfile.v0"
         plan.give(Plan(request: try FrontendRequest(empty, platform: HostPlatforms.host), links: [:], onlyReads: true))
         guard plan.current??.onlyReads == true else { throw GRPCStatus(.unimplemented, Refusal.rawLLB) }
-        do { return try await sources.file(request) } catch let status as GRPCStatus where status.code != .notFound {
-            noteReturn(status)
-            throw status
-        }
+        return try await sources.file(request)
     }
 
     private var mayReadSources: Bool {
@@ -161,7 +156,7 @@ final class ServedBuild: Sendable {
                 credentials: session.credentials, isConfined: caller.isConfined, stop: stop, report: progress.note)
             let response = try await host.server.run(for: access) {
                 if plan.onlyReads {
-                    await sources.serve(with: try RemoteSourceReader(for: caller, facts: caller.facts, environment: $0))
+                    try await sources.serve(with: RemoteSourceReader(for: caller, facts: caller.facts, environment: $0))
                     if let failure = try await returned.value() { throw failure }
                     return [String: String]()
                 }

@@ -14,7 +14,7 @@ final class SourceReads: Sendable {
     private static let sourcesMax = 100
 
     private let sources = Mutex<[String: Definition]>([:])
-    private let reads = AsyncStream.makeStream(of: (path: String, address: ContextAddress, answer: Answer).self)
+    private let reads = AsyncStream.makeStream(of: (request: FileRequest, answer: Answer).self)
     private let failure = SharedAnswer<GRPCStatus>()
 
     /// Gives the ref under which the client reads it.
@@ -31,27 +31,34 @@ final class SourceReads: Sendable {
 
     /// Throws a `GRPCStatus`, with the code `notFound` for a missing file.
     func file(_ request: FileRequest) async throws -> RemoteSourceReader.File {
-        guard case .files(let address)? = sources.withLock({ $0[request.ref] })?.address else {
-            throw GRPCStatus(.unimplemented, Refusal.rawLLB)
-        }
         let answer = Answer()
-        if case .terminated = reads.continuation.yield((request.path, address, answer)) {
+        if case .terminated = reads.continuation.yield((request, answer)) {
             throw try await failure.value()
         }
         guard let file = try await answer.value().get() else {
-            throw GRPCStatus(.notFound, "\(request.path.prefix(200)): no such file in the repository or archive")
+            throw GRPCStatus(.notFound, "\(request.path.prefix(200)): no such file in the repository")
         }
         return file
     }
 
-    /// Returns after `close`.
-    func serve(with reader: RemoteSourceReader) async {
-        var reader = reader
-        for await (path, address, answer) in reads.stream {
-            do { answer.give(.success(try await reader.read(path, in: address))) } catch {
-                answer.give(.failure(GRPCStatus(.unknown, "\(error)")))
+    /// Returns after `close`, and then throws the first failure: bake takes any error of `StatFile` for a missing file, and
+    /// would go on without the repository's bake file.
+    func serve(with reader: RemoteSourceReader) async throws {
+        var (reader, first) = (reader, GRPCStatus?.none)
+        for await (request, answer) in reads.stream {
+            do {
+                if let first { throw first }
+                guard case .files(let address)? = sources.withLock({ $0[request.ref] })?.address else {
+                    throw UsageError(Refusal.rawLLB)
+                }
+                answer.give(.success(try await reader.read(request.path, in: address)))
+            } catch {
+                let status = first ?? GRPCStatus(.unknown, "\(error)")
+                answer.give(.failure(status))
+                first = status
             }
         }
+        if let first { throw first }
     }
 
     /// Later reads fail with `status`.

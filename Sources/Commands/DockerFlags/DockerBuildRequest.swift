@@ -13,8 +13,6 @@ package enum ContextAddress: Sendable, Equatable {
     case git(String)
     /// An archive or a Dockerfile, over HTTP or HTTPS.
     case url(String)
-    /// A directory in an archive on the web, as `bake URL` names the contexts of its targets.
-    case archive(String, directory: String)
     /// A directory of a remote caller, by the caller's name for it.
     case caller(String)
 }

@@ -78,7 +78,8 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
                 + "`git config protocol.file.allow always`."
         case .fetchFailed(let url, let message)
         where ["terminal prompts disabled", "Authentication failed"].contains(where: message.contains):
-            "git fetch from \(url) failed: \(message). Check its user name and password, which come from `basicAuth` "
+            "git fetch from \(url) failed: \(message). Check its user name and password, which come from `basicAuth`, "
+                + "the secret GIT_AUTH_TOKEN "
                 + "or a git credential helper."
         case .fetchFailed(let url, let message):
             "git fetch from \(url) failed: \(message)\(message.hasSuffix(".") ? "" : ".")"

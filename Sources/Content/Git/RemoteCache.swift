@@ -147,13 +147,20 @@ package final class RemoteCache: Sendable {
         throw GitError.revisionNotInRemote(revision, url: url)
     }
 
+    /// A plain file server announces no format, so git only fails on the ids that it lists.
+    private static func tellsOfSHA256(_ message: String) -> Bool {
+        message.contains("client sha1; server sha256")
+            || message.contains("bad revision")
+                && message.split(separator: "'").contains { $0.count == 64 && $0.allSatisfy(\.isHexDigit) }
+    }
+
     private func fetchOnce(for request: Request, _ state: inout Remote.State) throws {
         if state.isFetched { return }
         if let failure = state.failures[request.access] { throw failure }
         do {
             do {
                 try clone(for: request, &state).fetchAll()
-            } catch GitError.fetchFailed(_, let message) where message.contains("client sha1; server sha256") {
+            } catch GitError.fetchFailed(_, let message) where Self.tellsOfSHA256(message) {
                 let clone = try RemoteClone(request.access, format: .sha256, in: host)
                 state.clones = [request.access: clone]
                 try clone.fetchAll()

@@ -173,13 +173,13 @@ struct RemoteClone: Sendable {
 
     /// Sends the login with the first request. After a redirect or a refusal it asks again without: a public repository
     /// may reject a token that was meant for another host.
-    private func loggedIn<Value>(_ request: (GitProgram) throws -> Value) throws -> Value {
+    private func loggedIn(_ request: (GitProgram) throws -> Void) throws {
         guard let gitWithHeader else { return try request(git) }
         let refusals = ["error: 30", "error: 40", "Authentication failed", "could not read"]
-        do { return try request(gitWithHeader) } catch GitError.fetchFailed(_, let message)
+        do { try request(gitWithHeader) } catch GitError.fetchFailed(_, let message)
             where refusals.contains(where: message.contains)
         {
-            return try request(git)
+            try request(git)
         }
     }
 

@@ -65,7 +65,6 @@ struct ContextFetcher: Sendable {
                 try await repository(
                     address, isMain: true, keepsGitDirectory: keeps, place: "docker build"))
         case .url(let address): return try await unpacked(download(address, isMain: true))
-        case .archive(let address, let directory): return .fetched(try await archive(address, directory, isMain: true))
         case .standardInput: return try await unpacked(try await standardInput())
         }
     }
@@ -84,7 +83,6 @@ struct ContextFetcher: Sendable {
             try FileManager.default.linkItem(
                 atPath: file.string, toPath: directory.appending("context").string)
             return .directory(directory)
-        case .archive(let address, let directory): return try await archive(address, directory, isMain: false)
         case .standardInput: throw UsageError("\(flag): only the main context can come from standard input")
         }
     }
@@ -103,20 +101,6 @@ struct ContextFetcher: Sendable {
         let file = try await downloads.file(address, checksum: nil)
         facts.note(context: .download(address: RemoteText.withoutCredentials(address), file.digest), isMain: isMain)
         return file.folder.appending(file.name)
-    }
-
-    private func archive(_ address: String, _ directory: String, isMain: Bool) async throws -> FetchedContext {
-        // Links in the archive may lead anywhere on this host.
-        guard case .fetched(.directory(let root)) = try await unpacked(download(address, isMain: isMain)),
-            let path = try? Kernel.realPath(FilePath("\(root)/\(directory)")),
-            try path.starts(with: Kernel.realPath(root)),
-            (try? DiskFolder(path)) != nil
-        else {
-            throw UsageError(
-                "\(RemoteText.withoutCredentials(address)) is no archive with the directory \(directory): check the target's context"
-            )
-        }
-        return .directory(path)
     }
 
     private func repository(_ address: String, isMain: Bool, keepsGitDirectory: Bool?, place: String) async throws

@@ -16,7 +16,7 @@ extension FactCollector {
         let file = request.dockerfile.flatMap { $0 == "-" || RemoteText.isFile($0) ? nil : FilePath($0) }
         options["filename"] = file?.lastComponent?.string
         switch request.context {
-        case .git(let address), .url(let address), .archive(let address, _):
+        case .git(let address), .url(let address):
             options["context"] = address
             if let file, file.isRelative {
                 options["filename"] = file.string

@@ -1,4 +1,4 @@
-// Reads single files of git repositories, archives and downloads: bake files, and the Dockerfile of `--file URL`.
+// Reads single files of git repositories and downloads: bake files, and the Dockerfile of `--file URL`.
 
 import BuildInputs
 import CommandSupport

@@ -5,9 +5,9 @@ import DockerfileStages
 import GRPC
 import GoCompat
 
-/// A chain of one source, the copies that unpack it or choose a directory, and a final op that only refers to the last.
+/// One source, perhaps a copy that chooses a directory of it, and a final op that only refers to the result.
 struct Definition: ProtoMessage, Sendable {
-    private static let operationsMax = 4
+    private static let operationsMax = 3
     /// With the option of a git URL that each stands for.
     private static let gitOptions = [
         "git.checksum": "checksum", "git.keepgitdir": "keep-git-dir", "git.fetchbycommit": "fetch-by-commit",
@@ -33,13 +33,9 @@ struct Definition: ProtoMessage, Sendable {
         if source.identifier.hasPrefix(ResultLink.scheme), copies.isEmpty {
             return .link(ref: String(source.identifier.dropFirst(ResultLink.scheme.count)))
         }
-        let isWeb = RemoteText.isFile(source.identifier)
-        let isArchive = isWeb && copies.first?.unpacks == true
-        let selections = copies.dropFirst(isArchive ? 1 : 0)
-        guard selections.allSatisfy({ $0.takesContents && !$0.unpacks }) else { return nil }
-        let directory = selections.map { GoPath.clean("/" + $0.source) }.joined()
-        if isArchive { return .files(.archive(source.identifier, directory: directory)) }
-        if isWeb { return copies.isEmpty ? .files(.url(source.identifier)) : nil }
+        if RemoteText.isFile(source.identifier) { return copies.isEmpty ? .files(.url(source.identifier)) : nil }
+        guard copies.allSatisfy(\.takesContents) else { return nil }
+        let directory = copies.first.map { GoPath.clean("/" + $0.source) } ?? ""
         return Self.gitAddress(source, directory).map { .files(.git($0)) }
     }
 
@@ -98,7 +94,6 @@ struct Definition: ProtoMessage, Sendable {
     private struct Copy: ProtoMessage {
         var source = ""
         var takesContents = false
-        var unpacks = false
         /// It goes to the root, and changes no owner, mode or time.
         var isPlain = true
 
@@ -108,7 +103,6 @@ struct Definition: ProtoMessage, Sendable {
             case 2: if try field.text() != "/" { isPlain = false }
             case 4, 11: if try field.number() as Int64 != -1 { isPlain = false }
             case 6: takesContents = try field.flag()
-            case 7: unpacks = try field.flag()
             default: isPlain = false
             }
         }
