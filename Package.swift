@@ -322,7 +322,7 @@ let modules: [Target] = [
     tests(of: "Wire"),
     tests(of: "Projects", with: ["GoCompat", "Images", "Stages"], inputs: true),
     tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
-    tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
+    tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
     tests(of: "StapelStages", with: ["Digests", "Images", "Projects", "Stages"]),
     tests(of: "Stages", with: ["Digests"]),
     tests(of: "Scheduling"),

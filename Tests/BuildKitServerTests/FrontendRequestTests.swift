@@ -78,8 +78,8 @@ struct FrontendRequestTests {
 
     @Test func refusesByName() {
         #expect(refusal { try request([:], frontend: "") { $0.data(1, [10, 0]) } }.contains("raw LLB"))
-        #expect(refusal { try request(["requestid": "frontend.lint"]) }.contains("--check"))
-        #expect(refusal { try request(["ulimit": "nofile=1"]) }.contains("--ulimit"))
+        #expect(refusal { try request(["requestid": "frontend.other"]) }.contains("--call=other"))
+        #expect(refusal { try request(["hostname": "a"]) }.contains("hostname"))
         #expect(
             refusal { try request(["source": "example.com/a"], frontend: "gateway.v0") }.contains(
                 "frontend example.com/a"))

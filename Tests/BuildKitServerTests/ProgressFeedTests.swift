@@ -24,8 +24,10 @@ import Testing
         }
     }
 
-    static let make = StageTitle(image: "app", name: "RUN1", text: "RUN make", place: "Dockerfile:12:1")
-    static let copy = StageTitle(image: "app [linux/arm64]", name: "COPY2", text: "COPY a\n b", place: "Dockerfile:3")
+    static let make = StageTitle(
+        image: "app", name: "RUN1", text: "RUN make", place: "Dockerfile:12:1", position: "build 3/3")
+    static let copy = StageTitle(
+        image: "app [linux/arm64]", name: "COPY2", text: "COPY a\n b", place: "Dockerfile:3", position: "build 2/3")
 
     var feed = ProgressFeed(ref: "one")
 
@@ -57,7 +59,7 @@ import Testing
             .stageStarted(Self.make), .stageOutput(Self.make, line: "out", isError: false),
             .stageOutput(Self.make, line: "err", isError: true), .stageProgress(Self.make, line: "1%"),
             .stageProgress(Self.make, line: "2%"), .stageRan(Self.make, duration: .seconds(1), layerByteCount: nil))
-        let name = "[Dockerfile:12 on n2] RUN make"
+        let name = "[build 3/3 on n2] RUN make"
         #expect(rows == ["\(name) | 2000-", "1> out\n", "2> err\n", "1> 1%\n", "\(name) | 2000-7000"])
     }
 
@@ -67,7 +69,7 @@ import Testing
             .stageRan(Self.make, duration: .milliseconds(250), layerByteCount: nil))
         #expect(
             rows == [
-                "[linux/arm64 Dockerfile:3] COPY a b | 1000-1000 | CACHED", "[Dockerfile:12] RUN make | 2750-3000",
+                "[linux/arm64 build 2/3] COPY a b | 1000-1000 | CACHED", "[build 3/3] RUN make | 2750-3000",
             ])
     }
 
@@ -77,7 +79,7 @@ import Testing
             .stageStarted(Self.make), .stageStopped(Self.make), .stageStarted(Self.make),
             .stageFailed(Self.make, message: "exit code 2"), .stageFailed(Self.copy, message: "later"))
         let states = ["1000-", "1000-2000 | context canceled", "3000-", "3000-4000 | exit code 2"]
-        #expect(Array(rows.prefix(4)) == states.map { "[Dockerfile:12] RUN make | " + $0 })
+        #expect(Array(rows.prefix(4)) == states.map { "[build 3/3] RUN make | " + $0 })
         #expect(feed.failedPlace == "Dockerfile:12:1")
         let last = [feed.finish(error: "failed", now: 9_000_000), feed.finish(error: nil, now: 9_000_000)]
         #expect(last.flatMap(self.rows) == ["own | 0-9 | context canceled"])

@@ -42,7 +42,7 @@ import Testing
 
     @Test(arguments: [
         "--provenance=false", "--sbom false", "--sbom=true --sbom=0", "--attest type=sbom,disabled=true",
-        "--allow network.host", "--call=build", "--check=false", "--disable-content-trust",
+        "--call=build", "--check=false", "--disable-content-trust",
     ])
     func `is silent about what weft does anyway`(flags: String) throws {
         let arguments = try read(flags + " .")
@@ -50,14 +50,13 @@ import Testing
         #expect(arguments.warnings == [])
     }
 
-    @Test(arguments: ["--provenance=true", "--provenance=mode=max", "--attest=type=sbom,disabled=false"])
+    @Test(arguments: ["--provenance=true", "--sbom=1", "--provenance=mode=max", "--attest=type=sbom,disabled=false"])
     func `passes a requested attestation on`(flag: String) throws {
         #expect(try DockerArguments([flag, "."]).canonical == [flag, "--", "."])
     }
 
     @Test(arguments: [
-        "--sbom=1", "--check",
-        "--allow=security.insecure --allow=network.host", "--ulimit=nofile=9", "--disable-content-trust=false",
+        "--print=outline", "--policy=strict=true", "--disable-content-trust=false",
     ])
     func `refuses a flag by name`(flags: String) throws {
         let error = try #require(throws: (any Error).self) { try read(flags + " .") }

@@ -95,6 +95,20 @@ import Testing
         #expect(failure { $0.network = "bridge" }.hasPrefix("--network=bridge"))
     }
 
+    @Test func `reads limits and entitlements`() throws {
+        let ulimits = try request { $0.ulimits = ["nofile=1,core=0:-1", "nofile=9"] }.resources.ulimits
+        #expect(ulimits.map(\.description) == ["core=0:-1", "nofile=9:9"])
+        for text in ["nofile", "files=1", "nofile=2:1", "nofile=-1:5", "nofile=-2", "nofile=1:2:3"] {
+            #expect(failure { $0.ulimits = [text] }.hasPrefix("--ulimit=\(text): "))
+        }
+        #expect(
+            try ["0", "1.5GB"].map { size in try request { $0.sharedMemory = size }.resources.sharedMemoryBytes } == [
+                nil, 3 << 29,
+            ])
+        for text in ["large", "-1"] { #expect(failure { $0.sharedMemory = text }.hasPrefix("--shm-size=")) }
+        #expect(failure { $0.entitlements = ["network.host", "device"] }.hasPrefix("--allow=device is not supported"))
+    }
+
     @Test func `reads platforms`() throws {
         func platforms(_ texts: [String]) throws -> [String] {
             try request(in: ["DOCKER_DEFAULT_PLATFORM": "linux/386"]) { $0.platforms = texts }.platforms.map(
@@ -104,8 +118,9 @@ import Testing
             try platforms(["linux/arm64/v8,LOCAL", "aarch64", "arm"]) == ["linux/arm64", "linux/s390x", "linux/arm/v7"])
         #expect(try platforms([]) == ["linux/386"])
         #expect(try request().platforms == [])
-        for text in ["windows/amd64", "darwin", "linux/amd64,"] {
-            #expect(failure { $0.platforms = [text] }.contains("is not a Linux platform"), "\(text)")
+        #expect(try platforms(["windows/amd64", "darwin"]) == ["windows/amd64", "darwin/s390x"])
+        for text in ["linx/amd64", "other", "linux/amd64,"] {
+            #expect(failure { $0.platforms = [text] }.contains("is not a platform"), "\(text)")
         }
     }
 

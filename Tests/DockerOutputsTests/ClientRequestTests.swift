@@ -24,12 +24,12 @@ import Testing
     }
 
     @Test func `is warned of what has no effect`() throws {
-        let options = ["attest:provenance": "type=provenance,mode=max,builder-id=https://ci.example/1"]
+        let options = ["attest:provenance": "type=provenance,mode=max,size=9"]
         let warnings = try plan(exporter("image", ["registry.insecure": "true", "colour": "red"]), options: options)
             .warnings
         try #require(warnings.count == 3)
         #expect(warnings[0].contains("--insecure-registry") && warnings[1].contains("\"colour\""))
-        #expect(warnings[2].contains("mode=max is written as mode=min"))
+        #expect(warnings[2].contains("ignored: size"))
         #expect(try plan(options: options).warnings == [])
     }
 
@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("attest:sbom", "type=sbom", "type=sbom is not supported"), ("build-arg:BUILDKIT_ATTEST_SBOM", "", "type=sbom"),
+        ("attest:sbom", "type=sbom", "--sbom=false"), ("build-arg:BUILDKIT_ATTEST_SBOM", "generator=A b", "generator"),
         ("attest:other", "", "type=other"), ("attest:provenance", "version=v0.2", "version=v0.2"),
         ("attest:provenance", "mode=some", "mode=some"), ("attest:provenance", "\"a", "not valid CSV"),
         ("attest:provenance", "mode=min", "can't hold an index"), ("multi-platform", "true", "can't hold an index"),

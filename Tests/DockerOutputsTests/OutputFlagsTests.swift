@@ -3,6 +3,7 @@ import CommandSupport
 import Images
 import Layers
 import Publishing
+import Stages
 import SystemPackage
 import Testing
 
@@ -113,11 +114,16 @@ import Testing
         }
         #expect(try request { $0.attestations = ["type=provenance,builder-id=ci"] }.build.provenance?.builderID == "ci")
         for (text, reason) in [
-            ("mode=min", "expected type="), ("type=sbom", "provenance only"),
-            ("type=sbom,disabled=false", "provenance only"),
+            ("mode=min", "expected type="), ("type=other", "provenance or sbom"),
         ] {
             #expect(await failure { _ = try request { $0.attestations = [text] } }.contains(reason))
         }
+    }
+
+    @Test func `name a scanner`() throws {
+        #expect(try request { $0.sbom = "true" }.build.scanner?.image == "docker/buildkit-syft-scanner:stable-1")
+        let scanner = try request { $0.sbom = #"Generator=r.test/s,"Kinds=a,b""# }.build.scanner
+        #expect(scanner == SBOMScanner(image: "r.test/s", parameters: ["Kinds": "a,b"]))
     }
 
     @Test func `name the repositories and the build`() throws {

@@ -58,9 +58,12 @@ import Testing
         #expect(text.contains(#"{"request":true,"resolvedDependencies":true}"#))
     }
 
-    @Test func `holds no value of an argument or label, and no credential`() throws {
+    @Test(arguments: ["min", "max"]) func `holds no credential, and arguments and labels only on request`(mode: String)
+        throws
+    {
         var facts = buildFacts([
-            "attest:provenance": "mode=max", "build-arg:TOKEN": "hidden", "label:a": "hidden", "unknown": "hidden",
+            "attest:provenance": "mode=" + mode, "build-arg:A": "given", "label:a": "given",
+            "build-arg:https_proxy": "hidden", "unknown": "hidden",
             "input-metadata:base": #"{"Env":["A=hidden"]}"#, "context": "https://hidden@git.example/a.git",
             "context:lib": "https://u:hidden@git.example/b.git?ref=v1&token=hidden#dir",
             "context:base": "docker-image://alpine@\(digest)", "vcs:source": "https://u:hidden@git.example/a.git",
@@ -68,7 +71,7 @@ import Testing
         facts.remoteContext = .git(address: "https://hidden@git.example/a.git", commit: commit)
         facts.materials[amd64] = [.download(address: "https://d.example/f?Signature=hidden", digest)]
         let text = try statement(facts)
-        #expect(!text.contains("hidden"))
+        #expect(!text.contains("hidden") && text.ranges(of: "given").count == (mode == "max" ? 2 : 0))
         #expect(text.contains(#""https://git.example/b.git?ref=v1#dir""#) && text.contains("//alpine@\(digest)"))
     }
 

@@ -73,3 +73,21 @@ import Testing
         #expect(try digest("# note\n\nFROM b\nCOPY a /") == digests[0])
     }
 }
+
+@Suite struct `A cached scan` {
+    /// A RUN whose layer was evicted may install other packages when it runs again.
+    @Test(arguments: [false, true])
+    func `counts only for the layers that it read`(isImageCached: Bool) throws {
+        var inputs = DockerInputs(contexts: [:], ssh: [])
+        inputs.scanner = SBOMScanner(image: "scanner", parameters: [:])
+        let scanner = try base("scanner") { $0.config.command = ["scan"] }
+        let lowered = try lower(recipe("FROM scratch\nRUN install", docker: inputs), bases: ["scanner": scanner])
+        let layer = LayerName(diffID: BlobDigest(of: [1]), byteCount: 1)
+        var chains = LayerChains()
+        for (number, stage) in lowered.stages.enumerated() {
+            chains.begin(stage)
+            if isImageCached, number == lowered.last.number { chains.add(layer) }
+        }
+        #expect(chains.fits(RememberedStep(layer: nil, on: .anything, reading: [layer.diffID])) == isImageCached)
+    }
+}

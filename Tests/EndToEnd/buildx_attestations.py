@@ -50,9 +50,9 @@ def documents(registry, tag):
 
 def test_syft_scans_each_platform_once_for_all_jobs_of_a_mesh(world):
     syft, mesh = need('syft'), Mesh(world, 'ab')
-    registry = mesh.registry()
+    registry, programs = mesh.registry(), {'bin/syft': syft, LOADER[1:]: LOADER}
     flag = scanner(registry, SCAN.replace('DOCUMENT', 'syft scan -q -o spdx-json "dir:$source"'),
-                   [tar([entry(name, Path(path).read_bytes(), 0o755) for name, path in (('bin/syft', syft), (LOADER[1:], LOADER))])])
+                   [tar([entry(name, Path(path).read_bytes(), 0o755) for name, path in programs.items()])])
     buildx = Buildx(world, on_nodes(world, mesh).create, registry)
     command = docker_mesh.on_nodes(world, mesh, registry)
     jobs = {'served': buildx, 'one': command.with_empty_store(), 'two': command.with_empty_store()}
@@ -70,10 +70,12 @@ def test_syft_scans_each_platform_once_for_all_jobs_of_a_mesh(world):
     sboms = documents(registry, 'late')
     assert all(documents(registry, tag) == sboms for tag in jobs)
     for name, version in versions.items():
-        table = subprocess.run([syft, 'convert', '-q', '-', '-o', 'syft-table'], input=json.dumps(sboms[name]),
+        path = Path(world.path(f'{name}.json'))
+        path.write_text(json.dumps(sboms[name]))
+        table = subprocess.run([syft, 'convert', '-q', path, '-o', 'syft-table'],
                                env=world.environment(SYFT_CHECK_FOR_APP_UPDATE='false'), capture_output=True, text=True,
                                check=True, timeout=RUN_SECONDS_MAX).stdout
-        assert table.split()[3:5] == ['shop', version], table
+        assert table.splitlines()[1].split() == ['shop', version], table
 
 
 def test_a_scanner_gets_stages_the_context_and_parameters(world):
@@ -103,7 +105,8 @@ def test_a_scanner_gets_stages_the_context_and_parameters(world):
 def test_a_scanner_that_fails_leaves_no_image(world):
     for builder in both_ways(world):
         directory = builder.directory('FROM scratch\nCOPY Dockerfile /\n')
-        for script, says in (('exit 3', 'exit code 3'), ('true', 'wrote no file'), ('ln -s /etc/passwd /run/out/a', 'wrote no file'),
+        for script, says in (('exit 3', 'exit code 3'), ('true', 'wrote no file'),
+                             ('ln -s /etc/passwd /run/out/a', 'wrote no file'),
                              ('echo { > /run/out/sbom.spdx.json', 'no in-toto statement')):
             builder.fails(directory, scanner(builder.registry, script), '--push', '-t', builder.name('1'), says=['sbom', says])
         builder.fails(directory, scanner(builder.registry, ECHO), '-o', 'type=docker,dest=a.tar', says=['oci'])

@@ -6,7 +6,7 @@ import shlex
 from pathlib import Path
 
 from buildx_world import assert_refused, buildx_program, served
-from docker_world import STAMP
+from docker_world import STAMP, WebServer
 from world import need
 
 PARENT = STAMP + 'ENV ORIGIN=parent\nLABEL team=blue kind=parent\nWORKDIR /work\nEXPOSE 80\nCMD ["serve"]\nCOPY shared /\n'

@@ -68,7 +68,8 @@ def reasons(plan):
 
 
 def test_a_plan_tells_what_the_build_then_runs(world):
-    steps = f'FROM BASE AS build\nCOPY lock /\n{STAMP}COPY src /src\nRUN cp /src/main /app\nFROM scratch\nCOPY --from=build /app /\n'
+    steps = (f'FROM BASE AS build\nCOPY lock /\n{STAMP}COPY src /src\nRUN cp /src/main /app\n'
+             'FROM scratch\nCOPY --from=build /app /\n')
     for builder in both_ways(world):
         directory = builder.directory(steps, {'lock': '', 'src/main': 'one', 'notes': ''})
 

@@ -103,7 +103,8 @@ def test_the_log_has_dockers_names_whole_lines_and_one_report_of_a_failure(world
     for builder in buildx, command:
         directory = builder.directory(steps, {'line': line + '\n'})
         log = builder.fails(directory, '--progress=plain', says=['[stage-1 1/1]', 'Dockerfile:6', 'exit code 3']).errors
-        assert f'[build 1/3] FROM {builder.base}@sha256:' in log and re.search(r'\[build 3/3\] +RUN cat', log) and line in log, log
+        assert f'[build 1/3] FROM {builder.base}@sha256:' in log, log
+        assert re.search(r'\[build 3/3\] +RUN cat', log) and line in log, log
         if builder is command:
             assert log.count('42th') == 1 and log.partition('42th')[2].count('exit 3') == 1, log
             assert re.search(f'Pulled .* of {builder.base}', log), log

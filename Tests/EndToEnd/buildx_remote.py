@@ -45,7 +45,7 @@ def test_bake_reads_a_private_repository_and_its_directories(world):
     # bake would take a failed fetch for a repository without bake files, and build the local file alone.
     local = {'extra.hcl': 'target "default" {}\n'}
     assert bake(buildx, '-f', 'cwd://extra.hcl', url, files=local, env=login)[1] == {'top': 'new'}
-    for address, env, says in (url, {}, url), (f'{url}#absent', login, '"absent"'), (f'{url}?checksum={first}', login, 'checksum'):
+    for address, env, says in (url, {}, url), (f'{url}#absent', login, '"absent"'), (f'{url}?commit={first}', login, 'checksum'):
         run, _ = bake(buildx, '-f', 'cwd://extra.hcl', '--print', address, files=local, env=env)
         assert_refused(run, says)
         assert not run.output, run

@@ -53,6 +53,12 @@ private func checkLowering(_ file: Dockerfile, staged: Bool) throws(BrokenProper
     image.secrets = [Secret(id: "s", source: .value(""))]
     let recipe = ImageRecipe(
         image: image, dockerfile: file, platforms: ImagePlatforms(host: platform), hasFromStage: staged)
+    if !staged {
+        let bases = try? bases(for: recipe)
+        _ = try? TargetParameters(recipe, bases: bases ?? [:])
+        try require(
+            CheckReport(recipe, bases: bases).findings.allSatisfy { $0.location.line > 0 }, "a finding has no line")
+    }
     let lowered: LoweredImage
     do {
         lowered = try DockerfileLowering.lower(

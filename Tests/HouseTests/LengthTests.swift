@@ -9,8 +9,8 @@ import Testing
     static let oversized: [String: Int] = [
         "BlobExchange.PeerLayers": 497,
         "BlobStore.LayerFolder": 414,
-        "BuildDriver.BuildSession": 475,
-        "DockerfileStages.DockerfileLowering": 870,
+        "BuildDriver.BuildSession": 467,
+        "DockerfileStages.DockerfileLowering": 865,
         "Executor.NodeRunner": 541,
         "Git.Repository": 426,
         "Gossip.Swim": 621,

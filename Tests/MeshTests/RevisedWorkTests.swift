@@ -14,7 +14,7 @@ import Testing
         ProtocolVersion.required(for: work, origins: nil, ignoresCache: false)
     }
 
-    @Test func `appends the host name to a RUN`() throws {
+    @Test func `appends the host name and ulimits to a RUN`() throws {
         let old = RunWork(
             arguments: ["x"], environment: [], workingDirectory: "/", user: "", mounts: [], network: .host, hosts: [],
             script: nil, scriptName: nil)
@@ -23,6 +23,13 @@ import Testing
         #expect(new.encoded == old.encoded + [0x62, 1, 0x68])
         #expect(try RunWork(encoded: new.encoded).hostname == "h")
         #expect([version(.run(old)), version(.run(new))] == [1, 5])
+
+        new = old
+        new.ulimits = [try #require(Ulimit("core=0:-1"))]
+        #expect(new.encoded == old.encoded + [0x6A, 9] + Array("core=0:-1".utf8))
+        #expect(try RunWork(encoded: new.encoded).ulimits == new.ulimits && version(.run(new)) == 9)
+        new.ulimits += new.ulimits
+        #expect(throws: (any Error).self) { try RunWork(encoded: new.encoded) }
     }
 
     @Test func `appends the mark and the order to a copy`() throws {

@@ -10,11 +10,14 @@ import Tasks
 /// A source is fetched at its first read. buildx also solves one only to look for a policy, without the build's secrets.
 final class SourceReads: Sendable {
     private typealias Answer = SharedAnswer<Result<RemoteSourceReader.File?, GRPCStatus>>
+    private typealias Read = (request: FileRequest, answer: Answer)
 
     private static let sourcesMax = 100
+    /// buildx reads one file at a time.
+    private static let waitingMax = 100
 
     private let sources = Mutex<[String: Definition]>([:])
-    private let reads = AsyncStream.makeStream(of: (request: FileRequest, answer: Answer).self)
+    private let reads = AsyncStream.makeStream(of: Read.self, bufferingPolicy: .bufferingOldest(waitingMax))
     private let failure = SharedAnswer<GRPCStatus>()
 
     /// Gives the ref under which the client reads it.
@@ -32,8 +35,8 @@ final class SourceReads: Sendable {
     /// Throws a `GRPCStatus`, with the code `notFound` for a missing file.
     func file(_ request: FileRequest) async throws -> RemoteSourceReader.File {
         let answer = Answer()
-        if case .terminated = reads.continuation.yield((request, answer)) {
-            throw try await failure.value()
+        guard case .enqueued = reads.continuation.yield((request, answer)) else {
+            throw failure.current ?? GRPCStatus(.resourceExhausted, "\(Self.waitingMax) reads are waiting already")
         }
         guard let file = try await answer.value().get() else {
             throw GRPCStatus(.notFound, "\(request.path.prefix(200)): no such file in the repository")

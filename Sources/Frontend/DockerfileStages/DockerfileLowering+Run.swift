@@ -35,7 +35,8 @@ extension DockerfileLowering {
             mounts.append(.tmpfs(target: "/dev/shm", byteCount: size, readOnly: false))
         }
         var work = RunWork(
-            arguments: arguments, environment: walk.scope.variables.entries, proxies: proxies(walk),
+            arguments: arguments, environment: walk.scope.variables.entries,
+            proxies: recipe.proxies(beside: walk.scope.environment),
             workingDirectory: walk.scope.workingDirectory, user: walk.scope.config.user, mounts: mounts,
             network: network(run), wantsHostNetwork: wantsHostNetwork(run, located, walk),
             hosts: recipe.image.hostLines, script: executable.map { Array($0.chompedContent.utf8) },
@@ -84,15 +85,5 @@ extension DockerfileLowering {
     private func wantsHostNetwork(_ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk) -> Bool {
         let isOwn = located.location != recipe.dockerfile.stages[walk.index].location
         return isOwn && run.network != .standard ? run.network == .host : recipe.image.network == "host"
-    }
-
-    /// Proxy settings given as arguments reach a process without being declared, and stay out of names. Each has two
-    /// spellings, whichever of them was given; of two values that of the lower-case one counts.
-    private func proxies(_ walk: Walk) -> [String] {
-        RunWork.proxyNames.flatMap { name -> [String] in
-            let given = recipe.givenArguments.filter { $0.key.lowercased() == name }
-            guard let value = given.max(by: { $0.key < $1.key })?.value, !value.isEmpty else { return [] }
-            return [name.uppercased(), name].filter { walk.scope.environment[$0] == nil }.map { $0 + "=" + value }
-        }
     }
 }

@@ -46,6 +46,16 @@ package struct ImageRecipe: Sendable {
         buildArguments.merging(dependencyArguments) { $1 }
     }
 
+    /// Proxy settings given as arguments reach a process without being declared, and stay out of names. Each has two
+    /// spellings, whichever of them was given; of two values that of the lower-case one counts.
+    func proxies(beside declared: [String: String]) -> [String] {
+        RunWork.proxyNames.flatMap { name -> [String] in
+            let given = givenArguments.filter { $0.key.lowercased() == name }
+            guard let value = given.max(by: { $0.key < $1.key })?.value, !value.isEmpty else { return [] }
+            return [name.uppercased(), name].filter { declared[$0] == nil }.map { $0 + "=" + value }
+        }
+    }
+
     /// Where files come from without `--from`.
     var context: ContentSource { image.docker == nil ? .context : .directory(ContentSource.mainDirectory) }
 

@@ -22,7 +22,9 @@ struct CheckOptions {
     }
 
     /// Of a comment, where a remark may follow the options after a space.
-    init(comment: String) { self.init(goCut(comment, at: " ").before) }
+    init(comment: String) {
+        self.init(goCut(comment.replacing("; ", with: ";").replacing(", ", with: ","), at: " ").before)
+    }
 
     /// - Parameter own: the options of one instruction.
     func enables(_ rule: CheckRule, with own: CheckOptions?) -> Bool {

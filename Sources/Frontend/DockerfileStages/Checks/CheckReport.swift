@@ -15,10 +15,12 @@ package struct CheckFinding: Hashable, Sendable, CustomStringConvertible {
 package struct CheckReport: Sendable {
     private static let findingsMax = 1_000
     private static let messageLengthMax = 500
+    private static let candidatesMax = 500
     private static let argument = "BUILDKIT_DOCKERFILE_CHECK"
 
     private let options: CheckOptions
-    private let notes: SourceNotes
+    /// By the line of the instruction that they stand above.
+    private let ownOptions: [Int: CheckOptions]
     private var found: Set<CheckFinding> = []
     private var sources: [(path: String, location: SourceLocation)] = []
     /// Set when the options have a part that is not understood. The other parts apply.
@@ -28,7 +30,9 @@ package struct CheckReport: Sendable {
     package init(_ recipe: ImageRecipe, bases: [BaseName: BaseImage]?) {
         let (file, given) = (recipe.dockerfile, recipe.givenArguments[Self.argument])
         options = given.map { CheckOptions($0) } ?? CheckOptions(comment: file.directives.check ?? "")
-        notes = file.notes
+        ownOptions = file.notes.comments.compactMapValues {
+            $0.lazy.compactMap(Directives.check).first.map(CheckOptions.init(comment:))
+        }
         optionsError = options.invalid.first.map {
             "\(given == nil ? file.name + ": check" : Self.argument) has the invalid option \"\($0)\": write skip=RULES, "
                 + "experimental=RULES or error=true, joined by semicolons"
@@ -68,6 +72,11 @@ package struct CheckReport: Sendable {
         }
     }
 
+    /// Each declared name costs an edit distance, so there is no hint among very many.
+    static func hint(for variable: String, among declared: some Collection<String>) -> String? {
+        declared.count > candidatesMax ? nil : Suggestion.hint(for: variable, in: declared.sorted(), prefix: "$")
+    }
+
     /// A source in the main context.
     mutating func note(source: String, at location: SourceLocation) { sources.append((GoPath.clean(source), location)) }
 
@@ -76,9 +85,9 @@ package struct CheckReport: Sendable {
         _ rule: CheckRule, at location: SourceLocation, owner: SourceLocation? = nil,
         _ message: @autoclosure () -> String
     ) {
-        guard found.count < Self.findingsMax else { return }
-        let own = notes.comments[(owner ?? location).line]?.lazy.compactMap(Directives.check).first
-        guard options.enables(rule, with: own.map(CheckOptions.init(comment:))) else { return }
+        guard found.count < Self.findingsMax, options.enables(rule, with: ownOptions[(owner ?? location).line]) else {
+            return
+        }
         found.insert(
             CheckFinding(rule: rule, message: String(message().prefix(Self.messageLengthMax)), location: location))
     }

@@ -38,7 +38,7 @@ struct FromChecks {
                 report.add(
                     .undefinedArgInFrom, at: stage.location,
                     "$\(name) is not declared: "
-                        + (Suggestion.hint(for: name, in: declared.sorted(), prefix: "$")
+                        + (CheckReport.hint(for: name, among: declared)
                             ?? "add an ARG before the first FROM"))
             }
         }

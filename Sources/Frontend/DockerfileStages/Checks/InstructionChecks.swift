@@ -51,7 +51,7 @@ struct InstructionChecks {
             report.add(
                 .undefinedVar, at: item.written.location,
                 "$\(name) is not declared in this stage: "
-                    + (Suggestion.hint(for: name, in: scope.environment.keys.sorted(), prefix: "$")
+                    + (CheckReport.hint(for: name, among: scope.environment.keys)
                         ?? "add ARG \(name) above"))
         }
     }

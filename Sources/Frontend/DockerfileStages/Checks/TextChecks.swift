@@ -71,6 +71,7 @@ enum TextChecks {
         else { return }
         report.add(
             .invalidDefinitionDescription, at: location,
-            "the comment above does not describe \(name): begin it with that name, or put an empty line after it")
+            "the comment above does not describe \(name): begin it with that name, or end it with a line that has only #"
+        )
     }
 }

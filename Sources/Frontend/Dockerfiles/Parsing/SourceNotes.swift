@@ -1,7 +1,8 @@
 // The parts of a Dockerfile's text that only build checks and outlines read.
 
 package struct SourceNotes: Sendable, Equatable {
-    /// By the first line of an instruction, the comments directly above it, trimmed and without `#`.
+    /// By the first line of an instruction, the comments above it, trimmed and without `#`. As in BuildKit, an empty comment
+    /// drops those before it, and an empty line does not.
     package internal(set) var comments: [Int: [String]] = [:]
     /// The last lines of the instructions that have an empty line inside.
     package internal(set) var emptyContinuations: [Int] = []

@@ -37,7 +37,6 @@ struct StatementReader {
                 if comment.isEmpty { comments = [] } else { comments.append(comment) }
             }
             if isText, !line.isEmpty, !comments.isEmpty { notes.comments[next] = comments }
-            if line.isEmpty { comments = [] }
             var logical = LogicalLine(start: line.startIndex)
             let isContinued = append(isText ? line : line.prefix(0), to: &logical)
             if isContinued {

@@ -16,6 +16,8 @@ struct PlatformPlan {
         let sources: [String]
     }
 
+    private static let instructionColumns = 50
+
     private let platform: Platform
     private var steps: [Step] = []
     /// Nil while a linked target is not built, since it covers that target's layers.
@@ -45,25 +47,28 @@ struct PlatformPlan {
             return (
                 "not-cached",
                 files.isEmpty
-                    ? "no result for this command, its variables and its base"
-                    : "no result for the present content of \(files)"
+                    ? "no result for its command, variables and base"
+                    : "no result for its files (\(files)), command and base"
             )
         }
-        guard input.isUnbuiltLink else { return ("input", "needs \(input.title.displayName)") }
+        guard input.isUnbuiltLink else { return ("input", "needs [\(input.title.position)]") }
         return ("linked-target", "the linked target of \(input.title.text) is rebuilt")
     }
 
     fileprivate var isCached: Bool { key != nil && steps.allSatisfy { $0.reason == nil } }
 
-    fileprivate var rows: [[String]] {
+    fileprivate var tables: [[[String]]] {
         let count = steps.count { $0.reason != nil }
         let heading =
             "\(platform): \(count) of \(steps.count) steps would run" + (key == nil ? ", after a linked target" : "")
-        let lines = steps.flatMap { step in
-            let name = "\(step.title.displayName) \(WordExcerpt.beginning(step.title.text))"
-            return step.reason.map { ["run     " + name, "          " + $0.text] } ?? ["cached  " + name]
+        let rows = steps.map { step in
+            let text = HarmlessText.title(step.title.text)
+            let excerpt = text.count > Self.instructionColumns ? text.prefix(Self.instructionColumns - 1) + "…" : text
+            return [
+                step.reason == nil ? "cached" : "run", "[\(step.title.position)]", excerpt, step.reason?.text ?? "",
+            ]
         }
-        return ([heading] + lines).map { [$0] }
+        return [[[heading]], rows]
     }
 
     fileprivate var json: CanonicalJSON {
@@ -85,7 +90,7 @@ struct PlatformPlan {
 extension CallAnswer {
     init(plans: [PlatformPlan]) {
         self.init(
-            tables: plans.map(\.rows),
+            tables: plans.flatMap(\.tables),
             json: .object(["cached": .flag(plans.allSatisfy(\.isCached)), "platforms": .array(plans.map(\.json))]))
     }
 }
