@@ -47,6 +47,11 @@ import Testing
         }
     }
 
+    /// BuildKit can skip this rule only for the whole file.
+    @Test func `are skipped for all lines of an instruction`() throws {
+        #expect(CheckReport(try recipe("FROM scratch\n# check=skip=all\nRUN a \\\n\n b"), bases: [:]).findings.isEmpty)
+    }
+
     @Test(arguments: ["error=true", "skip=Other; error=true", "error=true because of the gate", "other=1;error=1"])
     func `fail the build in any spelling of the directive`(options: String) throws {
         #expect(CheckReport(try recipe("# check=\(options)\nFROM scratch as a"), bases: [:]).failure != nil)

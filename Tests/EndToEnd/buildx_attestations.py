@@ -115,7 +115,8 @@ def test_a_scanner_that_fails_leaves_no_image(world):
 
 def test_maximal_provenance_has_arguments_steps_lines_and_layers(world):
     buildx, command = both_ways(world)
-    steps = 'ARG V\nRUN --mount=type=secret,id=T \\\n  --mount=type=ssh touch /$V\nENV A=1\nARG W\nCOPY Dockerfile /\nARG LAST\n'
+    steps = ('ARG V FTP_PROXY\nRUN --mount=type=secret,id=T \\\n  --mount=type=ssh touch /$V\n'
+             'ENV A=1\nARG W\nCOPY Dockerfile /\nARG LAST\n')
     for builder in buildx, command:
         directory = builder.directory(steps)
         builder.build(directory, '--provenance=mode=max', '--build-arg=V=7', '--label=team=blue', '--secret=id=T', '--push',

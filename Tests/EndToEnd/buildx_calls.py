@@ -2,6 +2,7 @@
 import concurrent.futures
 import json
 import os
+import re
 
 from buildx_mesh import on_nodes
 from buildx_world import Buildx, assert_refused, both_ways, served
@@ -84,6 +85,7 @@ def test_a_plan_tells_what_the_build_then_runs(world):
         warm = plan()
         assert reasons(warm) == ['cached'] * 5 and warm['cached'], warm
         assert warm['platforms'][0]['key'] == cold['platforms'][0]['key']
+        assert plan('--label=a=b')['platforms'][0]['key'] != warm['platforms'][0]['key']
         assert reasons(plan('--no-cache')) == ['no-cache'] * 5
 
         directory.write({'Dockerfile': builder.dockerfile(steps + 'CMD ["app"]\n')})
@@ -92,6 +94,12 @@ def test_a_plan_tells_what_the_build_then_runs(world):
         assert reasons(plan()) == ['cached', 'cached', 'not-cached', 'input', 'input']
         text = ' '.join(builder.build(directory, '--call=plan').output.split())
         assert '3 of 5 steps would run' in text and 'run [build 5/5] RUN cp /src/main /app needs [build 4/5]' in text, text
+
+        directory.write({'Dockerfile': 'FROM scratch\nCOPY lock /\nCOPY --link src /src\n'})
+        builder.build(directory)
+        directory.write({'lock': 'changed'})
+        assert reasons(plan()) == ['not-cached', 'cached']
+        assert re.search(r'cached step \[2/2]|\[2/2].*\n#\d+ CACHED', builder.build(directory).errors)
 
 
 TARGETS = {'base': ('ENV HOME=/home\nCOPY shared /\n' + STAMP, None), 'alias': ('FROM parent\n', 'base'),

@@ -30,8 +30,9 @@ def test_other_systems_and_limits_on_a_mesh(world):
         assert {path.parent.name: path.read_text() for path in Path(directory.path('out')).glob('*/tool')} == {
             'linux_amd64': 'linux\n', 'darwin_arm64': 'darwin\n', 'windows_amd64': 'windows\n'}
         assert '[darwin/arm64 stage-1 1/1' in run.errors and '/RUN' not in run.errors, run
-        builder.fails(builder.directory('FROM scratch\nRUN true\n'), '--platform=darwin/arm64',
-                      says=['Dockerfile:2', '$BUILDPLATFORM'])
+        for call in 'build', 'check':
+            builder.fails(builder.directory('FROM scratch\nRUN true\n'), '--platform=darwin/arm64', f'--call={call}',
+                          says=['Dockerfile:2', '$BUILDPLATFORM'])
         builder.fails(builder.directory(f'FROM {windows.push(registry, "windows", "1")}\nCOPY Dockerfile /\n'),
                       '--platform=windows/amd64', says=['Dockerfile:1', 'Windows image'])
 

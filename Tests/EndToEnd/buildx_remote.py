@@ -114,6 +114,7 @@ def test_git_logins_need_no_challenge_and_follow_no_redirect(world):
     token = 'Basic eC1hY2Nlc3MtdG9rZW46d29yZA=='
     private = FileServer(world, lambda given: None if given in (token, 'Bearer word') else (404, ''))
     public = FileServer(world, lambda given: given and (401, ''))
+    hiding = FileServer(world, lambda given: given and (404, ''))
     moved = FileServer(world, lambda _: (301, public.address))
     env = {'TOKEN': 'word\n', 'HEADER': 'Bearer word', 'WRONG': 'wrong'}
     for builder in both_ways(world):
@@ -127,6 +128,7 @@ def test_git_logins_need_no_challenge_and_follow_no_redirect(world):
         build(private, 'TOKEN,env=WRONG', 'HEADER,env=HEADER')
         assert set(private.authorizations) == {token, 'Bearer word'}, private.authorizations
         build(public, 'TOKEN,env=TOKEN')
+        build(hiding, 'TOKEN,env=TOKEN')
         public.authorizations.clear()
         build(moved, 'TOKEN,env=TOKEN')
         assert set(public.authorizations) == {None}, public.authorizations

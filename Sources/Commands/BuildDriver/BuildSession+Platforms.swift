@@ -34,9 +34,9 @@ extension BuildSession {
     func requireHosts(for reading: Reading, on backend: BuildBackend) async throws {
         let hosts = backend.nodes.first.filter(\.takesWork).map(\.assumedPlatforms)
         guard !hosts.isEmpty else { return }
-        // Lowering refuses the programs of other systems.
+        // A Docker build's frontend refuses the programs of other systems, with better advice.
         func lacksHost(_ platform: Platform) -> Bool {
-            platform.os == "linux" && hosts.allSatisfy { $0.mode(for: platform) == nil }
+            (opened.project.hasRepo || platform.os == "linux") && hosts.allSatisfy { $0.mode(for: platform) == nil }
         }
         let candidates = reading.images.enumerated().filter { number, request in
             lacksHost(request.target.platform) || reading.sources.dockerfiles.namesPlatforms(image: number)

@@ -9,9 +9,9 @@ package struct BuildFacts: Sendable {
     /// What `mode=max` adds for one platform.
     package struct Definition: Sendable {
         let steps: LoweredImage
-        let parameters: @Sendable () -> TargetParameters?
+        let parameters: TargetParameters
 
-        package init(_ steps: LoweredImage, parameters: @escaping @Sendable () -> TargetParameters?) {
+        package init(_ steps: LoweredImage, parameters: TargetParameters) {
             (self.steps, self.parameters) = (steps, parameters)
         }
     }

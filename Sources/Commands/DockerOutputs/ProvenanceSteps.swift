@@ -28,7 +28,7 @@ struct ProvenanceSteps {
 
     /// The ids of secrets and SSH agents.
     var credentials: [String: CanonicalJSON] {
-        guard let parameters = definition.parameters() else { return [:] }
+        let parameters = definition.parameters
         return ["secrets": parameters.secrets, "ssh": parameters.agents].filter { !$1.isEmpty }.mapValues { list in
             .array(list.map { .sparse(["id": .text($0.name), "optional": .flag(!$0.isRequired)]) })
         }
@@ -84,7 +84,8 @@ struct ProvenanceSteps {
             return ["source": .object(["identifier": .text(identifier)])]
         case .run(let run):
             let meta = CanonicalJSON.sparse([
-                "args": .texts(run.arguments), "env": .texts(run.environment), "cwd": .text(run.workingDirectory),
+                "args": .texts(run.arguments), "env": .texts(run.environment.filter { !RunWork.isProxy($0) }),
+                "cwd": .text(run.workingDirectory),
                 "user": .text(run.user),
             ])
             return ["exec": .object(["meta": meta])]

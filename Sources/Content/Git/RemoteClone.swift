@@ -171,11 +171,11 @@ struct RemoteClone: Sendable {
         }
     }
 
-    /// Sends the login with the first request. After a redirect or a refusal it asks again without: a public repository
-    /// may reject a token that was meant for another host.
+    /// Sends the login with the first request. After a redirect or a refusal it asks again without: the token may be meant for
+    /// another repository, and this one be public or have a login in its URL.
     private func loggedIn(_ request: (GitProgram) throws -> Void) throws {
         guard let gitWithHeader else { return try request(git) }
-        let refusals = ["error: 30", "error: 40", "Authentication failed", "could not read"]
+        let refusals = ["error: 30", "error: 40", "not found", "Authentication failed", "could not read"]
         do { try request(gitWithHeader) } catch GitError.fetchFailed(_, let message)
             where refusals.contains(where: message.contains)
         {

@@ -38,7 +38,7 @@ package struct DockerImageSource: Sendable {
         if let failure = report.failure { throw failure }
         let lowered = try await source.lower(requestInputs(bases), bases, image: number)
         try await noteMaterials(of: lowered, bases)
-        docker.note(lowered, target: recipe.platform) { [recipe] in try? TargetParameters(recipe, bases: bases) }
+        docker.note(lowered, target: recipe.platform, parameters: try TargetParameters(recipe, bases: bases))
         return Expansion(
             stages: completed(lowered), next: .done(last: StageIndex(image: number, number: lowered.stages.count)))
     }
@@ -46,17 +46,20 @@ package struct DockerImageSource: Sendable {
     /// Reads the configs of the bases, and no file but the ignore file.
     package func survey(ofAllStages: Bool) async throws -> Survey {
         var recipe = recipe
-        recipe.needsAllStages = ofAllStages
         recipe.image.docker?.scanner = nil
+        var covered = recipe
+        covered.needsAllStages = ofAllStages
         let bases: [BaseName: BaseImage]
-        do { bases = try await source.bases(of: recipe, image: number) } catch  where !(error is CancellationError) {
+        do { bases = try await source.bases(of: covered, image: number) } catch  where !(error is CancellationError) {
             return Survey(report: CheckReport(recipe, bases: nil), result: .failure(error))
         }
-        return Survey(
-            report: try await check(recipe, bases),
-            result: Result {
-                try (completed(DockerfileLowering.survey(recipe, bases: bases)), TargetParameters(recipe, bases: bases))
-            })
+        let result = Result {
+            let lowered = try DockerfileLowering.survey(covered, bases: bases)
+            // A stage for another system is no error while the target does not need it.
+            try DockerfileLowering.survey(recipe, bases: bases).checkSystems()
+            return (stages: completed(lowered), parameters: try TargetParameters(recipe, bases: bases))
+        }
+        return Survey(report: try await check(covered, bases), result: result)
     }
 
     private func completed(_ lowered: LoweredImage) -> [Stage] {
@@ -75,6 +78,7 @@ package struct DockerImageSource: Sendable {
     /// Gets the contexts, secrets and agents that the steps read. Only the bases tell which: their variables and ONBUILD count.
     private func requestInputs(_ bases: [BaseName: BaseImage]) async throws -> ImageRecipe {
         let survey = try DockerfileLowering.survey(recipe, bases: bases)
+        try survey.checkSystems()
         for stage in survey.stages {
             if stage.work.process?.wantsHostNetwork == true { try docker.checkHostNetwork(at: stage.title.place) }
             for case .directory(let name, _) in stage.work.contextKeys {

@@ -110,7 +110,6 @@ package struct ProjectSource: Sendable {
             try recipe.image.docker == nil
             ? images.context(of: image) : DirectoryNames(inputs: images.inputs, image: image)
         let first = try DockerfileLowering.lower(recipe, bases: bases, names: context, imageNumber: image)
-        try first.checkSystems()
         var repositoryNames: [BlobDigest: String] = [:]
         for use in first.repositories {
             try await images.inputs.add(use, of: image, isNeeded: !recipe.image.staged)

@@ -96,7 +96,7 @@ extension DockerfileLowering {
         var start = Start(
             platform: try platform(on: name, stage), last: last, base: .text(references.baseNames[stage.index]))
         let config = bases[name]?.config.config ?? ContainerConfig()
-        if config.environment["PATH"] == nil {
+        if config.environment["PATH"] == nil, bases[name]?.config.platform.os != "windows" {
             start.pending.append(.environment(name: "PATH", value: InstructionScope.defaultPath))
         }
         if !config.onBuild.isEmpty { start.pending.append(.clearOnBuild) }

@@ -34,8 +34,11 @@ struct InstructionScope {
             if lowering.recipe.platform.os != "windows" { config.environment["PATH"] = Self.defaultPath }
             config.workingDirectory = "/"
         case .image:
-            config = try lowering.baseName(of: index).flatMap { lowering.bases[$0] }?.config.config ?? config
-            if config.environment["PATH"] == nil { config.environment["PATH"] = Self.defaultPath }
+            let base = try lowering.baseName(of: index).flatMap { lowering.bases[$0] }?.config
+            config = base?.config ?? config
+            if config.environment["PATH"] == nil, base?.platform.os != "windows" {
+                config.environment["PATH"] = Self.defaultPath
+            }
         case .stage(let parent):
             if let scope = earlier(parent) {
                 (config, inherited, declared) = (scope.config, scope.variables, scope.declared)

@@ -49,6 +49,12 @@ package struct SolvedImage: Sendable {
         }
     }
 
+    /// Whether some cache has a result under the step's key. Above a step that runs, only the executor looks at that.
+    package func hasCachedResult(_ number: Int) -> Bool {
+        guard let digest = digest(number), !state.states[number].bypassesCache else { return false }
+        return state.cachedSteps?.contains { $0.steps[digest] != nil } ?? false
+    }
+
     package func inputs(_ number: Int) -> DigestInputs? {
         digest(number).map { state.namer.inputs(stages[number].rule, of: $0) }
     }

@@ -69,6 +69,8 @@ struct DockerBuildCommand: AsyncParsableCommand {
         let platforms = DockerBuild.platforms(of: request)
         let outputs = try OutputPlan(call == nil ? outputFlags : outputFlags.withoutDestinations, platforms: platforms)
         if let call {
+            // A build adds them in its outputs, but the key of a plan must cover them.
+            request.labels = outputs.labels
             let answer = try await logging(request, outputs, choice, showsSteps: false) {
                 try await $0.answer(call.call)
             }

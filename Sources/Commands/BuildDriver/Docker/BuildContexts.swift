@@ -64,7 +64,7 @@ final class BuildContexts: DockerBuildInputs {
 
     func note(_ material: BuildMaterial, target: Platform) { images.facts.note([material], target: target) }
 
-    func note(_ steps: LoweredImage, target: Platform, parameters: @escaping @Sendable () -> TargetParameters?) {
+    func note(_ steps: LoweredImage, target: Platform, parameters: TargetParameters) {
         images.facts.note(BuildFacts.Definition(steps, parameters: parameters), target: target)
     }
 

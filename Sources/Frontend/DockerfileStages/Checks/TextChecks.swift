@@ -4,9 +4,10 @@ import Dockerfiles
 
 enum TextChecks {
     static func run(on file: Dockerfile, _ report: inout CheckReport) {
-        for line in file.notes.emptyContinuations {
+        for lines in file.notes.emptyContinuations {
             report.add(
-                .noEmptyContinuation, at: SourceLocation(file: file.name, line: line),
+                .noEmptyContinuation, at: SourceLocation(file: file.name, line: lines.upperBound),
+                owner: SourceLocation(file: file.name, line: lines.lowerBound),
                 "the instruction has an empty line inside: remove that line, or make it a comment")
         }
         checkKeywords(file, &report)

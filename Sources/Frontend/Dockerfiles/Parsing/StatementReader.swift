@@ -81,7 +81,8 @@ struct StatementReader {
     /// Comments and empty lines between continuation lines vanish; leading blanks of the lines stay.
     private mutating func joinContinuations(_ logical: inout LogicalLine) throws(DockerfileError) {
         var hasWarned = false
-        defer { if hasWarned { notes.emptyContinuations.append(next) } }
+        let first = next
+        defer { if hasWarned { notes.emptyContinuations.append(first...next) } }
         while next < source.lineCount {
             let line = takeLine().trimmingNewline()
             if isComment(line) { continue }

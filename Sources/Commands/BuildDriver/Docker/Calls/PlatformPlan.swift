@@ -28,10 +28,14 @@ struct PlatformPlan {
         key = solved.stages.contains(where: \.isUnbuiltLink) ? nil : solved.digest(solved.stages.count - 1)?.hex
         // By stage, the nearest stage at or below it whose files are not built yet.
         var unbuilt: [Stage?] = []
-        for (stage, fate) in zip(solved.stages, solved.fates) {
-            let runs = fate.isBuilt && stage.work.changesFiles
+        for (number, (stage, fate)) in zip(solved.stages, solved.fates).enumerated() {
             let inputs = stage.sources + (stage.work.needsNothingBelow ? [] : [stage.parent].compactMap(\.self))
-            let reason = runs ? Self.reason(of: stage, after: inputs.compactMap { unbuilt[$0.number] }.first) : nil
+            let input = inputs.compactMap { unbuilt[$0.number] }.first
+            let isLinkedHit =
+                stage.work.needsNothingBelow && input == nil && stage.parent.flatMap { unbuilt[$0.number] } != nil
+                && solved.hasCachedResult(number)
+            let runs = fate.isBuilt && stage.work.changesFiles && !isLinkedHit
+            let reason = runs ? Self.reason(of: stage, after: input) : nil
             unbuilt.append(runs || stage.isUnbuiltLink ? stage : stage.parent.flatMap { unbuilt[$0.number] })
             // A step whose result nothing needs any more counts as a cache hit.
             if stage.work.changesFiles {
