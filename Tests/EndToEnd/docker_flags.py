@@ -21,7 +21,7 @@ def test_the_registry_gets_the_tags_and_labels_asked_for_and_no_others(world):
     run = builder.build(
         directory, '--push', '-t', builder.name('1'), '--tag', builder.name('2'), '-t', f'{registry.host}/other',
         '--label', 'team=flag', '--label=werf-like=a=b', env={'WERF_REPO': f'{unused.host}/stages'})
-    assert run.output == '' and 'app/RUN3' in run.errors, run
+    assert run.output == '' and '[3/3]' in run.errors, run
     digest = registry.manifest('app', '1')[1]
     assert registry.digests('app') == {'1': digest, '2': digest} and registry.digests('other') == {'latest': digest}
     for each, repositories in (registry, ['app', 'base', 'other']), (unused, []):

@@ -25,6 +25,16 @@ import Testing
         #expect(throws: GitError.self) { try files.read("out") }
     }
 
+    @Test func `a failed fetch is repeated only after it is forgotten`() throws {
+        let (remote, late) = (try GitFixture(committing: ["a": "1"]), directory.path.appending("late.git").string)
+        let remotes = RemoteCache(directory.program, in: directory.path, projectDirectory: directory.path)
+        #expect(throws: GitError.self) { try remotes.open(RemoteURL(late), at: .defaultBranch) }
+        _ = try remote.git("clone", "--quiet", "--bare", ".", late)
+        #expect(throws: GitError.self) { try remotes.open(RemoteURL(late), at: .defaultBranch) }
+        remotes.forgetFailures()
+        #expect(try remotes.open(RemoteURL(late), at: .defaultBranch).head.hex == remote.git("rev-parse", "HEAD"))
+    }
+
     @Test func `a remote is cloned into the given directory`() throws {
         let remote = try GitFixture(committing: ["a": "1"])
         let remotes = RemoteCache(directory.program, in: directory.path, projectDirectory: directory.path)

@@ -54,6 +54,16 @@ package final class RemoteCache: Sendable {
     /// Does nothing unless its git has a `fetchStop`.
     package func stopFetching() { host.git.fetchStop?.raise() }
 
+    /// For a build that starts over because the cause of its failure is gone. The commits that were found stay.
+    package func forgetFailures() {
+        for remote in remotes.withLock({ Array($0.values) }) {
+            remote.state.withLock { state in
+                state.failures = [:]
+                state.commits = state.commits.filter { (try? $0.value.get()) != nil }
+            }
+        }
+    }
+
     func withoutFetching() -> RemoteCache {
         var host = host
         host.git = host.git.withoutFetching()

@@ -83,7 +83,10 @@ package struct DockerBuild {
                 guard !environment.signals.isStopped, opened != nil || request.context != .standardInput else {
                     throw error
                 }
-                if try await fullDisk.prepare(after: error) { continue }
+                if try await fullDisk.prepare(after: error) {
+                    opened?.remotes.forgetFailures()
+                    continue
+                }
                 guard let path = changed.withLock({ $0.take() }) else { throw error }
                 guard attempt < Self.attemptsMax else {
                     throw UsageError(
