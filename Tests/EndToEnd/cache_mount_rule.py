@@ -34,7 +34,7 @@ SERIALS = itertools.count()
 
 def states(run):
     """What the log says of each mount, without the details of a move."""
-    return re.findall(r'^\S+  weft: cache mount /kept: (warm|empty|moved)', run.all, re.MULTILINE)
+    return re.findall(r'^(?:\S+|\[[^]]+\])  weft: cache mount /kept: (warm|empty|moved)', run.all, re.MULTILINE)
 
 
 def failed_fetches(mesh):

@@ -144,7 +144,7 @@ def test_the_image_id_is_reported_and_stays(world):
     run = builder.build(directory, '-q', '--push', '-t', name, '--iidfile', '../id', '--metadata-file', '../metadata.json')
     manifest, digest = builder.registry.manifest('app', '1')
     identifier = manifest['config']['digest']
-    assert run.output == identifier + '\n' and 'RUN1' not in run.errors, run
+    assert run.output == identifier + '\n' and 'step' not in run.errors, run
     assert Path(world.path('id')).read_text() == identifier
     metadata = json.loads(Path(world.path('metadata.json')).read_text())
     assert metadata['containerimage.digest'] == metadata['containerimage.descriptor']['digest'] == digest, metadata
