@@ -57,6 +57,8 @@ def test_bake_reads_the_whole_of_a_download(world):
     web = WebServer(world, {'long.hcl': b'#\n' * 1000 + MONOREPO['docker-bake.hcl'].encode()})
     run, files = bake(buildx, f'{web.url}/long.hcl', files={'Dockerfile': MONOREPO['Dockerfile'], 'top': 'local'})
     assert files == {'top': 'local'}, run
+    web.pages['huge.hcl'] = b'target "default" {}\n' + b'#' * (8 << 20)
+    assert_refused(bake(buildx, f'{web.url}/huge.hcl')[0], 'more than 8 MiB')
     assert_refused(bake(buildx, f'{web.url}/absent.hcl')[0], '404')
 
 

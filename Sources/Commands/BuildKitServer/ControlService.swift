@@ -81,21 +81,17 @@ final class ControlService: GRPCHandler {
         let file = try await build(Self.ref(of: call), of: rights).file(request)
         let stat = ProtoWriter.message { fields in
             fields.text(1, request.path)
-            fields.number(5, file.size)
+            fields.number(5, Int64(file.count))
         }
         try await call.stream.send(ProtoWriter.message { $0.data(1, present: stat) })
     }
 
-    /// buildx's only range is the first 1,024 bytes of a download. It gets more, since it takes them for the whole bake file
+    /// buildx's only range is the first 1,024 bytes of a download. It gets all, since it takes them for the whole bake file
     /// unless they begin an archive (bake/remote.go).
     private func readFile(_ call: GRPCCall, _ rights: CallerRights) async throws {
         let request = try await call.stream.receive(FileRequest.self)
         let file = try await build(Self.ref(of: call), of: rights).file(request)
-        guard request.hasRange || file.size == file.beginning.count else {
-            throw UsageError(
-                "\(request.path.prefix(200)) has more than \(RemoteSourceReader.bytesMax >> 20) MiB: split it")
-        }
-        try await call.stream.send(ProtoWriter.message { $0.data(1, file.beginning) })
+        try await call.stream.send(ProtoWriter.message { $0.data(1, file) })
     }
 
     private static func ref(of call: GRPCCall) -> String {

@@ -81,7 +81,7 @@ final class ServedBuild: Sendable {
         return value
     }
 
-    func file(_ request: FileRequest) async throws -> RemoteSourceReader.File {
+    func file(_ request: FileRequest) async throws -> [UInt8] {
         guard mayReadSources else { throw GRPCStatus(.unimplemented, Refusal.rawLLB) }
         var empty = GatewaySolve()
         empty.name = "dockerfile.v0"

@@ -9,7 +9,7 @@ import Tasks
 
 /// A source is fetched at its first read. buildx also solves one only to look for a policy, without the build's secrets.
 final class SourceReads: Sendable {
-    private typealias Answer = SharedAnswer<Result<RemoteSourceReader.File?, GRPCStatus>>
+    private typealias Answer = SharedAnswer<Result<[UInt8]?, GRPCStatus>>
     private typealias Read = (request: FileRequest, answer: Answer)
 
     private static let sourcesMax = 100
@@ -33,7 +33,7 @@ final class SourceReads: Sendable {
     }
 
     /// Throws a `GRPCStatus`, with the code `notFound` for a missing file.
-    func file(_ request: FileRequest) async throws -> RemoteSourceReader.File {
+    func file(_ request: FileRequest) async throws -> [UInt8] {
         let answer = Answer()
         guard case .enqueued = reads.continuation.yield((request, answer)) else {
             throw failure.current ?? GRPCStatus(.resourceExhausted, "\(Self.waitingMax) reads are waiting already")

@@ -9,14 +9,8 @@ import Stages
 import SystemPackage
 
 package struct RemoteSourceReader {
-    package struct File: Sendable {
-        package let size: Int64
-        /// At most `bytesMax`.
-        package let beginning: [UInt8]
-    }
-
     /// Half of a gRPC message; buildx itself takes 2 MiB of a download.
-    package static let bytesMax = 8 << 20
+    private static let bytesMax = 8 << 20
 
     private let fetcher: ContextFetcher
     private let environment: BuildEnvironment
@@ -31,20 +25,26 @@ package struct RemoteSourceReader {
     }
 
     /// Nil when there is no such file. A download is one file, under any name.
-    package mutating func read(_ path: String, in address: ContextAddress) async throws -> File? {
+    package mutating func read(_ path: String, in address: ContextAddress) async throws -> [UInt8]? {
+        let bytes = try await beginning(of: path, in: address)
+        guard bytes?.count ?? 0 <= Self.bytesMax else {
+            throw UsageError("the remote file \(path.prefix(200)) has more than \(Self.bytesMax >> 20) MiB: split it")
+        }
+        return bytes
+    }
+
+    /// The whole file, or more than `bytesMax` of it.
+    private mutating func beginning(of path: String, in address: ContextAddress) async throws -> [UInt8]? {
         let (fetcher, threads) = (fetcher, environment.threads)
         if case .url(let url) = address {
             let saved = try await environment.signals.cancelling { try await fetcher.download(url, isMain: false) }
             return try await threads.run {
-                let file = try Handle.open(path: saved.string)
-                return try File(
-                    size: Kernel.status(of: file).size, beginning: Kernel.readChunk(file, count: Self.bytesMax))
+                try Kernel.readChunk(Handle.open(path: saved.string), count: Self.bytesMax + 1)
             }
         }
         if last?.address != address {
             last = (address, try await environment.signals.cancelling { try await fetcher.named("bake", at: address) })
         }
-        let bytes = try await threads.run { [files = last?.files] in try files?.read(PathText.relative(path)) }
-        return bytes.map { File(size: Int64($0.count), beginning: Array($0.prefix(Self.bytesMax))) }
+        return try await threads.run { [files = last?.files] in try files?.read(PathText.relative(path)) }
     }
 }

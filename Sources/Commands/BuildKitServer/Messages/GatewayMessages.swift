@@ -86,12 +86,10 @@ package struct GatewayReturn: ProtoMessage {
 struct FileRequest: ProtoMessage, Sendable {
     private(set) var ref = ""
     private(set) var path = ""
-    private(set) var hasRange = false
 
     mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         if field.tag == 1 { ref = try field.text() }
         if field.tag == 2 { path = try field.text() }
-        if field.tag == 3 { hasRange = true }
     }
 }
 
