@@ -69,7 +69,7 @@ final class SessionCaller: BuildCaller, OutputClient {
 
     // MARK: Inputs
 
-    func dockerfile() async throws -> (name: String, bytes: [UInt8])? {
+    func dockerfile() async throws -> DockerfileSource? {
         guard let directory = request.dockerfileDirectory else { return nil }
         let name = request.build.dockerfile ?? "Dockerfile"
         let spellings = name == "Dockerfile" ? [name, "dockerfile"] : [name]
@@ -82,15 +82,17 @@ final class SessionCaller: BuildCaller, OutputClient {
                 try IgnorePatterns.parse($0, name: name + Self.ignoreName)
             }
             mainIgnore.withLock { $0 = ignore }
-            return (name, bytes)
+            return DockerfileSource(name: name, bytes: bytes)
         }
     }
 
-    func check(dockerfile: [UInt8], named name: String) throws {
-        source.withLock { $0 = DockerfileSource(name: name, bytes: dockerfile) }
+    func check(_ dockerfile: DockerfileSource) throws {
+        source.withLock { $0 = dockerfile }
         // BUILDKIT_SYNTAX goes before the file's own line.
-        guard request.options["source"] == nil, let syntax = Directives(atTopOf: dockerfile).syntax else { return }
-        try FrontendRequest.check(syntax: syntax, place: name)
+        guard request.options["source"] == nil, let syntax = Directives(atTopOf: dockerfile.bytes).syntax else {
+            return
+        }
+        try FrontendRequest.check(syntax: syntax, place: dockerfile.name)
     }
 
     func check(fetchedContext has: (_ path: String) throws -> Bool) throws {

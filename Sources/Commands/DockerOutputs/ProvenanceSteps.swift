@@ -37,7 +37,7 @@ struct ProvenanceSteps {
     var buildConfig: CanonicalJSON {
         let entries: [CanonicalJSON] = steps.enumerated().map { place, number in
             let stage = stages[number]
-            let inputs = ([stage.parent].compactMap(\.self) + stage.sources).compactMap { nearest[$0.number] }
+            let inputs = stage.inputs.compactMap { nearest[$0.number] }
             return .sparse([
                 "id": .text("step\(place)"), "op": .object(["Op": .object(Self.operation(stage.work))]),
                 "inputs": .texts(inputs.map { "step\($0):0" }),

@@ -56,7 +56,7 @@ package struct DockerImageSource: Sendable {
         let result = Result {
             let lowered = try DockerfileLowering.survey(covered, bases: bases)
             // A stage for another system is no error while the target does not need it.
-            try DockerfileLowering.survey(recipe, bases: bases).checkSystems()
+            try (ofAllStages ? DockerfileLowering.survey(recipe, bases: bases) : lowered).checkSystems()
             return (stages: completed(lowered), parameters: try TargetParameters(recipe, bases: bases))
         }
         return Survey(report: try await check(covered, bases), result: result)

@@ -1,7 +1,7 @@
 // How many columns a text takes on a terminal, and cutting or wrapping by columns.
 
 /// Widths are estimates on the wide side: a row that is drawn too short is ugly, one that wraps breaks the screen.
-enum TextWidth {
+package enum TextWidth {
     private static let escape: Unicode.Scalar = "\u{1B}"
     /// Colour changes in force that are carried over a wrap; more are forgotten.
     private static let carriedColoursMax = 16
@@ -42,7 +42,7 @@ enum TextWidth {
     }
 
     /// `text`, which has no colours, on at most `limit` columns; an ellipsis stands for what was cut.
-    static func shortened(_ text: String, to limit: Int) -> String {
+    package static func shortened(_ text: String, to limit: Int) -> String {
         guard limit > 0 else { return "" }
         guard columns(text) > limit else { return text }
         var kept = String.UnicodeScalarView()

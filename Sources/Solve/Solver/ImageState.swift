@@ -226,9 +226,6 @@ struct VertexTable: Sendable {
 }
 
 extension Stage {
-    /// Everything whose content it needs.
-    var inputs: [StageIndex] { (parent.map { [$0] } ?? []) + sources }
-
     /// It publishes the steps below it as one stage.
     package var collectsSteps: Bool { if case .collect = work { true } else { false } }
 }

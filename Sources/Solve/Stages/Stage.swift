@@ -127,4 +127,7 @@ package struct Stage: Sendable {
         self.rule = rule
         self.origins = origins
     }
+
+    /// Everything whose content it needs.
+    package var inputs: [StageIndex] { (parent.map { [$0] } ?? []) + sources }
 }

@@ -169,7 +169,7 @@ struct RebuildExplanation {
 }
 
 extension Stage {
-    fileprivate var inputNumbers: [Int] { (parent.map { [$0.number] } ?? []) + sources.map(\.number) }
+    fileprivate var inputNumbers: [Int] { inputs.map(\.number) }
 
     /// Inputs that only say what another stage is called.
     fileprivate var referenceLabels: Set<String> {

@@ -3,6 +3,7 @@ package import BuildInputs
 package import Digests
 package import DockerFlags
 package import DockerfileStages
+package import Dockerfiles
 package import GoCompat
 package import Images
 package import RemoteCaching
@@ -14,7 +15,7 @@ package protocol BuildCaller: RemoteInputs {
     /// The caller is not the server's owner: git gets none of the owner's configuration, keys or clones.
     var isConfined: Bool { get }
     /// Nil when it is in a context that the server fetches.
-    func dockerfile() async throws -> (name: String, bytes: [UInt8])?
+    func dockerfile() async throws -> DockerfileSource?
     /// Those of the main context, which is one of the caller's directories.
     func ignorePatterns() async throws -> IgnorePatterns
     func report(_ findings: [CheckFinding])
@@ -22,7 +23,7 @@ package protocol BuildCaller: RemoteInputs {
     func saveInput(to file: FilePath) async throws
     func exchange(_ request: [[UInt8]], withAgent id: String) async throws -> [UInt8]
     /// Gets the Dockerfile before it is parsed, wherever it came from.
-    func check(dockerfile: [UInt8], named name: String) throws
+    func check(_ dockerfile: DockerfileSource) throws
     /// Gets a way to look for files in the main context, when the server has fetched that.
     func check(fetchedContext has: (_ path: String) throws -> Bool) throws
     /// The image of the caller's other build that `name` links to, once it is built.

@@ -24,7 +24,7 @@ struct DockerSources: Sendable {
     init(_ request: DockerBuildRequest, from fetcher: ContextFetcher, caller: (any BuildCaller)?) async throws {
         let piped =
             if let caller {
-                try await caller.dockerfile().map(File.init)
+                try await caller.dockerfile()
             } else {
                 try await Self.fetchedDockerfile(request.dockerfile, from: fetcher)
             }
@@ -52,7 +52,7 @@ struct DockerSources: Sendable {
             }
             (dockerfile, main) = (try piped ?? Self.unnamed(at: path), DirectorySpec(empty))
         }
-        try caller?.check(dockerfile: dockerfile.bytes, named: dockerfile.name)
+        try caller?.check(dockerfile)
         let syntax = request.argument("BUILDKIT_SYNTAX") ?? Directives(atTopOf: dockerfile.bytes).syntax ?? ""
         if caller == nil, !syntax.isEmpty, !Directives.isStandard(syntax: syntax) {
             fetcher.warn(

@@ -57,7 +57,7 @@ package struct UsedSteps: Sendable {
         for (number, stage) in image.stages.enumerated() {
             chains.begin(stage)
             var seen: Set<StageDigest> = []
-            let inputs = ([stage.parent].compactMap(\.self) + stage.sources).flatMap { tops[$0.number] }.filter {
+            let inputs = stage.inputs.flatMap { tops[$0.number] }.filter {
                 seen.insert($0).inserted
             }
             tops.append(inputs)

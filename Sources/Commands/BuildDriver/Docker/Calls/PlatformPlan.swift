@@ -66,8 +66,7 @@ struct PlatformPlan {
         let heading =
             "\(platform): \(count) of \(steps.count) steps would run" + (key == nil ? ", after a linked target" : "")
         let rows = steps.map { step in
-            let text = HarmlessText.title(step.title.text)
-            let excerpt = text.count > Self.instructionColumns ? text.prefix(Self.instructionColumns - 1) + "…" : text
+            let excerpt = TextWidth.shortened(HarmlessText.title(step.title.text), to: Self.instructionColumns)
             return [
                 step.reason == nil ? "cached" : "run", "[\(step.title.position)]", excerpt, step.reason?.text ?? "",
             ]
