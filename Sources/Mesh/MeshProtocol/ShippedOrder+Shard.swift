@@ -9,13 +9,13 @@ extension ShippedOrder {
     package func replacing(_ order: StageOrder) -> ShippedOrder {
         ShippedOrder(
             build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
-            buildClass: buildClass)
+            buildClass: buildClass, groups: groups)
     }
 
     /// Handed over together with the next orders of its shard.
     package func followed(by following: [ShippedOrder]) -> ShippedOrder {
         ShippedOrder(
             build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
-            buildClass: buildClass, following: following)
+            buildClass: buildClass, following: following, groups: groups)
     }
 }

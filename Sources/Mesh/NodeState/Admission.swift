@@ -68,10 +68,15 @@ package final class Admission: Sendable {
     ///
     /// - Parameter voice: told when the step is queued. Its client may then make this throw `StageRecalled`.
     package func run<Value: Sendable>(
-        _ build: String, memory: Int64 = 0, isFinal: Bool = false, isCopy: Bool = false, voice: StageVoice? = nil,
+        _ build: String, groups: [String] = [], memory: Int64 = 0, isFinal: Bool = false, isCopy: Bool = false,
+        voice: StageVoice? = nil,
         _ work: () async throws -> Value
     ) async throws -> Value? {
-        guard let (ticket, turn) = enter({ $0.enter(build, memory: memory, isFinal: isFinal, isCopy: isCopy) }) else {
+        guard
+            let (ticket, turn) = enter({
+                $0.enter(build, groups: groups, memory: memory, isFinal: isFinal, isCopy: isCopy)
+            })
+        else {
             return nil
         }
         defer { change { _ = $0.remove(ticket) } }

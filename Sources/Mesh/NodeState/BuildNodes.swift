@@ -12,12 +12,15 @@ package final class BuildNodes: Sendable {
     }
 
     let build: String
+    /// As `ShippedOrder.groups`.
+    package let groups: [String]
     private let mesh: MeshNodes
     private let state = Mutex(State())
     package let changes: AsyncStream<NodeChange>
     private let sender: AsyncStream<NodeChange>.Continuation
 
-    package init(_ mesh: MeshNodes, build: String) {
+    package init(_ mesh: MeshNodes, build: String, groups: [String] = []) {
+        self.groups = groups
         self.mesh = mesh
         self.build = build
         // The coordinator takes each change at once.
@@ -39,6 +42,7 @@ package final class BuildNodes: Sendable {
     /// Also drops the workers, which may refer back to this object.
     package func end() {
         mesh.unsubscribe(self)
+        if !groups.isEmpty { note(Scheduler.Demand()) }
         state.withLock { $0 = State() }
         sender.finish()
     }
@@ -59,7 +63,7 @@ package final class BuildNodes: Sendable {
 
     @Sendable package func note(_ demand: Scheduler.Demand) {
         state.withLock { $0.demand = demand }
-        mesh.slotRequests.note(demand, of: build, inbox: sender)
+        mesh.slotRequests.note(demand, of: build, in: groups, inbox: sender)
     }
 
     // MARK: Changes

@@ -16,6 +16,7 @@ package final class MeshNodes: Sendable {
         /// Oldest first.
         var builds: [BuildNodes] = []
         var demand = DemandShares()
+        var groups = GroupDemands()
 
         var coverage: MeshCoverage {
             nodes.values.filter { $0.isPresent && $0.refusal == nil }.reduce(into: MeshCoverage()) {
@@ -186,6 +187,15 @@ package final class MeshNodes: Sendable {
             let slots = try? await node.desk.report(report)
             state.withLock { if $0.nodes[node.name]?.isPresent == true { $0.demand.note(slots, from: node.name) } }
         }
+        let groups = state.withLock { state in
+            let slots = state.builds.flatMap { build in build.groups.prefix(1).map { ($0, build.running) } }
+            guard state.nodes[node.name]?.hasSlots == true else { return [BuildDemand]() }
+            return state.groups.reports(to: node.name, of: Dictionary(slots, uniquingKeysWith: +))
+        }
+        for report in groups {
+            let slots = try? await node.desk.report(report)
+            state.withLock { $0.groups.note(slots, for: report.build, from: node.name) }
+        }
     }
 
     // MARK: Joining and leaving
@@ -196,6 +206,7 @@ package final class MeshNodes: Sendable {
             let before = state.coverage
             state.nodes[name]?.isPresent = false
             state.demand.note(nil, from: name)
+            state.groups.forget(name)
             for build in state.builds {
                 if let heir = state.nodes[known.successor] { build.tell(.handedOver(known.number, to: heir.number)) }
                 build.tell(.left(known.number, .lost, reason: reason))

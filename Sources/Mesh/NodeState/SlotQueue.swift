@@ -7,6 +7,8 @@ import Scheduling
 /// the build with the fewest running in the mesh goes next; within a build, and between equals, the one that came first. Nobody overtakes
 /// it while its memory is not free: many small ones would keep it waiting for ever.
 ///
+/// Builds may belong to nested groups. The same rule then picks the group first, and groups with equally many take turns.
+///
 /// A build's next step arrives a moment after its last one ended, when a large build already waits. So a freed slot is held
 /// for its build for `Scheduler.slotHold`, against builds that have more slots and against no others. After a step
 /// that only copies files it is held against all for half that time: the next step would queue again, or move its new layer.
@@ -18,6 +20,10 @@ package struct SlotQueue: Sendable {
     private struct Waiter: Sendable {
         let ticket: Ticket
         let build: String
+        /// Its groups, then its build.
+        let path: [String]
+        /// Its place in line at each level of `path`.
+        var places: [Ticket]
         /// Bytes.
         var memory: Int64
         let isFinal: Bool
@@ -26,6 +32,7 @@ package struct SlotQueue: Sendable {
 
     private struct Hold: Sendable {
         let build: String
+        let path: [String]
         let memory: Int64
         /// The tick at which it ends.
         let end: Int
@@ -63,15 +70,22 @@ package struct SlotQueue: Sendable {
     package var runningCount: Int { running.count }
     package var waitingCount: Int { waiters.count }
 
-    package func runningCount(of build: String) -> Int { running.values.count { $0.build == build } }
+    /// Of a build or a group.
+    package func runningCount(of name: String) -> Int { running.values.count { $0.path.contains(name) } }
 
     /// Nil when too many wait already. The slot of a step that `isFinal` is not held.
-    package mutating func enter(_ build: String, memory: Int64 = 0, isFinal: Bool = false, isCopy: Bool = false)
+    package mutating func enter(
+        _ build: String, groups: [String] = [], memory: Int64 = 0, isFinal: Bool = false, isCopy: Bool = false
+    )
         -> Ticket?
     {
         guard waiters.count < Self.waitersMax else { return nil }
         last += 1
-        waiters.append(Waiter(ticket: last, build: build, memory: memory, isFinal: isFinal, isCopy: isCopy))
+        let path = groups + [build]
+        waiters.append(
+            Waiter(
+                ticket: last, build: build, path: path, places: Array(repeating: last, count: path.count),
+                memory: memory, isFinal: isFinal, isCopy: isCopy))
         return last
     }
 
@@ -80,7 +94,7 @@ package struct SlotQueue: Sendable {
         if let ended = running.removeValue(forKey: ticket), ticks > 0, !ended.isFinal {
             holds.append(
                 Hold(
-                    build: ended.build, memory: ended.memory, end: ticks + Self.holdTicks,
+                    build: ended.build, path: ended.path, memory: ended.memory, end: ticks + Self.holdTicks,
                     exclusiveEnd: ended.isCopy ? ticks + Self.holdTicks / 2 : 0))
         }
         waiters.removeAll { $0.ticket == ticket }
@@ -89,7 +103,7 @@ package struct SlotQueue: Sendable {
 
     /// Once every `tickInterval`. A queue that gets no ticks holds no slots.
     ///
-    /// - Parameter runningElsewhere: by build, its slots on other nodes.
+    /// - Parameter runningElsewhere: by build or group, its slots on other nodes.
     package mutating func tick(runningElsewhere: [String: Int] = [:]) {
         ticks += 1
         holds.removeAll { [ticks] in $0.end <= ticks }
@@ -110,13 +124,11 @@ package struct SlotQueue: Sendable {
             if let ticket = start(index, keeping: []) { granted.append(ticket) }
         }
         var counts = slotsByBuild
-        func rank(_ waiter: Waiter) -> (Int, Ticket) { (counts[waiter.build] ?? 0, waiter.ticket) }
-        while running.count < slots, let next = waiters.indices.min(by: { rank(waiters[$0]) < rank(waiters[$1]) }) {
-            let build = waiters[next].build
-            guard let ticket = start(next, keeping: holds(against: build, with: counts[build] ?? 0, counts)) else {
-                break
-            }
-            counts[build, default: 0] += 1
+        while running.count < slots, let next = nextWaiter(counts) {
+            let path = waiters[next].path
+            let kept = holds(against: path.map { ($0, counts[$0] ?? 0) }, counts)
+            guard let ticket = start(next, keeping: kept) else { break }
+            for name in path { counts[name, default: 0] += 1 }
             granted.append(ticket)
         }
         while waiters.isEmpty, running.count + offers.offered.count < slots {
@@ -128,7 +140,31 @@ package struct SlotQueue: Sendable {
     }
 
     private var slotsByBuild: [String: Int] {
-        running.values.reduce(into: runningElsewhere) { $0[$1.build, default: 0] += 1 }
+        running.values.reduce(into: runningElsewhere) { for name in $1.path { $0[name, default: 0] += 1 } }
+    }
+
+    private func nextWaiter(_ counts: [String: Int]) -> Int? {
+        var (candidates, level) = (Array(waiters.indices), 0)
+        func rank(_ index: Int) -> (Int, Ticket) {
+            (counts[waiters[index].path[level]] ?? 0, waiters[index].places[level])
+        }
+        while let best = candidates.min(by: { rank($0) < rank($1) }) {
+            let path = waiters[best].path
+            if level == path.count - 1 { return best }
+            candidates.removeAll { waiters[$0].path[level] != path[level] || level == waiters[$0].path.count - 1 }
+            level += 1
+        }
+        return nil
+    }
+
+    /// The groups of a step that starts go to the end of the line. By arrival alone, one with many builds would win every tie.
+    private mutating func requeue(groupsOf started: Waiter) {
+        for level in started.path.indices.dropLast() {
+            last += 1
+            for index in waiters.indices where waiters[index].path.starts(with: started.path[...level]) {
+                waiters[index].places[level] = last
+            }
+        }
     }
 
     /// The bytes that are free beside the running steps and `others`; nil when no slot is, or too little for `need`.
@@ -153,17 +189,19 @@ package struct SlotQueue: Sendable {
         }
         waiters.remove(at: index)
         running[waiter.ticket] = waiter
+        requeue(groupsOf: waiter)
         return waiter.ticket
     }
 
-    /// Indices of the holds whose builds would go before one with `limit` slots if their next steps were waiting.
-    private func holds(against other: String?, with limit: Int, _ counts: [String: Int]) -> [Int] {
+    /// Indices of the holds whose builds would go before the one with the path `other` if their next steps were waiting.
+    private func holds(against other: [(name: String, slots: Int)], _ counts: [String: Int]) -> [Int] {
         var held: [String: Int] = [:]
         return holds.indices.filter { index in
-            let build = holds[index].build
-            held[build, default: 0] += 1
-            return counts[build, default: 0] + held[build, default: 0] <= limit
-                || ticks < holds[index].exclusiveEnd && build != other
+            guard let (name, rival) = zip(holds[index].path, other).first(where: { $0 != $1.name }) else {
+                return false
+            }
+            held[name, default: 0] += 1
+            return counts[name, default: 0] + held[name, default: 0] <= rival.slots || ticks < holds[index].exclusiveEnd
         }
     }
 
@@ -196,7 +234,7 @@ package struct SlotQueue: Sendable {
     package mutating func endReservation(_ ticket: Ticket) { offers.endReservation(ticket) }
 
     private func isIdle(for request: SlotOffers.Request, _ counts: [String: Int]) -> Bool {
-        let held = holds(against: nil, with: request.running, counts).map { holds[$0].memory }
+        let held = holds(against: [("", request.running)], counts).map { holds[$0].memory }
         return freeMemory(for: request.memory, beside: held + offers.offered.map(\.memory)) != nil
     }
 }

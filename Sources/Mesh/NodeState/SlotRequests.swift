@@ -14,7 +14,8 @@ final class SlotRequests: Sendable {
         let build: String
         let inbox: Inbox
         let nodes: Set<Scheduler.NodeID>
-        let running: Int
+        /// Its groups, then its build.
+        let path: [String]
         /// Lower for a build that has wanted a slot for longer.
         let since: Int
     }
@@ -31,9 +32,13 @@ final class SlotRequests: Sendable {
         /// The requests that have had no offer yet.
         var open: [Scheduler.NodeID: Request] = [:]
         var counter = 0
+        /// The slots of each build and group that has some.
+        var running: [String: Int] = [:]
 
         func neediest(for node: Scheduler.NodeID) -> Want? {
-            wants.values.lazy.filter { $0.nodes.contains(node) }.min { ($0.running, $0.since) < ($1.running, $1.since) }
+            wants.values.filter { $0.nodes.contains(node) }
+                .map { (want: $0, rank: $0.path.map { running[$0] ?? 0 } + [$0.since]) }
+                .min { $0.rank.lexicographicallyPrecedes($1.rank) }?.want
         }
     }
 
@@ -51,13 +56,18 @@ final class SlotRequests: Sendable {
         self.buildClass = buildClass
     }
 
-    func note(_ demand: Scheduler.Demand, of build: String, inbox: Inbox) {
+    func note(_ demand: Scheduler.Demand, of build: String, in groups: [String], inbox: Inbox) {
         let nodes = Set(demand.wanted)
         let changed = state.withLock { state in
             let before = state.wants[build]
             state.counter += 1
+            let (path, growth) = (groups + [build], demand.running - state.running[build, default: 0])
+            for name in path {
+                let count = state.running[name, default: 0] + growth
+                state.running[name] = count > 0 ? count : nil
+            }
             let want = Want(
-                build: build, inbox: inbox, nodes: nodes, running: demand.running, since: before?.since ?? state.counter
+                build: build, inbox: inbox, nodes: nodes, path: path, since: before?.since ?? state.counter
             )
             state.wants[build] = nodes.isEmpty ? nil : want
             let changed = nodes.symmetricDifference(before?.nodes ?? [])
@@ -105,7 +115,8 @@ final class SlotRequests: Sendable {
         let name = "slot-\(request.number)"
         let taker = SlotTaker.open(name, for: node, on: system) { await self.offer(request) }
         defer { withExtendedLifetime(taker) {} }
-        let running = state.withLock { $0.neediest(for: request.node)?.running } ?? 0
+        let running =
+            state.withLock { state in state.neediest(for: request.node).flatMap { state.running[$0.path[0]] } } ?? 0
         try await NodeDesk.at(node, from: system).offerSlot(
             SlotRequest(taker: name, buildClass: buildClass, running: running))
     }

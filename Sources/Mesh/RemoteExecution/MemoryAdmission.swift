@@ -31,7 +31,8 @@ final class MemoryAdmission: Sendable {
     ) async throws -> StageResult? {
         guard order.order.work.runsProgram, let meter = limits.meter else {
             return try await admission.run(
-                order.build, isFinal: order.order.isFinal, isCopy: !order.order.work.runsProgram, voice: voice, execute)
+                order.build, groups: order.groups, isFinal: order.order.isFinal, isCopy: !order.order.work.runsProgram,
+                voice: voice, execute)
         }
         let key = Self.key(of: order)
         let hasClassLimit = (limits.memory ?? total) < total
@@ -41,7 +42,8 @@ final class MemoryAdmission: Sendable {
             do {
                 // A killed step stays here: another node would not know how much to reserve.
                 var result = try await admission.run(
-                    order.build, memory: reserved, isFinal: order.order.isFinal, voice: kills == 0 ? voice : nil,
+                    order.build, groups: order.groups, memory: reserved, isFinal: order.order.isFinal,
+                    voice: kills == 0 ? voice : nil,
                     execute)
                 result?.peakMemory = learn(from: meter, key).peak
                 return result

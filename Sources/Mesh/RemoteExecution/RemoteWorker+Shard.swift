@@ -107,7 +107,7 @@ extension RemoteWorker {
         let (rooted, layers) = try await rooted(order)
         let shipped = ShippedOrder(
             build: build.name, order: rooted, contexts: shipment.contexts, layers: layers, secrets: shipment.secrets,
-            watcher: watcher, buildClass: build.buildClass)
+            watcher: watcher, buildClass: build.buildClass, groups: build.groups)
         return (shipped.findable, shipment)
     }
 

@@ -51,6 +51,8 @@ package struct RemoteWorker: WorkerLink {
         /// Hears each result whose signature was checked; nil in a client that ends with its build.
         package var signedSteps: SignedSteps?
         package var remoteCache: MeshCacheReader?
+        /// As `ShippedOrder.groups`.
+        package var groups: [String] = []
 
         package init(
             name: String, links: PeerLinks, fetcher: LayerFetcher,

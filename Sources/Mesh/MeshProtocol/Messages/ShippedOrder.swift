@@ -19,13 +19,17 @@ package struct ShippedOrder: Sendable {
     /// The rest of the shard: the node makes them after this one, on what it made. A node of a version that does not know of
     /// them makes this one only, and is asked again.
     package let following: [ShippedOrder]
+    /// The groups whose builds share slots as one, the widest first: a server's caller, and that caller's command. Older nodes
+    /// ignore them.
+    package let groups: [String]
 
+    private static let groupsMax = 4
     /// Contexts of one order.
     package static let contextsMax = 1_000
 
     package init(
         build: String, order: StageOrder, contexts: [ShippedContext], layers: [ShippedLayer], secrets: [ShippedSecret],
-        watcher: String, buildClass: String, following: [ShippedOrder] = []
+        watcher: String, buildClass: String, following: [ShippedOrder] = [], groups: [String] = []
     ) {
         self.build = build
         self.order = order
@@ -35,6 +39,7 @@ package struct ShippedOrder: Sendable {
         self.watcher = watcher
         self.buildClass = buildClass
         self.following = following
+        self.groups = groups
     }
 }
 
@@ -75,6 +80,7 @@ extension ShippedOrder: Message {
         fields.text(6, watcher)
         fields.text(7, buildClass)
         fields.messages(8, following)
+        fields.texts(9, groups)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -89,6 +95,8 @@ extension ShippedOrder: Message {
         guard following.allSatisfy({ $0.following.isEmpty }) else {
             throw MessageError("following", .invalid("has a request with nested requests"))
         }
+        groups = try fields.texts(9, "groups", max: Self.groupsMax)
+        guard groups.allSatisfy(WireName.isBuild) else { throw MessageError("groups", .invalid("has an invalid name")) }
     }
 }
 
