@@ -29,6 +29,12 @@ extension GoldenMessages {
                 ShippedOrder(
                     build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", buildClass: "ci")
             ),
+            (
+                "slot.groups",
+                ShippedOrder(
+                    build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", buildClass: "ci",
+                    groups: ["c", "d"])
+            ),
         ]
     }
 }

@@ -26,7 +26,13 @@ extension GoldenMessages {
         since.startedSince = 7
         var reply = TerminalReply(.open)
         (reply.input, reply.columns, reply.rows, reply.kind) = ([9], 80, 24, "a")
+        var (served, origin, grouped) = (BuildSummary(owner: "a", buildClass: "b", nonce: "c"), BuildOrigin(), since)
+        (origin.caller, origin.command, origin.target, origin.source, origin.ref) = ("a", "b", "c", "d", "e")
+        (origin.commandStartedAt, origin.tags, origin.links, grouped.isByGroup) = (1, ["f"], ["g"], true)
+        served.setOrigin(origin)
         return [
+            ("record.origin", RecordAnswer(builds: [served])),
+            ("record.groups", RecordQuery.list(grouped)),
             ("record.append", RecordQuery.append(summary, [chunk], isPrimary: true)),
             ("record.answer", RecordAnswer(builds: [summary], chunks: [chunk])),
             ("record.list", RecordQuery.list(filter)),

@@ -10,7 +10,7 @@ private func cleanOrNil(_ text: String) -> String? { text.isEmpty ? nil : clean(
 private func identity(_ name: String) -> String { clean(name.hasPrefix(".") ? "node:" + name.dropFirst() : name) }
 
 package struct BuildRow: Encodable {
-    package let id: String
+    package private(set) var id: String
     package let owner: String
     package let `class`: String
     package let project: String
@@ -31,6 +31,17 @@ package struct BuildRow: Encodable {
     /// The one that is furthest.
     package let bestReplica: String?
     package let stages: [StageRow]?
+    /// Only builds of a server have the following.
+    package let caller: String?
+    package let group: String?
+    package private(set) var targets: [String]?
+    package private(set) var tags: [String]?
+    package private(set) var repository: String?
+    /// The targets of a bake.
+    package private(set) var builds: [BuildRow]?
+    /// In `builds`: since the start of the bake, and the linked targets.
+    private var startMilliseconds: Int?
+    private var needs: [String]?
 
     package init(_ build: RecordReader.Build, stages: [StageEntry]? = nil) {
         let summary = build.summary
@@ -45,6 +56,27 @@ package struct BuildRow: Encodable {
         (activeStages, queuedStages) = isRunning ? (Int(summary.activeStages), Int(summary.queuedStages)) : (0, 0)
         bestReplica = build.replicas.first?.name
         self.stages = stages?.map(StageRow.init)
+        let origin = summary.origin
+        (caller, group) = (cleanOrNil(identity(origin?.caller ?? "")), origin == nil ? nil : summary.groupID)
+        (targets, tags) = (origin.map { [clean($0.target)] }, origin?.tags.map(clean))
+        repository = cleanOrNil(origin?.source ?? "")
+    }
+
+    package init(_ group: BuildGroup, listsBuilds: Bool = false) {
+        let first = group.builds[0]
+        self.init(RecordReader.Build(summary: group.summary, replicas: group.builds.count == 1 ? first.replicas : []))
+        guard group.builds.count > 1 else { return }
+        let (names, origins) = (group.names.map(clean), group.builds.compactMap(\.summary.origin))
+        (id, targets, tags) = (group.id, names.sorted(), origins.flatMap(\.tags).map(clean).sorted())
+        repository = origins.compactMap { cleanOrNil($0.source) }.first
+        guard listsBuilds else { return }
+        let byRef = Dictionary(zip(origins.map(\.ref), names)) { $1 }
+        builds = zip(names, group.builds).sorted { $0.0 < $1.0 }.map { name, build in
+            var row = BuildRow(build)
+            (row.targets, row.needs) = ([name], build.summary.origin?.links.compactMap { byRef[$0] })
+            row.startMilliseconds = Int(build.summary.startedAt - first.summary.startedAt)
+            return row
+        }
     }
 }
 

@@ -21,6 +21,10 @@ package struct RecordCaller: Sendable {
 
     func maySee(_ build: BuildSummary) -> Bool { isAdministrator || peer.classes.contains(build.buildClass) }
     func owns(_ build: BuildSummary) -> Bool { peer.name == build.owner && peer.classes.contains(build.buildClass) }
+
+    func mayCancel(_ build: BuildSummary) -> Bool {
+        isAdministrator || maySee(build) && [build.owner, build.origin?.caller].contains(peer.name)
+    }
 }
 
 struct StoredRecord {
@@ -61,11 +65,12 @@ struct RecordIndex {
 
     func list(_ filter: BuildFilter, for caller: RecordCaller) -> [BuildSummary] {
         let found = records.values.map(\.summary).filter { build in
-            caller.maySee(build) && build.id.hasPrefix(filter.idPrefix) && build.startedAt >= filter.startedSince
+            caller.maySee(build) && build.startedAt >= filter.startedSince
+                && (build.id.hasPrefix(filter.idPrefix) || filter.isByGroup && build.groupID.hasPrefix(filter.idPrefix))
                 && (filter.project.isEmpty || build.project == filter.project)
                 && (!filter.isRunning || build.outcome == .running)
         }
-        return found.newest(filter.limit)
+        return found.newest(filter)
     }
 
     func silent(at now: Int64) -> [StoredRecord] {
@@ -95,7 +100,16 @@ struct RecordIndex {
 }
 
 extension [BuildSummary] {
-    func newest(_ limit: Int) -> [BuildSummary] {
-        Array(sorted { ($0.startedAt, $0.id) > ($1.startedAt, $1.id) }.prefix(limit))
+    /// All builds of a group have its start time, so every node ranks the groups alike, whichever of their builds it has.
+    func newest(_ filter: BuildFilter) -> [BuildSummary] {
+        func rank(_ build: BuildSummary) -> (Int64, id: String) {
+            filter.isByGroup
+                ? (build.origin?.commandStartedAt ?? build.startedAt, build.groupID) : (build.startedAt, build.id)
+        }
+        var seen: Set<String> = []
+        return sorted { rank($0) > rank($1) }.prefix { build in
+            seen.insert(rank(build).id)
+            return seen.count <= filter.limit
+        }
     }
 }

@@ -14,7 +14,7 @@ package struct RecordReader: Sendable {
 
     private static let pollInterval = Duration.milliseconds(250)
     private static let cancelTimeout = Duration.seconds(30)
-    private static let callsMax = 32
+    static let callsMax = 32
     /// For a followed build of which no replica answers.
     private static let outageTimeout = Duration.seconds(30)
 
@@ -43,9 +43,11 @@ package struct RecordReader: Sendable {
         }
         let builds = Dictionary(grouping: copies, by: \.summary.id).mapValues { copies in
             let sorted = copies.sorted { $0.summary.progress > $1.summary.progress }
-            return Build(summary: sorted[0].summary, replicas: sorted.map(\.node))
+            var best = sorted[0].summary
+            if best.origin == nil, let origin = copies.compactMap(\.summary.origin).first { best.setOrigin(origin) }
+            return Build(summary: best, replicas: sorted.map(\.node))
         }
-        let newest = builds.values.map(\.summary).newest(filter.limit).compactMap { builds[$0.id] }
+        let newest = builds.values.map(\.summary).newest(filter).compactMap { builds[$0.id] }
         guard filter.isRunning else { return newest }
         // A lone running replica may be stale, as nodes leave out the one that has the outcome.
         return try await mapBounded(newest, atOnce: Self.callsMax) {
@@ -56,6 +58,10 @@ package struct RecordReader: Sendable {
 
     /// - Parameter name: an ID, or its beginning.
     package func find(_ name: String) async throws -> Build {
+        try await Self.single(name, list)
+    }
+
+    static func single<Found>(_ name: String, _ list: (BuildFilter) async throws -> [Found]) async throws -> Found {
         var filter = BuildFilter(limit: 2)
         filter.idPrefix = name.lowercased()
         let found = name.isEmpty ? [] : try await list(filter)

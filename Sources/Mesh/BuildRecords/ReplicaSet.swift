@@ -61,7 +61,7 @@ struct ReplicaSet {
                 builds: [record.summary], chunks: [RecordChunk(start.stream, at: start.offset, bytes: bytes)])
         case .cancel(let id):
             guard var record = index[id], caller.maySee(record.summary) else { return RecordAnswer() }
-            guard caller.isAdministrator || caller.owns(record.summary) else {
+            guard caller.mayCancel(record.summary) else {
                 throw RecordDenial(description: "only the owner of build \(id) or an administrator may cancel it")
             }
             if !record.summary.outcome.isFinal, record.summary.cancelledBy.isEmpty {

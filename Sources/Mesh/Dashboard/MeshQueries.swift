@@ -51,18 +51,18 @@ package struct MeshQueries: Sendable {
 
     /// The newest, and all that are running, however old.
     func builds(limit: Int) async throws -> [BuildRow] {
-        let reader = try await reader()
+        let reader = GroupReader(try await reader())
         var filter = BuildFilter(limit: Self.buildsMax)
         filter.isRunning = true
         async let running = { [filter] in try await reader.list(filter) }()
         let newest = try await reader.list(BuildFilter(limit: limit))
-        let known = Set(newest.map(\.summary.id))
-        return (newest + (try await running).filter { !known.contains($0.summary.id) }).map { BuildRow($0) }
+        let known = Set(newest.map(\.summary.groupID))
+        return (newest + (try await running).filter { !known.contains($0.summary.groupID) }).map { BuildRow($0) }
     }
 
     /// - Parameter node: nil asks all.
     func build(_ id: String, on node: String? = nil) async throws -> BuildRow {
-        BuildRow(try await reader(of: node).find(id))
+        BuildRow(try await GroupReader(reader(of: node)).find(id), listsBuilds: true)
     }
 
     /// Nil if that node has no such build, or the viewer may not see it.

@@ -12,7 +12,7 @@ struct MeshBuildsCommand: AsyncParsableCommand {
         commandName: "builds", abstract: "List running and past builds, or the stages of one.",
         discussion: "A client sees the builds of its classes, and an administrator sees all.")
 
-    @Argument(help: "ID of a build, or its beginning: show its stages.")
+    @Argument(help: "ID of a build, or its beginning: show its stages, or the targets of a bake.")
     var build: String?
 
     @Option(help: ArgumentHelp("List only builds of this project.", valueName: "name"))
@@ -30,15 +30,15 @@ struct MeshBuildsCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await flags.withRecords { records in
+            let groups = GroupReader(records)
             if let build {
-                let found = try await records.find(build)
-                let row = BuildRow(found, stages: try await records.stages(of: found))
+                let row = try await groups.details(of: groups.find(build))
                 return flags.json ? try flags.show(row) : row.details.forEach(Output.line)
             }
             var filter = BuildFilter(limit: limit)
             (filter.project, filter.isRunning) = (project ?? "", running)
-            let rows = try await records.list(filter).map { BuildRow($0) }
-            return flags.json ? try flags.show(rows) : BuildRow.table(rows).forEach(Output.line)
+            if flags.json { return try await flags.show(records.list(filter).map { BuildRow($0) }) }
+            try await BuildRow.table(groups.list(filter).map { BuildRow($0) }).forEach(Output.line)
         }
     }
 }
@@ -61,13 +61,15 @@ struct MeshLogsCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await flags.withRecords { records in
-            let end = try await records.log(of: try await records.find(build), stage: stage, follows: follow) {
+            let groups = GroupReader(records)
+            let group = try await groups.find(build)
+            let end = try await groups.log(of: group, stage: stage, follows: follow) {
                 entries in
                 Output.print(try LogRow.text(of: entries, asJSON: flags.json))
             }
             if end.isLogTruncated { Failure.note("Warning: the log was too large, and lines are missing") }
             let error = end.error.isEmpty ? "" : ": " + HarmlessText.title(end.error)
-            if !flags.json { Failure.note("Build \(end.id): \(end.outcome)\(error)") }
+            if !flags.json { Failure.note("Build \(group.id): \(end.outcome)\(error)") }
         }
     }
 }
@@ -84,7 +86,8 @@ struct MeshCancelCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await flags.withRecords { records in
-            let row = BuildRow(try await records.cancel(try await records.find(build)))
+            let groups = GroupReader(records)
+            let row = BuildRow(try await groups.cancel(groups.find(build)))
             return flags.json ? try flags.show(row) : Output.line("Build \(row.id) is cancelled")
         }
     }

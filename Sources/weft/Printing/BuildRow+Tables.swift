@@ -17,15 +17,37 @@ extension BuildRow {
 
     private var cells: [String] {
         [
-            id, outcome, project, String(commit.prefix(8)), owner, self.class, started, time(milliseconds), "\(built)",
+            id, outcome, title, String(commit.prefix(8)), caller ?? owner, self.class, started, time(milliseconds),
+            "\(built)",
             "\(cached)",
+        ]
+    }
+
+    /// The project, or the repository's name and the first targets.
+    private var title: String {
+        guard let targets else { return project }
+        let name = repository?.prefix { $0 != "#" && $0 != "?" }.split { $0 == "/" || $0 == ":" }.last
+        let shown = targets.prefix(2).map { TextWidth.shortened($0, to: 30) }.joined(separator: ",")
+        return (name.map { ($0.hasSuffix(".git") ? $0.dropLast(4) : $0) + ":" } ?? "") + shown
+            + (targets.count > 2 ? ",+\(targets.count - 2)" : "")
+    }
+
+    private var targetCells: [String] {
+        [
+            id, outcome, targets?.first ?? "", time(milliseconds), "\(built)", "\(cached)",
+            (tags ?? []).joined(separator: " "),
         ]
     }
 
     var details: [String] {
         let head = ["STAGE", "STATE", "NODE", "WAIT", "RUN", "PUBLISH", "SIZE", "CACHE"]
         let failure: [String] = error.map { ["", "Error: " + $0] } ?? []
-        return Self.table([self]) + [""] + TextTable.lines([head] + (stages ?? []).map(\.cells)) + failure
+        let rows: [[String]] =
+            builds.map { [["BUILD", "OUTCOME", "TARGET", "TIME", "BUILT", "CACHED", "TAGS"]] + $0.map(\.targetCells) }
+            ?? [head] + (stages ?? []).map(\.cells)
+        var facts: [String] = builds == nil ? (tags ?? []).map { "Tag: " + $0 } : []
+        if let repository { facts.append("Repository: " + repository) }
+        return Self.table([self]) + (facts.isEmpty ? [] : [""] + facts) + [""] + TextTable.lines(rows) + failure
     }
 }
 

@@ -36,10 +36,25 @@ package struct BuildSummary: Hashable, Sendable {
     /// At this moment: stages that run or are being published, and those that are ready and have no slot.
     package var activeStages: UInt32 = 0
     package var queuedStages: UInt32 = 0
+    /// Nil unless a server built it. Older nodes drop it.
+    package private(set) var origin: BuildOrigin?
+    /// Equal for the targets of one bake, and hashed as `id` is. Without an origin it is `id`.
+    package private(set) var groupID: String
 
     package init(owner: String, buildClass: String, nonce: String) {
         (self.owner, self.buildClass, self.nonce) = (owner, buildClass, nonce)
-        id = String(BlobDigest(of: Array("\(owner)\0\(buildClass)\0\(nonce)".utf8)).hex.prefix(16))
+        id = Self.id(of: [owner, buildClass, nonce])
+        groupID = id
+    }
+
+    package mutating func setOrigin(_ origin: BuildOrigin) {
+        self.origin = origin
+        groupID = Self.id(of: [owner, buildClass, origin.command, origin.caller])
+    }
+
+    /// Also a valid name for a group of `ShippedOrder`.
+    package static func id(of parts: [String]) -> String {
+        String(BlobDigest(of: Array(parts.joined(separator: "\0").utf8)).hex.prefix(16))
     }
 }
 
@@ -73,6 +88,7 @@ extension BuildSummary: Message {
         fields.message(13, counts)
         fields.count(14, activeStages)
         fields.count(15, queuedStages)
+        fields.message(16, origin)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -89,6 +105,7 @@ extension BuildSummary: Message {
         isLogTruncated = try fields.flag(12, "isLogTruncated")
         counts = try fields.message(13, "counts")
         (activeStages, queuedStages) = (try fields.count(14, "active"), try fields.count(15, "queued"))
+        if let origin: BuildOrigin = try fields.optionalMessage(16, "origin") { setOrigin(origin) }
     }
 }
 

@@ -28,6 +28,8 @@ package struct BuildFilter: Hashable, Sendable {
     package var isRunning = false
     /// Unix milliseconds.
     package var startedSince: Int64 = 0
+    /// `limit` counts groups, and `idPrefix` also matches their IDs. Older nodes ignore it, and have no groups.
+    package var isByGroup = false
 
     package init(limit: Int) { self.limit = limit }
 }
@@ -77,6 +79,7 @@ extension BuildFilter: Message {
         fields.text(3, project)
         fields.flag(4, isRunning)
         fields.count(5, startedSince)
+        fields.flag(6, isByGroup)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -84,6 +87,7 @@ extension BuildFilter: Message {
         (idPrefix, project) = (try fields.text(2, "idPrefix"), try fields.text(3, "project"))
         isRunning = try fields.flag(4, "isRunning")
         startedSince = try fields.count(5, "startedSince")
+        isByGroup = try fields.flag(6, "isByGroup")
     }
 }
 
