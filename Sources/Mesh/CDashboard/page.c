@@ -22,6 +22,9 @@ static const struct {
     {"api.js", (const unsigned char[]){
 #embed "page/api.js" suffix(, 0)
     }},
+    {"bake.js", (const unsigned char[]){
+#embed "page/bake.js" suffix(, 0)
+    }},
     {"build.js", (const unsigned char[]){
 #embed "page/build.js" suffix(, 0)
     }},

@@ -87,3 +87,13 @@ const TONES = Object.entries({
 export function badge(state) {
     return element("span", `badge ${TONES.find(([, states]) => states.includes(state))?.[0] ?? "muted"}`, state);
 }
+
+/** @type {(key: string, cells: (Node | string)[][]) => HTMLElement} */
+export function row(key, cells) {
+    const made = element("tr", "", ...cells.map((cell) => element("td", "", ...cell)));
+    made.dataset.key = key;
+    return made;
+}
+
+/** @type {(id: string) => HTMLElement} */
+export const buildLink = (id) => Object.assign(element("a", "", element("code", "", id.slice(0, 8))), { href: `#/builds/${id}` });

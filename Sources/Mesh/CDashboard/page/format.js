@@ -44,3 +44,21 @@ const CONTROLS = /(?![\t\n])[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
  * @type {(text: string) => string}
  */
 export const plain = (text) => text.replace(ESCAPES, "").replace(CONTROLS, "");
+
+/**
+ * The project; for a server's build, the name of its repository and its first targets.
+ * @type {(build: Build) => string}
+ */
+export function titleOf({ project, targets, repository = "" }) {
+    if (!targets) return project;
+    const name = repository
+        .split(/[#?]/)[0]
+        .split(/[/:]/)
+        .findLast(Boolean)
+        ?.replace(/\.git$/, "");
+    return (
+        (name ? `${name} · ` : "") +
+        targets.slice(0, 2).join(", ") +
+        (targets.length > 2 ? ` and ${targets.length - 2} more` : "")
+    );
+}

@@ -44,7 +44,8 @@ export class LogView {
 
     /** @type {(build: Build, stage: Stage | undefined) => void} */
     show(build, stage) {
-        const isOther = !this.#build || stage?.key !== this.#stage?.key;
+        if (build.id !== this.#build?.id) this.#whole = new LogStore(null, 0);
+        const isOther = build.id !== this.#build?.id || stage?.key !== this.#stage?.key;
         const resumes = build.outcome !== this.#build?.outcome;
         [this.#build, this.#stage] = [build, stage];
         if (isOther) {

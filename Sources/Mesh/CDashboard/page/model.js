@@ -80,6 +80,7 @@ export class BuildModel {
      * @type {(stage: Stage) => string}
      */
     imageOf(stage) {
+        if (stage.target) return stage.target;
         const image = stage.name.slice(0, stage.name.lastIndexOf("/"));
         return this.images.has(image) ? image : image.replace(/\/stage\/[^/ ]+(?= \[|$)/, "");
     }

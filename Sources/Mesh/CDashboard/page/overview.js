@@ -2,8 +2,8 @@
 /** @import { Build } from "./api.js" */
 import { getJSON, Poll } from "./api.js";
 import { drawCharts } from "./charts.js";
-import { badge, byID, element, setText, typed, update } from "./dom.js";
-import { date, duration, plain, size, stageCounts, stateOf } from "./format.js";
+import { badge, buildLink, byID, element, row, setText, typed, update } from "./dom.js";
+import { date, duration, plain, size, stageCounts, stateOf, titleOf } from "./format.js";
 
 /**
  * @typedef {{name: string, state: string, address: string, zone: string, version: string, slots: number, running: number,
@@ -14,13 +14,6 @@ import { date, duration, plain, size, stageCounts, stateOf } from "./format.js";
 /** `MeshQueries.buildsMax` */
 const BUILDS_MAX = 10_000;
 const ROWS_MAX = 1000;
-
-/** @type {(key: string, cells: (Node | string)[][]) => HTMLElement} */
-function row(key, cells) {
-    const made = element("tr", "", ...cells.map((cell) => element("td", "", ...cell)));
-    made.dataset.key = key;
-    return made;
-}
 
 /** @type {(used: number, total: number) => HTMLElement} */
 function meter(used, total) {
@@ -68,14 +61,12 @@ function drawNodes(nodes) {
 
 /** @type {(build: Build) => HTMLElement} */
 function buildRow(build) {
-    const link = element("a", "", element("code", "", build.id.slice(0, 8)));
-    link.href = `#/builds/${build.id}`;
     return row(build.id, [
-        [link],
+        [buildLink(build.id)],
         [badge(stateOf(build))],
-        [build.project],
+        [Object.assign(element("span", "", titleOf(build)), { title: build.tags?.join("\n") ?? "" })],
         [element("code", "", build.commit.slice(0, 8))],
-        [build.owner, element("span", "muted", ` (${build.class})`)],
+        [build.caller ?? build.owner, element("span", "muted", ` (${build.class})`)],
         [date(build.started)],
         [duration(build.milliseconds)],
         [stageCounts(build)],
@@ -86,7 +77,10 @@ function buildRow(build) {
 function drawBuilds(builds, filter) {
     const words = filter.toLowerCase().split(" ");
     const shown = builds.filter((build) => {
-        const text = [build.id, stateOf(build), build.project, build.commit, build.owner, build.class].join(" ").toLowerCase();
+        const { id, project, commit, owner, caller, repository, targets, tags } = build;
+        const text = [id, stateOf(build), project, commit, owner, build.class, caller, repository, targets, tags]
+            .join(" ")
+            .toLowerCase();
         return words.every((word) => text.includes(word));
     });
     shown.sort((left, right) => Number(right.outcome === "running") - Number(left.outcome === "running"));

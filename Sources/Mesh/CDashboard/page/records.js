@@ -6,7 +6,7 @@ import { plain } from "./format.js";
  *   predecessor: string, followsPublication: boolean}} Span
  * @typedef {{key: string, name: string, instruction: string, place: string, digest: string, node: string, hit: string,
  *   missReason: string, state: string, attempts: number, wait: number, run: number, publish: number, bytes: number,
- *   spans: Span[], logStart: number, logEnd: number}} Stage
+ *   spans: Span[], logStart: number, logEnd: number, target?: string}} Stage
  * @typedef {{name: string, needs: string[]}} Image
  */
 

@@ -48,7 +48,7 @@ export function drawDetails(stage) {
 
 export class StageList {
     #view = byID("stages");
-    #list = new VirtualList(this.#view, 26, (index) => this.#row(index));
+    #list = new VirtualList(this.#view, 40, (index) => this.#row(index));
     #filter = typed("filter", HTMLInputElement);
     #kind = typed("kind", HTMLSelectElement);
     #image = "";
@@ -150,6 +150,7 @@ export class StageList {
             element("span", "node", nodeOf(stage)),
             element("span", "", timeOf(stage) ? duration(timeOf(stage)) : ""),
             element("span", "why muted", reason(stage)),
+            element("code", "command muted", stage.instruction),
         );
         return Object.assign(row, {
             id: `stage-${index}`,

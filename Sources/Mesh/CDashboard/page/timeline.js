@@ -10,6 +10,9 @@ const AXIS = 22;
 const PADDING = 4;
 /** Tracks shrink to fit into this height, down to 3 pixels. */
 const HEIGHT = 260;
+/** Up to so many tracks stay high enough for the names of their bars, and scroll. */
+const NAMED_TRACKS_MAX = 64;
+const NAMED_PITCH = 14;
 /** Of one node; further bars overlap. */
 const TRACKS_MAX = 64;
 const TICKS = [1, 10, 100, 1000]
@@ -150,10 +153,8 @@ export class Timeline {
     #paint() {
         const [canvas, context] = [this.#canvas, this.#canvas.getContext("2d")];
         if (!context || !canvas.clientWidth) return;
-        const pitch = Math.max(
-            3,
-            Math.min(20, Math.floor(HEIGHT / this.#lanes.reduce((sum, lane) => sum + lane.tracks.length, 0))),
-        );
+        const tracks = this.#lanes.reduce((sum, lane) => sum + lane.tracks.length, 0);
+        const pitch = Math.max(tracks > NAMED_TRACKS_MAX ? 3 : NAMED_PITCH, Math.min(20, Math.floor(HEIGHT / tracks)));
         const heights = this.#lanes.map((lane) => Math.max(14, lane.tracks.length * pitch) + 2 * PADDING);
         const height = Math.max(
             50,
@@ -246,7 +247,9 @@ export class Timeline {
         for (const { span, x, y, width, height } of this.#bars) {
             if (span.stage === this.#selected) context.strokeRect(x, y, width, height);
             if (width < 40 || height < 12) continue;
-            let label = plain(span.stage).slice(0, 200);
+            let label = `${plain(span.stage)}  ${span.isPublication ? "" : (this.#model.stages.get(span.stage)?.instruction ?? "")}`;
+            // No letter is narrower than 2 pixels.
+            label = label.trim().slice(0, Math.min(200, width / 2));
             while (context.measureText(label).width > width - 8) label = `${label.slice(0, -2)}…`;
             context.fillText(label, x + 4, y + height / 2 + 1);
         }
