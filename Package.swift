@@ -284,8 +284,9 @@ let modules: [Target] = [
         uses: [
             "BlobStore", "BuildDriver", "BuildInputs", "BuildKitSession", "CommandSupport", "Digests", "DockerFlags",
             "DockerOutputs", "DockerfileStages", "Dockerfiles", "GRPC", "Git", "GoCompat", "HTTPMessages", "Images",
-            "MeshAccess", "NodeDaemon", "PKI", "PeerConnections", "Publishing", "Registry", "RemoteCaching", "Reports",
-            "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport", .logging, .system,
+            "Linux", "MeshAccess", "MeshProtocol", "NodeDaemon", "PKI", "PeerConnections", "Publishing", "RPC",
+            "Registry", "RemoteCaching", "Reports", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport",
+            .httpTypes, .logging, .system,
         ]),
     module(
         "HostChecks", in: .commands,
@@ -429,7 +430,8 @@ let modules: [Target] = [
     tests(
         of: "BuildKitServer",
         with: [
-            "CommandSupport", "Digests", "DockerFlags", "Dockerfiles", "GRPC", "Images", "Projects", "Reports",
+            "BlobStore", "CommandSupport", "Digests", "DockerFlags", "Dockerfiles", "GRPC", "Images", "Projects",
+            "Reports",
             "Stages",
         ]),
     tests(of: "BuildKitSession", with: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", .system]),

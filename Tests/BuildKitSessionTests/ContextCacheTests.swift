@@ -42,6 +42,13 @@ import Testing
         #expect(try await requested([FakeEntry("b", "2")], cache) == ["b"])
     }
 
+    @Test func `drops the packs of the owner who has most`() async throws {
+        let cache = ContextCache(limits: .init(bytes: 3), turns: TransferTurns(), storage: scratch.storage)
+        _ = try await requested([FakeEntry("old", "1")], cache, owner: "bob")
+        for path in ["a", "b", "c", "d"] { _ = try await requested([FakeEntry(path, "1")], cache) }
+        #expect((cache.packs(of: "ann").count, cache.packs(of: "bob").count) == (2, 1))
+    }
+
     @Test func `asks again for the files of an evicted pack`() async throws {
         let cache = ContextCache(storage: scratch.storage)
         #expect(try await requested([FakeEntry("a", "1")], cache) == ["a"])

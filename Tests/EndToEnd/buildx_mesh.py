@@ -23,6 +23,28 @@ def on_nodes(world, mesh, *flags, listen=None, **config):
     return Server(world, *mesh.flags(**{'work': NEVER, **config}), '--require-mesh', '--insecure-registry', *flags, listen=listen)
 
 
+class NetworkServer(Server):
+    """Listens on tcp://. Those of one world have the same certificate."""
+
+    FILES = 'cacert=CA_FILE,cert=CERTIFICATE_FILE,key=KEY_FILE'
+
+    def __init__(self, world, mesh, *flags, listen='tcp://127.0.0.1:0', env=None, **config):
+        self.mesh, self.registry, self.certificate, key = mesh, None, world.path('server.pem'), world.path('server.key')
+        if not os.path.exists(key):
+            subprocess.run([need('openssl'), 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
+                            '-subj', '/CN=builder', '-addext', 'subjectAltName=IP:127.0.0.1', '-out', self.certificate,
+                            '-keyout', key], check=True, capture_output=True)
+        super().__init__(world, *mesh.flags(**config), '--insecure-registry', f'--tls-cert={self.certificate}',
+                         f'--tls-key={key}', *flags, listen=listen, env=env)
+        assert self.create.startswith(f'{CREATE}--driver-opt {self.FILES} tcp://127.0.0.1:'), self.create
+
+    def caller(self, name):
+        self.registry = self.registry or self.mesh.registry()
+        files = f'{self.mesh.tls}/clients/{name}/{name}'
+        own = f',cert={files}.pem,key={files}.key' if name else ''
+        return Buildx(self.mesh.world, self.create.replace(self.FILES, f'cacert={self.certificate}{own}'), self.registry)
+
+
 def finish_releasing(mesh, bake):
     def has_ended():
         for seconds in BLOCKED.values():
@@ -106,24 +128,12 @@ def test_the_record_of_a_build_has_its_log_without_secrets(world):
 def test_callers_over_tcp(world):
     mesh = Mesh(world, 'a', clients={CLIENT: 'default', 'ann': 'default', 'bob': 'default', 'guest': 'pr'},
                 classes=[{'name': 'default'}, {'name': 'pr'}])
-    registry, certificate, key = mesh.registry(), world.path('server.pem'), world.path('server.key')
-    subprocess.run([need('openssl'), 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj',
-                    '/CN=builder', '-addext', 'subjectAltName=IP:127.0.0.1', '-out', certificate, '-keyout', key],
-                   check=True, capture_output=True)
     fetched = []
     listed, unlisted = (within(mesh.hub, lambda name=name: WebServer(
         world, {'page': lambda: fetched.append(name) or name.encode()}, f'{NET}.1')) for name in ('listed', 'unlisted'))
     # Whatever the server's own config says, the steps of these callers run on nodes.
-    server = on_nodes(world, mesh, f'--tls-cert={certificate}', f'--tls-key={key}',
-                      f'--allow-fetch={listed.url.removeprefix("http://")}', listen='tcp://127.0.0.1:0', work={'here': 'always'})
-    files = 'cacert=CA_FILE,cert=CERTIFICATE_FILE,key=KEY_FILE'
-    assert server.create.startswith(f'{CREATE}--driver-opt {files} tcp://127.0.0.1:'), server.create
-
-    def caller(name):
-        own = f',cert={mesh.tls}/clients/{name}/{name}.pem,key={mesh.tls}/clients/{name}/{name}.key' if name else ''
-        return Buildx(world, server.create.replace(files, f'cacert={certificate}{own}'), registry)
-
-    ann, bob, guest, nobody = map(caller, ['ann', 'bob', 'guest', None])
+    server = NetworkServer(world, mesh, f'--allow-fetch={listed.url.removeprefix("http://")}', work={'here': 'always'})
+    ann, bob, guest, nobody = map(server.caller, ['ann', 'bob', 'guest', None])
     forbidden = ann.directory('RUN touch /forbidden\n')
     # buildx tries a failed handshake again for 20 seconds, and does not say why it failed.
     anonymous = nobody.start(forbidden, 'build', '.')

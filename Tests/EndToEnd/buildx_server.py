@@ -100,7 +100,6 @@ def test_the_rest_is_refused_by_name(world):
             (['--attest=type=other', '--push', '-t', buildx.name('other')], ['type=other', 'not supported'])]:
         buildx.fails(directory, *flags, says=says)
     assert buildx.registry.tags('app') == []
-    assert_refused(buildx.docker('buildx', 'du'), 'does not support `buildx du`')
 
     directory.write({'Dockerfile': f'# syntax={frontend}\n{plain}'})
     buildx.fails(directory, says=['does not support the frontend', frontend])

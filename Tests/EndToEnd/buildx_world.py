@@ -45,7 +45,7 @@ class ServerProcess:
 
     def stop(self):
         """Its exit code."""
-        self.process.terminate()
+        self.process.send_signal(signal.SIGINT)
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.process.wait(STOP_SECONDS_MAX)
         self.process.kill()

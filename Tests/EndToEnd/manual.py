@@ -110,7 +110,7 @@ def test_troubleshooting_quotes_existing_messages(world):
 
 def metrics_table():
     """From the calls of MetricsPage. A running node omits the series that have had no event."""
-    sources = swift_text(ROOT / 'Sources/Mesh/NodeDaemon')
+    sources = swift_text(ROOT / 'Sources/Mesh/NodeDaemon') + swift_text(ROOT / 'Sources/Commands/BuildKitServer')
     call = r'\b(gauge|counter|histogram)\(\s*"(weft_\w+)",\s*"([^"]*)"((?:[^()]|\((?:[^()]|\([^()]*\))*\))*)\)'
     rows = {}
     for kind, name, description, arguments in re.findall(call, sources):

@@ -9,6 +9,8 @@ package final class StopSignals: @unchecked Sendable {
     private struct State {
         var isStopped = false
         var isUnread = false
+        var lastSignal: Int32?
+        var reason: String?
         var stop: (@Sendable () -> Void)?
     }
 
@@ -24,6 +26,7 @@ package final class StopSignals: @unchecked Sendable {
             source.setEventHandler { [weak self] in
                 // Whoever asks twice means it.
                 signal(number, SIG_DFL)
+                self?.state.withLock { $0.lastSignal = number }
                 self?.stop()
             }
             source.resume()
@@ -53,6 +56,17 @@ package final class StopSignals: @unchecked Sendable {
         }
         stop?()
     }
+
+    /// For a stop that the user did not ask for. The first reason counts.
+    package func stop(because reason: String) {
+        state.withLock { if !$0.isStopped { $0.reason = reason } }
+        stop()
+    }
+
+    package var reason: String? { state.withLock { $0.reason } }
+
+    /// The last signal was SIGTERM.
+    package var isTerminated: Bool { state.withLock { $0.lastSignal == SIGTERM } }
 
     /// Nobody reads any more what this program writes: it ends, without a word.
     package func stopUnread() {

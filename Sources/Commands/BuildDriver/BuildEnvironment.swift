@@ -11,7 +11,7 @@ package import Projects
 package import Publishing
 import Registry
 package import Reports
-import Settings
+package import Settings
 import Solver
 import SystemPackage
 import Tasks
@@ -34,6 +34,8 @@ package struct BuildEnvironment: Sendable {
     let recordTap: RecordTap
     /// Nil in a command's own build.
     let siblings: BuildServer.Shared?
+    /// Nil in a command's own build.
+    let attribution: BuildServer.Attribution?
     /// The build's number in `siblings.freshSteps`.
     private let number: Int
     private let blobHashes: OnceValue<BlobHashes>
@@ -58,6 +60,7 @@ package struct BuildEnvironment: Sendable {
         backendNetwork = BackendNetwork(network, variables)
         signals = StopSignals()
         siblings = nil
+        attribution = nil
         number = 0
         blobHashes = OnceValue()
         host = try BuildHost(flags, runtime: variables["WEFT_OCI_RUNTIME"], report: report)
@@ -94,6 +97,7 @@ package struct BuildEnvironment: Sendable {
         backendNetwork = nil
         signals = caller.stop
         siblings = server.shared
+        attribution = caller.attribution
         self.number = number
         blobHashes = OnceValue()
         obstacle = caller.isConfined ? "steps of callers over tcp:// run on nodes only" : host.obstacle
@@ -153,7 +157,8 @@ package struct BuildEnvironment: Sendable {
 
     private var warn: MeshClient.Warning { { [report] in report(.warning($0)) } }
 
-    private func meshSettings() throws -> ClientSettings? {
+    /// From the files as they are now.
+    package func meshSettings() throws -> ClientSettings? {
         let settings = try SettingsFile.client(option: flags.mesh, unfit: warn)
         guard settings != nil || !flags.requireMesh else {
             throw UsageError(

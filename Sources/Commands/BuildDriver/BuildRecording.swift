@@ -66,6 +66,7 @@ struct BuildRecording {
         var summary = mesh.summary
         (summary.project, summary.commit, summary.repo) = (opened.project.name, opened.commit, environment.flags.repo)
         summary.startedAt = Clock.milliseconds()
+        environment.attribution?.describe(&summary)
         let mask = SecretMask(opened.project.images, environment: environment.variables)
         self.mesh = mesh
         hasKeepers = !mesh.nodes.recordKeepers.isEmpty

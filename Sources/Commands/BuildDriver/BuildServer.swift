@@ -4,25 +4,40 @@ package import CommandSupport
 import Fetching
 import Linux
 import MeshAccess
+package import MeshProtocol
 package import Registry
 import RemoteExecution
 package import Reports
 
 package struct BuildServer: Sendable {
+    /// Whose build it is.
+    package struct Attribution: Sendable {
+        /// As `ShippedOrder.groups`.
+        let slotGroups: [String]
+        /// Asked when the record begins, since a remote context has been fetched by then.
+        let describe: @Sendable (inout BuildSummary) -> Void
+
+        package init(slotGroups: [String], describe: @escaping @Sendable (inout BuildSummary) -> Void) {
+            (self.slotGroups, self.describe) = (slotGroups, describe)
+        }
+    }
+
     /// What one build brings with it.
     package struct Caller: Sendable {
         let credentials: any CredentialSource
         /// No step runs on this host, and no registry sees the server's certificate.
         let isConfined: Bool
+        let attribution: Attribution
         let stop: StopSignals
         let report: @Sendable (BuildEvent) -> Void
 
         package init(
-            credentials: any CredentialSource, isConfined: Bool, stop: StopSignals,
+            credentials: any CredentialSource, isConfined: Bool, attribution: Attribution, stop: StopSignals,
             report: @escaping @Sendable (BuildEvent) -> Void
         ) {
             self.credentials = credentials
             self.isConfined = isConfined
+            self.attribution = attribution
             self.stop = stop
             self.report = report
         }

@@ -53,13 +53,17 @@ extension MeshBuild {
         warn(of: outage, isDryRun ? "the plan may miss steps that nodes have cached" : "building locally")
     }
 
-    /// Reports each outage that begins during the build, until the task is cancelled.
+    /// Reports each outage that begins during the build, until the task is cancelled. A build that needs nodes
+    /// stops when they reject its certificate: waiting would not help.
     func reportOutages() async {
         var reported = nodes.outage?.summary
         while (try? await Task.sleep(for: Self.outageInterval * slowdown)) != nil {
             let outage = nodes.outage
             defer { reported = outage?.summary }
             guard let outage, outage.summary != reported else { continue }
+            if case .rejected = outage, environment.obstacle != nil || workHere == .never {
+                return environment.signals.stop(because: outage.summary + outage.details)
+            }
             let waiting = workerWait?.description ?? "waiting for a node"
             warn(of: outage, environment.obstacle == nil && workHere != .never ? "building locally" : waiting)
         }

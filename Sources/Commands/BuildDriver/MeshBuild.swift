@@ -53,7 +53,7 @@ struct MeshBuild {
         summary = BuildSummary(
             owner: client.links.system.name, buildClass: client.settings.buildClass, nonce: UUID().uuidString)
         self.nodes = nodes
-        workers = BuildNodes(nodes, build: summary.id)
+        workers = BuildNodes(nodes, build: summary.id, groups: environment.attribution?.slotGroups ?? [])
         layers = PeerLayers(
             store: environment.store, links: client.links, threads: environment.threads, nodes: { nodes.holders },
             beliefs: AskedBeliefs(client.links) { nodes.holders }, distrust: Distrust(logger: logger), logger: logger)
@@ -123,6 +123,7 @@ struct MeshBuild {
             sshExchange: { try inputs.sshExchange($0) })
         build.signedSteps = environment.siblings?.signedSteps
         build.remoteCache = remoteCache
+        build.groups = workers.groups
         return build
     }
 
@@ -137,8 +138,16 @@ struct MeshBuild {
             await summaries?.share()
             await added
         }
-        if let recording { return try await recording.run(build, whileFlushing: share) }
-        let outcome = try await build()
+        func explained() async throws -> BuildOutcome {
+            var outcome: BuildOutcome
+            do { outcome = try await build() } catch {
+                throw environment.signals.reason.map { UsageError($0) } ?? error
+            }
+            if outcome.failure != nil, let reason = environment.signals.reason { outcome.failure = reason }
+            return outcome
+        }
+        if let recording { return try await recording.run(explained, whileFlushing: share) }
+        let outcome = try await explained()
         await share(outcome)
         return outcome
     }

@@ -5,26 +5,23 @@ import HTTPMessages
 import MeshAccess
 import PKI
 import PeerConnections
+import RPC
 import Settings
 import SystemPackage
 import TLS
 
 struct CallerGate: Sendable {
     private let options: ServerOptions.Network
-    private let authority: String
-    private let buildClass: String
-    private let denied: DeniedPeers
+    private let mesh: MeshWatch
 
-    init(_ options: ServerOptions.Network, mesh: MeshClient) {
-        (self.options, authority) = (options, mesh.settings.authority)
-        (buildClass, denied) = (mesh.settings.buildClass, mesh.denied)
-    }
+    init(_ options: ServerOptions.Network, mesh: MeshWatch) { (self.options, self.mesh) = (options, mesh) }
 
     /// From the files as they are now.
     func tlsSettings() throws -> TLSSettings {
         func read(_ path: String) throws -> [UInt8] { Array(try CertificateFiles.read(FilePath(path)).utf8) }
         let identity = TLSSettings.Identity(certificates: try read(options.certificate), key: try read(options.key))
-        return TLSSettings(side: .server, protocols: ["h2"], identity: identity, authorities: try read(authority))
+        return TLSSettings(
+            side: .server, protocols: ["h2"], identity: identity, authorities: try read(mesh.client.settings.authority))
     }
 
     /// A connection may outlast its certificate, so each call is checked.
@@ -33,7 +30,8 @@ struct CallerGate: Sendable {
             throw GRPCStatus(
                 .unauthenticated, "the caller has no certificate of the mesh: get one with `weft mesh join`")
         }
-        if let refusal = denied.refusal(of: certificate) { throw GRPCStatus(.permissionDenied, refusal) }
+        if let status = revocation(of: certificate) { throw status }
+        let buildClass = mesh.client.settings.buildClass
         guard peer.validity(at: Clock.seconds) == .valid else {
             throw GRPCStatus(.unauthenticated, "the certificate of \(peer.name) has expired: renew it")
         }
@@ -44,6 +42,11 @@ struct CallerGate: Sendable {
                     + "server of your own class")
         }
         return CallerRights(
-            name: "\(peer.role.rawValue)/\(peer.name)", isConfined: true, fetches: .hosts(options.fetchHosts))
+            name: "\(peer.role.rawValue)/\(peer.name)", isConfined: true, fetches: .hosts(options.fetchHosts),
+            peer: peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name)
+    }
+
+    func revocation(of certificate: [UInt8]) -> GRPCStatus? {
+        mesh.client.denied.refusal(of: certificate).map { GRPCStatus(.permissionDenied, $0) }
     }
 }

@@ -1,95 +1,127 @@
-// Runs `weft docker serve`: listens until a signal comes, then stops its builds.
+// Runs `weft docker serve`: its listeners and background tasks, until a signal comes.
 import BlobStore
 package import BuildDriver
 import CommandSupport
 import GRPC
 import HTTPMessages
-import Logging
+import Linux
+package import Logging
 import MeshAccess
 import NodeDaemon
-import Reports
 import Settings
 import TLS
+import Tasks
 import Transport
 
 package struct ControlServer: Sendable {
     /// Between two readings of the TLS files.
     private static let reloadInterval = Duration.seconds(30)
+    /// Between two searches for the builds of revoked callers.
+    private static let revocationInterval = Duration.milliseconds(500)
 
-    /// `RUN --network=host` fails unless the caller has allowed it.
-    package var requiresEntitlements = false
-    private let evictor: StoreEvictor
     private let options: ServerOptions
+    private let settings: ServerSettings
     private let environment: BuildEnvironment
+    private let log: Logger
 
-    /// - Parameters:
-    ///   - budget: the most bytes that the store may have; nil for no limit.
-    ///   - reserve: the bytes that stay free on its disk; nil for a node's default.
-    package init(_ options: ServerOptions, budget: Int64?, reserve: Int64?, environment: BuildEnvironment) {
-        self.options = options
-        self.environment = environment
-        var logger = Logger(label: "store")
-        logger.logLevel = .warning
-        evictor = .logging(
-            to: logger, environment.store, budget: budget,
-            reserve: reserve ?? CapacitySettings.defaultReserve(onDiskOf: environment.store.diskBytes))
+    package init(_ options: ServerOptions, _ settings: ServerSettings, environment: BuildEnvironment, log: Logger) {
+        (self.options, self.settings, self.environment, self.log) = (options, settings, environment, log)
+    }
+
+    /// Call it before the environment is made, which starts threads.
+    package static func prepareProcess() {
+        Heap.limitFragmentation()
+        DescriptorLimit.raise()
     }
 
     /// - Parameter ready: gets the command that makes this server a builder of buildx, once it listens.
     package func run(ready: @escaping @Sendable (_ command: String) -> Void) async throws {
-        DescriptorLimit.raise()
         // Each build reads the config anew; one that none could use is refused here.
-        let mesh = try environment.openMesh()
+        let mesh = try environment.openMesh().map { MeshWatch($0, environment: environment, log: log) }
         if mesh == nil { try environment.requireLocalExecution() }
         try environment.store.pins.declareComplete()
+        let evictor = makeEvictor()
         async let _: Void = evictor.run()
+        async let _: Void = HeapTrimming.run(on: environment.host.threads)
         switch options {
         case .socket(let path):
-            let owner = CallerRights(name: "owner", isConfined: false, fetches: .any)
-            let service = service { _ in owner }
-            await serve(
-                try await Listener.bind(socket: path, service: service, limits: .grpc, logger: environment.host.logger),
-                ready)
+            let service = service(mesh) { _ in CallerRights(name: "owner", isConfined: false, fetches: .any) }
+            async let _: Void? = (settings.metrics == nil ? nil : mesh)?.run {}
+            let listener = try await Listener.bind(
+                socket: path, service: GRPCService(service), limits: .grpc, logger: log)
+            try await serve(service, on: listener, mesh, tls: nil, ready)
         case .network(let network):
             guard let mesh else {
                 throw UsageError(
                     "tcp:// needs a mesh, whose CA vouches for callers: name its client config with --mesh")
             }
-            // Its links bring news of revoked certificates.
-            try await mesh.run { try await serve(network, mesh, ready) }
+            try await serve(network, mesh, ready)
         }
     }
 
-    private func service(admit: @escaping @Sendable (Caller) throws -> CallerRights) -> GRPCService {
-        GRPCService(ControlService(BuildServer(environment), requiresEntitlements: requiresEntitlements, admit: admit))
+    private func makeEvictor() -> StoreEvictor {
+        var logger = log
+        logger.logLevel = .warning
+        return .logging(
+            to: logger, environment.store, budget: settings.storeBudget,
+            reserve: settings.storeReserve ?? CapacitySettings.defaultReserve(onDiskOf: environment.store.diskBytes))
     }
 
-    private func serve(_ network: ServerOptions.Network, _ mesh: MeshClient, _ ready: (String) -> Void) async throws {
+    private func service(_ mesh: MeshWatch?, admit: @escaping @Sendable (Caller) throws -> CallerRights)
+        -> ControlService
+    {
+        ControlService(BuildServer(environment), settings, hasMesh: mesh != nil, log: RequestLog(log), admit: admit)
+    }
+
+    private func serve(_ network: ServerOptions.Network, _ mesh: MeshWatch, _ ready: (String) -> Void) async throws {
         let gate = CallerGate(network, mesh: mesh)
         let tls = try CurrentTLSContext(try gate.tlsSettings())
+        let (service, hasRevocations) = (service(mesh, admit: gate.admit), SharedAnswer<Void>())
+        async let _: Void = mesh.run { hasRevocations.give(()) }
+        try await hasRevocations.value()
         let listener = try await Listener.bind(
-            address: network.host, port: network.port, tls: tls,
-            service: service(admit: gate.admit),
-            limits: .grpc, logger: environment.host.logger)
-        async let _: Void = reload(tls, from: gate, mesh)
-        await serve(listener, ready)
+            address: network.host, port: network.port, tls: tls, service: GRPCService(service), limits: .grpc,
+            logger: log)
+        async let _: Void = reload(tls, from: gate)
+        async let _: Void = stopRevoked(in: service, by: gate)
+        try await serve(service, on: listener, mesh, tls: tls, ready)
     }
 
-    private func serve(_ listener: Listener, _ ready: (String) -> Void) async {
+    private func serve(
+        _ service: ControlService, on listener: Listener, _ mesh: MeshWatch?, tls: CurrentTLSContext?,
+        _ ready: (String) -> Void
+    ) async throws {
+        // Leaving this scope closes the connections, and waits for their builds to clean up.
+        async let _: Void = listener.run()
+        let shutdown = ServerShutdown(on: environment.signals, settings, log: log)
+        let metrics = try await bind(
+            ServerMetrics(
+                service: service, listener: listener, shutdown: shutdown, store: environment.store, mesh: mesh, tls: tls
+            ))
+        async let _: Void? = metrics?.run()
         ready(options.createCommand(port: listener.port))
-        let running = Task { await listener.run() }
-        environment.signals.call { running.cancel() }
-        await running.value
+        await shutdown.run(listener, service)
     }
 
-    private func reload(_ tls: CurrentTLSContext, from gate: CallerGate, _ mesh: MeshClient) async {
+    private func bind(_ metrics: ServerMetrics) async throws -> Listener? {
+        guard let address = settings.metrics else { return nil }
+        do {
+            return try await Listener.bind(
+                address: address.host, port: address.port, tls: nil, service: metrics, limits: .pages, logger: log)
+        } catch { throw UsageError("--metrics-listen: \(error): choose another address") }
+    }
+
+    private func reload(_ tls: CurrentTLSContext, from gate: CallerGate) async {
         while (try? await Task.sleep(for: Self.reloadInterval)) != nil {
-            do { try await mesh.refreshCertificate() } catch {
-                environment.report(.warning("the server may no longer hear of revoked callers: \(error)"))
-            }
             do { try tls.replace(by: try gate.tlsSettings()) } catch {
-                environment.report(.warning("the earlier certificate stays in use: \(error)"))
+                log.warning("the earlier certificate stays in use", metadata: ["reason": "\(error)"])
             }
+        }
+    }
+
+    private func stopRevoked(in service: ControlService, by gate: CallerGate) async {
+        while (try? await Task.sleep(for: Self.revocationInterval)) != nil {
+            service.stopBuilds { $0.flatMap(gate.revocation) }
         }
     }
 }

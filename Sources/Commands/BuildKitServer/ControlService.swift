@@ -2,45 +2,64 @@
 import BuildDriver
 import BuildKitSession
 import CommandSupport
+import FoundationEssentials
 import GRPC
 import HTTPMessages
 import Sandbox
 import Stages
+import Synchronization
 
 final class ControlService: GRPCHandler {
-    /// A build or a session. One caller's ids mean nothing in another's calls.
-    private struct Key: Hashable, Sendable {
-        let caller: String
-        let id: String
-    }
-
     private static let control = "/moby.buildkit.v1.Control/"
     private static let gateway = "/moby.buildkit.v1.frontend.LLBBridge/"
-    /// At once; each target of bake is one build with one session.
-    private static let buildsMax = 1024
-    private static let sessionsMax = 2 * buildsMax
-    /// For the call that another one refers to.
-    private static let arrivalTimeMax = Duration.seconds(30)
 
+    let log: RequestLog
     private let admit: @Sendable (Caller) throws -> CallerRights
     private let worker: WorkerInfo
     private let contexts: ContextCache
+    private let usage: StoreUsage
     private let server: BuildServer
     private let requiresEntitlements: Bool
-    private let builds = Rendezvous<Key, ServedBuild>()
-    private let sessions = Rendezvous<Key, ClientSession>()
+    private let builds: CallerTable<ServedBuild>
+    private let sessions: CallerTable<ClientSession>
+    private let commands = Mutex(CommandTable())
 
     /// - Parameter admit: asked at each call.
-    init(_ server: BuildServer, requiresEntitlements: Bool, admit: @escaping @Sendable (Caller) throws -> CallerRights)
-    {
-        (self.server, self.admit, self.requiresEntitlements) = (server, admit, requiresEntitlements)
+    init(
+        _ server: BuildServer, _ settings: ServerSettings, hasMesh: Bool, log: RequestLog,
+        admit: @escaping @Sendable (Caller) throws -> CallerRights
+    ) {
+        (self.server, self.admit, self.log, requiresEntitlements) = (server, admit, log, settings.requiresEntitlements)
+        builds = CallerTable("build", limit: settings.buildsMax)
+        // buildx hides the error of a refused session, so the limit of builds must be met first.
+        sessions = CallerTable("session", limit: 4 * max(settings.buildsMax, 1024))
         let support = HostPlatforms.detect()
         worker = WorkerInfo(platforms: [support.host] + support.alsoNative + support.emulated)
         contexts = ContextCache(storage: StoredPacks(store: server.host.store))
+        usage = StoreUsage(server.host.store, contexts: contexts, coversBuildCache: !hasMesh)
+    }
+
+    var load: FairLimit { builds.load }
+
+    /// Stops the builds for whose certificates there is a `reason`.
+    func stopBuilds(_ reason: ([UInt8]?) -> GRPCStatus?) {
+        for (certificate, builds) in Dictionary(grouping: builds.values, by: \.caller.certificate) {
+            if let status = reason(certificate) { for build in builds { build.abort(status) } }
+        }
     }
 
     func handle(_ call: GRPCCall) async throws {
-        let rights = try admit(call.caller)
+        do {
+            try await route(call, admit(call.caller))
+        } catch let status as GRPCStatus
+            where [.unauthenticated, .permissionDenied, .resourceExhausted].contains(status.code)
+        {
+            log.note(refusal: status, of: call.caller)
+            throw status
+        }
+    }
+
+    private func route(_ call: GRPCCall, _ rights: CallerRights) async throws {
         switch call.method {
         case Self.control + "ListWorkers": try await call.stream.send(worker.listWorkersResponse)
         case Self.control + "Info": try await call.stream.send(worker.infoResponse)
@@ -49,14 +68,12 @@ final class ControlService: GRPCHandler {
         case Self.control + "Status":
             let ref = try await call.stream.receive(RefMessage.self).ref
             try await build(ref, of: rights).progress.send(to: call.stream)
-        case Self.control + "Prune", Self.control + "DiskUsage":
-            throw GRPCStatus(
-                .unimplemented,
-                "weft does not support `buildx du` and `buildx prune`: run `weft host cleanup` on the server")
+        case Self.control + "DiskUsage": try await usage.list(for: rights.name, over: call.stream)
+        case Self.control + "Prune": try await usage.prune(for: rights.name, over: call.stream)
         case Self.gateway + "Ping": try await call.stream.send(Capabilities.pongResponse(worker))
         case Self.gateway + "Solve":
             let (request, ref) = (try await call.stream.receive(GatewaySolve.self), Self.ref(of: call))
-            let response = try await build(ref, of: rights).answer(request) { builds[Key(caller: rights.name, id: $0)] }
+            let response = try await build(ref, of: rights).answer(request) { builds[$0, of: rights.name] }
             try await call.stream.send(response)
         case Self.gateway + "Evaluate":
             try await build(Self.ref(of: call), of: rights).evaluate()
@@ -99,28 +116,7 @@ final class ControlService: GRPCHandler {
     }
 
     private func build(_ ref: String, of rights: CallerRights) async throws -> ServedBuild {
-        try await Self.arrived(Key(caller: rights.name, id: ref), in: builds, "build")
-    }
-
-    private static func arrived<Value>(_ key: Key, in table: Rendezvous<Key, Value>, _ kind: String) async throws
-        -> Value
-    {
-        if let value = await table.value(of: key, within: arrivalTimeMax) { return value }
-        try Task.checkCancellation()
-        throw GRPCStatus(.notFound, "the client has no \(kind) \(key.id.prefix(100))")
-    }
-
-    /// Keeps `value` in the table while `body` runs.
-    private static func holding<Value>(
-        _ value: Value, as key: Key, in table: Rendezvous<Key, Value>, _ kind: String, limit: Int,
-        _ body: () async throws -> Void
-    ) async throws {
-        guard table.count < limit else {
-            throw GRPCStatus(.resourceExhausted, "the server has \(limit) \(kind)s already: retry later")
-        }
-        guard table.add(value, as: key) else { throw GRPCStatus(.alreadyExists, "the \(kind) exists already") }
-        defer { table.remove(key) }
-        try await body()
+        try await builds.arrived(ref, of: rights.name)
     }
 
     private func serveSession(_ call: GRPCCall, _ rights: CallerRights) async throws {
@@ -130,23 +126,26 @@ final class ControlService: GRPCHandler {
         try await GRPCTunnel.run(over: call.stream) { tunnel in
             let session = ClientSession(
                 tunnel, metadata: call.metadata, cache: contexts, owner: rights.name, threads: server.host.threads)
-            try await Self.holding(
-                session, as: Key(caller: rights.name, id: id), in: sessions, "session", limit: Self.sessionsMax
-            ) { await tunnel.ended() }
+            try await sessions.holding(session, as: id, of: rights.name) { await tunnel.ended() }
         }
     }
 
     private func solve(_ call: GRPCCall, _ rights: CallerRights) async throws {
         let request = try await call.stream.receive(ControlSolve.self)
-        let build = ServedBuild(request)
-        let host = ServedBuild.Host(server: server, rights: rights, requiresEntitlements: requiresEntitlements) {
-            [sessions] id in
-            try await Self.arrived(Key(caller: rights.name, id: id), in: sessions, "session")
-        }
-        try await Self.holding(
-            build, as: Key(caller: rights.name, id: request.ref), in: builds, "build", limit: Self.buildsMax
+        let build = ServedBuild(request, for: call.caller)
+        let new = CommandTable.Command(nonce: UUID().uuidString.lowercased(), startedAt: Clock.milliseconds())
+        let command = commands.withLock { $0.begin(on: call.caller.connection, else: new) }
+        defer { commands.withLock { $0.end(on: call.caller.connection, at: Clock.milliseconds()) } }
+        let host = ServedBuild.Host(
+            server: server, rights: rights, command: command, requiresEntitlements: requiresEntitlements
         ) {
-            let response = try await build.run(on: host)
+            [sessions] in try await sessions.arrived($0, of: rights.name)
+        }
+        try await builds.holding(build, as: request.ref, of: rights.name) {
+            let start = ContinuousClock.now
+            let result = await build.run(on: host)
+            log.note(build, of: rights, hasFailed: (try? result.get()) == nil, took: start.duration(to: .now))
+            let response = try result.get()
             try await call.stream.send(ProtoWriter.message { $0.map(1, response) })
         }
     }

@@ -11,7 +11,7 @@ final class Rendezvous<Key: Hashable & Sendable, Value: Sendable>: Sendable {
 
     private let state = Mutex(State())
 
-    var count: Int { state.withLock { $0.values.count } }
+    var values: [Value] { state.withLock { Array($0.values.values) } }
 
     subscript(key: Key) -> Value? { state.withLock { $0.values[key] } }
 

@@ -5,6 +5,7 @@ import CommandSupport
 import DockerFlags
 import DockerOutputs
 import GRPC
+import HTTPMessages
 import Images
 import Publishing
 import Reports
@@ -16,6 +17,7 @@ final class ServedBuild: Sendable {
     struct Host: Sendable {
         let server: BuildServer
         let rights: CallerRights
+        let command: CommandTable.Command
         let requiresEntitlements: Bool
         let findSession: @Sendable (_ id: String) async throws -> ClientSession
     }
@@ -29,7 +31,10 @@ final class ServedBuild: Sendable {
 
     /// For a client's last calls, which would otherwise find no build and hide its result behind their own errors.
     private static let lateCallTimeMax = Duration.seconds(5)
+    /// For the gateway call that says what to build, which buildx makes at once.
+    private static let planTimeMax = Duration.seconds(300)
 
+    let caller: Caller
     let progress: ProgressStream
     /// Given before the outputs are written.
     let image = SharedResult()
@@ -40,8 +45,20 @@ final class ServedBuild: Sendable {
     private let returned = SharedAnswer<GRPCStatus?>()
     private let sources = SourceReads()
     private let stop = StopSignals.manual()
+    /// Why the server has stopped it.
+    private let aborted = SharedAnswer<GRPCStatus>()
+    private let wasStopped = SharedAnswer<Bool>()
+    private let label = BuildLabel()
 
-    init(_ solve: ControlSolve) { (self.solve, progress) = (solve, ProgressStream(ref: solve.ref)) }
+    init(_ solve: ControlSolve, for caller: Caller) {
+        (self.solve, self.caller, progress) = (solve, caller, ProgressStream(ref: solve.ref))
+    }
+
+    /// Nil for a client's own question, which is no build.
+    var logFields: [String: String]? { solve.isInternal ? nil : label.logFields }
+
+    /// It was cancelled. A client also returns the error of a build that was refused or has failed, which does not count.
+    var isStopped: Bool { wasStopped.current ?? false }
 
     // MARK: Gateway calls
 
@@ -100,6 +117,12 @@ final class ServedBuild: Sendable {
         if failure != nil { stop.stop() }
     }
 
+    func abort(_ status: GRPCStatus) {
+        guard aborted.give(status) else { return }
+        stop.stop(because: status.message)
+        end(failure: status)
+    }
+
     private func noteReturn(_ failure: GRPCStatus?) {
         returned.give(failure)
         image.close()
@@ -109,7 +132,7 @@ final class ServedBuild: Sendable {
     // MARK: The build
 
     /// Gives the exporters' response. Cancelling stops the build as Ctrl-C would, and waits until it has cleaned up.
-    func run(on host: Host) async throws -> [String: String] {
+    func run(on host: Host) async -> Result<[String: String], any Error> {
         // In a task of its own: a cancelled one could not tell the nodes to stop, nor complete the build's record.
         let task = Task { try await response(on: host) }
         let result = await withTaskCancellationHandler {
@@ -117,6 +140,7 @@ final class ServedBuild: Sendable {
         } onCancel: {
             end(failure: GRPCStatus(.cancelled, "context canceled"))
         }
+        wasStopped.give(stop.isStopped && (plan.current ?? nil) != nil)
         var failure: GRPCStatus?
         if case .failure(let error) = result { failure = error as? GRPCStatus ?? GRPCStatus(.unknown, "\(error)") }
         image.end(with: failure ?? GRPCStatus(.notFound, "the build has no result"))
@@ -124,7 +148,7 @@ final class ServedBuild: Sendable {
         progress.finish(error: failure?.message)
         await returned.wait(atMost: Self.lateCallTimeMax)
         await progress.hasReader.wait(atMost: Self.lateCallTimeMax)
-        return try result.get()
+        return result
     }
 
     private func response(on host: Host) async throws -> [String: String] {
@@ -133,6 +157,8 @@ final class ServedBuild: Sendable {
             noteReturn(nil)
             try start(solve.frontend) { _ in nil }
         }
+        await plan.wait(atMost: Self.planTimeMax)
+        if !isStarted { abort(GRPCStatus(.deadlineExceeded, "the client did not say what to build within 5 minutes")) }
         guard let plan = try await plan.value() else {
             if let failure = try await returned.value() { throw failure }
             return [:]
@@ -153,7 +179,10 @@ final class ServedBuild: Sendable {
                 solve.allExporters, options: plan.request.options, platforms: platforms, client: caller)
             for warning in plan.request.warnings + outputs.warnings { progress.note(.warning(warning)) }
             let access = BuildServer.Caller(
-                credentials: session.credentials, isConfined: caller.isConfined, stop: stop, report: progress.note)
+                credentials: session.credentials, isConfined: caller.isConfined,
+                attribution: label.attribution(
+                    of: plan.request, outputs, caller.facts, for: host.rights, in: host.command), stop: stop,
+                report: progress.note)
             let response = try await host.server.run(for: access) {
                 if plan.onlyReads {
                     try await sources.serve(with: RemoteSourceReader(for: caller, facts: caller.facts, environment: $0))
@@ -164,7 +193,7 @@ final class ServedBuild: Sendable {
             }
             return response.merging(caller.cacheResponse) { $1 }
         } catch {
-            if let failure = returned.current ?? nil { throw failure }
+            if let failure = aborted.current ?? returned.current ?? nil { throw failure }
             var status = GRPCStatus(.unknown, "\(error)")
             status.details = caller.excerpt?.detail(at: progress.failedPlace ?? status.message).map { [$0] } ?? []
             throw status

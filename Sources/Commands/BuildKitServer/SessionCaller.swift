@@ -22,6 +22,8 @@ struct CallerRights: Sendable {
     let name: String
     let isConfined: Bool
     let fetches: FetchPolicy
+    /// As `BuildOrigin.caller`.
+    var peer = ""
 }
 
 final class SessionCaller: BuildCaller, OutputClient {

@@ -21,9 +21,14 @@ package final class ContextCache: Sendable {
     /// Bytes, because strings with different bytes can be equal.
     struct Key: Hashable, Sendable {
         private let parts: [[UInt8]]
+        let owner: String
+        /// buildx's key is the name of the directory, a colon, and an ID of its installation.
+        let name: String
 
         init(owner: String, sharedKey: String, directory: String) {
             parts = [owner, sharedKey, directory].map { Array($0.utf8) }
+            self.owner = owner
+            name = String((sharedKey.isEmpty ? directory : sharedKey).prefix { $0 != ":" }.prefix(200))
         }
     }
 
@@ -53,6 +58,22 @@ package final class ContextCache: Sendable {
         var packs: [ObjectIdentifier: PackRecord] = [:]
         var (byteCount, entryCount, clock) = (0, 0, 0)
 
+        /// The least recently used pack of the owner who takes most of a limit that is exceeded.
+        func victim(_ limits: Limits) -> ObjectIdentifier? {
+            guard byteCount > limits.bytes || entryCount > limits.entries || packs.count > limits.packs else {
+                return nil
+            }
+            let sizes = packs.values.map {
+                (
+                    $0.key.owner,
+                    byteCount > limits.bytes ? $0.byteCount : entryCount > limits.entries ? $0.paths.count : 1
+                )
+            }
+            let totals = Dictionary(sizes, uniquingKeysWith: +)
+            func rank(_ pack: PackRecord) -> (Int, Int) { (-totals[pack.key.owner, default: 0], pack.lastUse) }
+            return packs.min { rank($0.value) < rank($1.value) }?.key
+        }
+
         mutating func remove(_ id: ObjectIdentifier) -> Pack? {
             guard let record = packs.removeValue(forKey: id) else { return nil }
             for path in record.paths where files[record.key]?[path]?.file.pack === record.pack {
@@ -76,6 +97,13 @@ package final class ContextCache: Sendable {
 
     init(limits: Limits, turns: TransferTurns<Key>, storage: any PackStorage) {
         (self.limits, self.turns, self.storage) = (limits, turns, storage)
+    }
+
+    /// The files of an owner's packs, each with the name of its context. Some may have been evicted.
+    package func packs(of owner: String) -> [FilePath: String] {
+        state.withLock { state in
+            Dictionary(state.packs.values.filter { $0.key.owner == owner }.map { ($0.pack.path, $0.key.name) }) { $1 }
+        }
     }
 
     /// One answer for each stamp, and the pin of their packs. Packs that were evicted are forgotten.
@@ -123,12 +151,7 @@ package final class ContextCache: Sendable {
                 lastUse: state.clock)
             state.byteCount += byteCount
             state.entryCount += files.count
-            while state.byteCount > limits.bytes || state.entryCount > limits.entries
-                || state.packs.count > limits.packs,
-                let oldest = state.packs.min(by: { $0.value.lastUse < $1.value.lastUse })?.key
-            {
-                removed.append(state.remove(oldest))
-            }
+            while let victim = state.victim(limits) { removed.append(state.remove(victim)) }
         }
     }
 }

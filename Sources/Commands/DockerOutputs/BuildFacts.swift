@@ -34,4 +34,10 @@ package struct BuildFacts: Sendable {
     package var materials: [Platform: Set<BuildMaterial>] = [:]
 
     package init(builderPlatform: Platform) { self.builderPlatform = builderPlatform }
+
+    /// The repository of the main context, without credentials, and its commit. Each is empty if unknown.
+    package var revision: (repository: String, commit: String) {
+        if case .git(let address, let commit)? = remoteContext { return (ProvenanceNames.redacted(address), commit) }
+        return (options["vcs:source"].map(ProvenanceNames.redacted) ?? "", options["vcs:revision"] ?? "")
+    }
 }

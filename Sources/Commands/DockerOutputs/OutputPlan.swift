@@ -99,6 +99,9 @@ package struct OutputPlan: Sendable {
             String.init)
     }
 
+    /// The names of its images, each once.
+    package var tags: [String] { Set((request.tags + request.outputs.flatMap(\.image.names)).map(\.normal)).sorted() }
+
     /// The name of the progress vertex.
     package var title: String {
         var seen: Set<BuildOutput.Kind> = []

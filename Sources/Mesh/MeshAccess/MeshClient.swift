@@ -116,6 +116,19 @@ package struct MeshClient: Sendable {
         }
     }
 
+    /// Asks each node of the config for its revocation list until the task is cancelled. A silent one delays no other.
+    package func pollRevocations(every interval: Duration, onAnswer: @escaping @Sendable () -> Void) async {
+        await withDiscardingTaskGroup { group in
+            for node in join {
+                group.addTask {
+                    repeat {
+                        if await denials.compare(with: node) { onAnswer() }
+                    } while (try? await Task.sleep(for: interval)) != nil
+                }
+            }
+        }
+    }
+
     /// What a node says of itself; nil when it says nothing in time.
     package func card(at address: PeerAddress) async -> NodeCard? { await answer(of: address) { try await $0.card() } }
 

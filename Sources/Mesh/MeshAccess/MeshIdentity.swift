@@ -8,6 +8,8 @@ import Synchronization
 
 package struct MeshIdentity: Codable {
     private static let prefix = "weft-identity-1."
+    /// Names a file with the text, which is read at each use.
+    private static let fileVariable = "WEFT_MESH_IDENTITY_FILE"
     private static let bytesMax = 32 << 10
     /// By the variable's text. The handles keep the memory files open that the paths name.
     private static let loaded = Mutex<[String: (identity: ClientSettings.Identity, files: [Handle])]>([:])
@@ -31,11 +33,19 @@ package struct MeshIdentity: Codable {
             + "` on the first node, then `weft mesh join --print-identity`"
     }
 
-    /// Nil without the variable. The key stays in memory: the paths are those of this process's descriptors.
+    /// Nil without either variable. The key stays in memory: the paths are those of this process's descriptors.
     static func load(from environment: [String: String]) throws -> ClientSettings.Identity? {
         let text = (environment[ClientSettings.Identity.variable] ?? "").filter { !$0.isWhitespace }
-        guard !text.isEmpty else { return nil }
-        return try loaded.withLock { loaded in
+        if !text.isEmpty { return try load(text) }
+        guard let path = environment[fileVariable], !path.isEmpty else { return nil }
+        do { return try load(SettingsFile.text(path).filter { !$0.isWhitespace }) } catch {
+            let reason = "\(error)".replacing("$" + ClientSettings.Identity.variable, with: "its content")
+            throw UsageError("$\(fileVariable) names \(path): \(reason)")
+        }
+    }
+
+    private static func load(_ text: String) throws -> ClientSettings.Identity {
+        try loaded.withLock { loaded in
             let entry = try loaded[text] ?? Self(text).open()
             loaded[text] = entry
             return entry.identity

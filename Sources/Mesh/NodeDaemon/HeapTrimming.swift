@@ -1,11 +1,11 @@
-// Gives a node's free memory back to the kernel.
-import Linux
+// Gives the free memory of a node or a server back to the kernel.
+package import Linux
 
-enum HeapTrimming {
+package enum HeapTrimming {
     private static let interval = Duration.seconds(10)
 
     /// Runs until it is cancelled.
-    static func run(on threads: BlockingThreads) async {
+    package static func run(on threads: BlockingThreads) async {
         while (try? await Task.sleep(for: interval)) != nil {
             await withTaskExecutorPreference(threads) { Heap.trim() }
         }

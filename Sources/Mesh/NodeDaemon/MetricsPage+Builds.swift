@@ -27,12 +27,14 @@ extension MetricsPage {
     }
 
     mutating func addProcessMemory() {
+        guard let bytes = Self.residentBytes else { return }
+        gauge("weft_resident_memory_bytes", "Resident memory of the node's process, without steps and etcd.", bytes)
+    }
+
+    package static var residentBytes: Double? {
         // The second number is in pages (proc_pid_statm(5)).
         let bytes = try? Kernel.readAll(Handle.open(path: "/proc/self/statm"), limit: 1 << 10)
         let numbers = String(decoding: bytes ?? [], as: UTF8.self).split(separator: " ")
-        guard let pages = numbers.dropFirst().first.flatMap({ Double($0) }) else { return }
-        gauge(
-            "weft_resident_memory_bytes", "Resident memory of the node's process, without steps and etcd.",
-            pages * Double(getpagesize()))
+        return numbers.dropFirst().first.flatMap { Double($0) }.map { $0 * Double(getpagesize()) }
     }
 }

@@ -1,13 +1,13 @@
 // Numbers that every listener has, and those of a registry; and how a page is answered.
 import BlobExchange
-import HTTPMessages
-import HTTPTypes
+package import HTTPMessages
+package import HTTPTypes
 import PeerConnections
 import RegistryServer
 import Transport
 
 extension MetricsPage {
-    static func answer(_ status: HTTPResponse.Status, _ text: String) -> ServedResponse {
+    package static func answer(_ status: HTTPResponse.Status, _ text: String) -> ServedResponse {
         var head = HTTPResponse(status: status)
         head.headerFields[.contentType] = "text/plain; version=0.0.4; charset=utf-8"
         return ServedResponse(head, body: .bytes(Array(text.utf8)))

@@ -1,22 +1,25 @@
 // Numbers as Prometheus reads them.
 
 /// The text format of Prometheus, 0.0.4: a head for each name, and a line for each set of labels.
-struct MetricsPage {
+package struct MetricsPage {
     private var names: [String] = []
     private var heads: [String: String] = [:]
     private var rows: [String: [String]] = [:]
 
-    mutating func gauge(_ name: String, _ help: String, _ value: Double, _ labels: [String: String] = [:]) {
+    package init() {}
+
+    package mutating func gauge(_ name: String, _ help: String, _ value: Double, _ labels: [String: String] = [:]) {
         add(name, help, "gauge", value, labels)
     }
 
-    mutating func counter(_ name: String, _ help: String, _ value: Double, _ labels: [String: String] = [:]) {
+    package mutating func counter(_ name: String, _ help: String, _ value: Double, _ labels: [String: String] = [:]) {
         add(name, help, "counter", value, labels)
     }
 
     /// - Parameter counts: the bounds in their order, the last infinite, and how many are above the one before and not above
     ///   this one.
-    mutating func histogram(_ name: String, _ help: String, counts: [(bound: Double, count: Int)], sum: Double) {
+    package mutating func histogram(_ name: String, _ help: String, counts: [(bound: Double, count: Int)], sum: Double)
+    {
         head(name, help, "histogram")
         var all = 0
         for (bound, count) in counts {
@@ -60,5 +63,5 @@ struct MetricsPage {
         }.reduce(into: "") { $0.append($1) }
     }
 
-    var text: String { names.map { (heads[$0] ?? "") + (rows[$0] ?? []).joined() }.joined() }
+    package var text: String { names.map { (heads[$0] ?? "") + (rows[$0] ?? []).joined() }.joined() }
 }

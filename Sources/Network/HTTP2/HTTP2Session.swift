@@ -36,7 +36,7 @@ import CNghttp2
     var events: [HTTP2Event] = []
     var now = Duration.zero
     var failure: HTTP2Failure?
-    /// Its owner has ended it.
+    /// Its owner has ended it, or the client has hung up.
     var isTerminated = false
     var resets: TokenBucket
     var controlFrames: TokenBucket

@@ -40,6 +40,16 @@ import CNghttp2
                 code: isGoodbye ? unsafe frame.pointee.goaway.error_code : 0)
             return 0
         }
+        // A grpc-go client hangs up with a GOAWAY that names its own last stream. libnghttp2 ends the session for that, but it
+        // is no fault to report.
+        unsafe nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(pointer) { _, frame, _, context in
+            guard let frame = unsafe frame, unsafe UInt32(frame.pointee.hd.type) == NGHTTP2_GOAWAY.rawValue,
+                unsafe frame.pointee.hd.stream_id == 0, let session = unsafe HTTP2Session.from(context),
+                session.side == .server
+            else { return 0 }
+            session.isTerminated = true
+            return 0
+        }
         unsafe nghttp2_session_callbacks_set_on_stream_close_callback(pointer) { _, stream, code, context in
             unsafe HTTP2Session.from(context)?.streamClosed(stream, code: code) ?? 0
         }

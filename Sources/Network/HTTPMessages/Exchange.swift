@@ -29,8 +29,11 @@ package struct Caller: Hashable, Sendable {
     package let address: String
     /// DER of the certificate that the caller showed and that was verified; nil without one.
     package let certificate: [UInt8]?
+    /// Tells the connections of one listener apart.
+    package let connection: Int
 
-    package init(address: String, certificate: [UInt8]?) {
+    package init(address: String, certificate: [UInt8]?, connection: Int = 0) {
+        self.connection = connection
         self.address = address
         self.certificate = certificate
     }

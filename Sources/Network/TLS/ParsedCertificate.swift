@@ -13,6 +13,13 @@ import COpenSSL
 
     deinit { unsafe X509_free(pointer) }
 
+    /// Negative after it has expired.
+    package var secondsLeft: Int64? {
+        var (days, seconds): (CInt, CInt) = (0, 0)
+        guard unsafe ASN1_TIME_diff(&days, &seconds, nil, X509_get0_notAfter(pointer)) == 1 else { return nil }
+        return Int64(days) * 86_400 + Int64(seconds)
+    }
+
     /// In their order; at least one.
     package static func all(inPEM bytes: [UInt8]) throws(TLSFailure) -> [ParsedCertificate] {
         var found: [ParsedCertificate] = []

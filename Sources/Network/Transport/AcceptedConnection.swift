@@ -65,10 +65,17 @@ struct AcceptedConnection {
         _ shell: any LinkShell, _ channel: any Channel, _ watch: WireWatch, _ limits: LinkLimits
     ) throws {
         let link = try HTTP2Link(.server, limits: limits, shell: shell, loop: channel.eventLoop)
-        link.owner = ServedStreams(link, serving, Caller(address: address, certificate: shell.peerCertificate))
+        link.owner = ServedStreams(
+            link, serving, Caller(address: address, certificate: shell.peerCertificate, connection: number))
         shell.hand(to: link)
         watch.watched = link
         serving.table.opened(number, by: shell.peerCertificate) { [mailbox = link.mailbox] in mailbox.post(.drain) }
+        if let limit = limits.connectionsPerCertificateMax, let certificate = shell.peerCertificate,
+            serving.table.count(of: certificate) > limit
+        {
+            serving.refusals.note(.crowd, of: address, "too many connections with this certificate")
+            link.mailbox.post(.drain)
+        }
     }
 
     private func speakHTTP1(
@@ -83,7 +90,8 @@ struct AcceptedConnection {
             withPipeliningAssistance: true, withErrorHandling: true,
             withEncoderConfiguration: HTTPResponseEncoder.Configuration(), withDecoderLimitConfiguration: limits)
         let handler = HTTP1Handler(
-            serving, Caller(address: address, certificate: certificate), scheme: scheme, watch: watch,
+            serving, Caller(address: address, certificate: certificate, connection: number), scheme: scheme,
+            watch: watch,
             loop: channel.eventLoop)
         try pipeline.addHandler(handler)
         watch.watched = handler

@@ -55,6 +55,10 @@ final class ConnectionTable: Sendable {
         if isDraining { drain() }
     }
 
+    func count(of certificate: [UInt8]) -> Int {
+        state.withLock { $0.entries.values.count { $0.certificate == certificate } }
+    }
+
     func left(_ number: Int) {
         wake { state in
             guard let entry = state.entries.removeValue(forKey: number) else { return }

@@ -6,6 +6,8 @@ package struct LinkLimits: Sendable {
     /// Connections at once, in all and from one address.
     package var connectionsMax = 2000
     package var connectionsPerAddressMax = 500
+    /// Over HTTP/2; nil for any number.
+    package var connectionsPerCertificateMax: Int?
     /// Bytes of one request's body. Between nodes there is no bound: a link for calls is one request, and may last for months;
     /// services bound what they take.
     package var requestBodyBytesMax = Int64.max
@@ -75,7 +77,10 @@ package struct LinkLimits: Sendable {
         limits.http2.continuationsMax = 128
         // A few streams whose readers are busy must not stop the others.
         limits.http2.connectionWindowBytes = 256 << 20
+        // Behind a load balancer all callers have one address.
+        limits.connectionsMax = 4000
         limits.connectionsPerAddressMax = limits.connectionsMax
+        limits.connectionsPerCertificateMax = limits.connectionsMax / 2
         limits.headTimeMax = .seconds(60)
         limits.silenceTimeMax = .seconds(60)
         // A client that answers PINGs may leave a stream unread, as when its output goes to a pager.

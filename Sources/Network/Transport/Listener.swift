@@ -113,6 +113,9 @@ package final class Listener: Sendable {
         last.cancel()
     }
 
+    /// Closes the listening socket alone: open connections may still begin exchanges. `run` returns when they have gone.
+    package func stopAccepting() { channel.close(promise: nil) }
+
     /// Closes connections whose callers showed a certificate (DER) that `isRefused`, with all that goes on there.
     package func close(where isRefused: ([UInt8]) -> Bool) { serving.table.close(where: isRefused) }
 

@@ -4,7 +4,9 @@ import BuildDriver
 import BuildKitServer
 import CommandSupport
 import FoundationEssentials
+import Logging
 import Reports
+import Settings
 
 struct DockerServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -12,7 +14,7 @@ struct DockerServeCommand: AsyncParsableCommand {
         abstract: "Be the builder of docker buildx, bake and Compose.",
         discussion: """
             Answers BuildKit's control API, and prints the command that adds it to buildx. Builds on this host, or on \
-            the mesh with this host's identity, until Ctrl-C or SIGTERM.
+            the mesh with this host's identity. SIGTERM lets running builds finish; Ctrl-C stops them.
 
             EXAMPLES
               weft docker serve --listen unix:///run/weft.sock
@@ -49,6 +51,27 @@ struct DockerServeCommand: AsyncParsableCommand {
     @Flag(help: "Refuse RUN --network=host without --allow network.host, instead of warning.")
     var requireEntitlements = false
 
+    @Option(help: ArgumentHelp("Builds and bake targets at once; one caller gets at most half.", valueName: "number"))
+    var maxBuilds = ServerSettings().buildsMax
+
+    @Option(
+        help: ArgumentHelp("Serve /metrics and /health over plain HTTP.", valueName: "address:port"),
+        transform: endpoint)
+    var metricsListen: Endpoint?
+
+    @Option(
+        help: ArgumentHelp("After SIGTERM, accept connections for so long (default: 0s).", valueName: "duration"),
+        transform: duration)
+    var drainDelay: Duration?
+
+    @Option(
+        help: ArgumentHelp("Then let running builds finish for so long (default: 30m).", valueName: "duration"),
+        transform: duration)
+    var drainTimeout: Duration?
+
+    @Flag(help: "Write the log as one JSON object a line.")
+    var logJson = false
+
     @OptionGroup(title: "Mesh, store and registries") var host: DockerHostFlags
 
     /// The flag is declared only so that its refusal can say why.
@@ -58,20 +81,47 @@ struct DockerServeCommand: AsyncParsableCommand {
         guard dockerConfig == nil else {
             throw ValidationError("--docker-config has no effect here: registry credentials come from each caller")
         }
+        guard (1...1_000_000).contains(maxBuilds) else {
+            throw ValidationError("--max-builds=\(maxBuilds): must be from 1 to 1000000")
+        }
+    }
+
+    private static func endpoint(_ text: String) throws -> Endpoint {
+        guard let endpoint = Endpoint(text) else { throw ValidationError("write ADDRESS:PORT, as in 0.0.0.0:7412") }
+        return endpoint
+    }
+
+    private static func duration(_ text: String) throws -> Duration {
+        guard let span = TimeSpan(text) else { throw ValidationError("write a number and a unit, as in 90s or 10m") }
+        return span.duration
+    }
+
+    private var settings: ServerSettings {
+        var settings = ServerSettings()
+        (settings.storeBudget, settings.storeReserve) = (storeBudget, storeReserve)
+        (settings.requiresEntitlements, settings.buildsMax, settings.metrics) = (
+            requireEntitlements, maxBuilds, metricsListen
+        )
+        if let drainDelay { settings.drainDelay = drainDelay }
+        if let drainTimeout { settings.drainTimeout = drainTimeout }
+        return settings
     }
 
     func run() async throws {
         let options = try ServerOptions(
             listen: listen, certificate: tlsCert, key: tlsKey, fetchHosts: allowFetch,
             in: FileManager.default.currentDirectoryPath)
-        let environment = try BuildEnvironment(host.options(dockerConfig: nil)) { event in
-            if case .warning(let text) = event { Failure.note("Warning: " + text) }
+        ControlServer.prepareProcess()
+        let log = Logger(label: "weft") {
+            NodeLog(label: $0, LogSettings(level: .info, format: logJson ? .json : .text))
         }
-        var server = ControlServer(options, budget: storeBudget, reserve: storeReserve, environment: environment)
-        server.requiresEntitlements = requireEntitlements
+        let environment = try BuildEnvironment(host.options(dockerConfig: nil)) { event in
+            if case .warning(let text) = event { log.warning("\(text)") }
+        }
+        let server = ControlServer(options, settings, environment: environment, log: log)
         do {
             try await server.run { command in
-                Failure.note("Listening. To build here, run:")
+                if !logJson { Failure.note("Listening. To build here, run:") }
                 Output.line(command)
             }
         } catch {

@@ -100,7 +100,8 @@ enum Capabilities {
         "importcaches", "statfile", "readfile",
     ]
     /// Without those of caches, buildx drops `cache-from` and `cache-to` of their types, and no note could be given.
-    private static let llb = ["exporter.multiple", "exporter.image.attestations", "cache.gha", "cache.s3"] + probeOps
+    private static let llb =
+        ["exporter.multiple", "exporter.image.attestations", "cache.gha", "cache.s3", "gc.freespacefilter"] + probeOps
     /// A client checks the ops of raw LLB against these before it sends any: for a remote bake file, Dockerfile or policy.
     private static let probeOps =
         ["file.base", "constraints", "platform", "meta.description", "source.http", "source.git"]

@@ -22,6 +22,10 @@ package struct CleaningRequest: Hashable, Sendable {
     package var kinds: Set<ItemKind>
     /// Only say what would go.
     package var isDryRun: Bool
+    /// Only these may go, with what is of no use without them. Nil for any.
+    private(set) var only: Set<ItemName>?
+    /// Fills `CleaningReport.items` and `freedNames`.
+    private(set) var listsItems = false
     var eviction: Eviction?
 
     package init(
@@ -37,12 +41,20 @@ package struct CleaningRequest: Hashable, Sendable {
         self.isDryRun = isDryRun
     }
 
+    /// For the process that evicts from the store: removes those of `names` that no running build uses, and lists the items.
+    ///
+    /// - Parameter names: nil only finds out which items could go.
+    package init(evicting names: Set<ItemName>?, kinds: Set<ItemKind>) {
+        self.init(kinds: kinds, isDryRun: names == nil)
+        (only, listsItems, eviction) = (names, true, .everything)
+    }
+
     /// - Parameters:
     ///   - total: bytes of all items.
     ///   - cached: those of them that could be evicted some day.
     func target(on disk: DiskSpace, total: Int64, cached: Int64, inodes: Watermarks) -> CleaningTarget {
         var target = CleaningTarget(ageMax: ageMax, recentSeconds: recentSeconds, kinds: kinds)
-        target.takesAttached = eviction != nil
+        target.takesAttached = eviction != nil && only == nil
         let bytes = Watermarks.bytes(of: disk, cached: cached, reserve: reserve)
         switch eviction {
         case nil:
@@ -69,6 +81,9 @@ package struct CleaningReport: Hashable, Sendable {
 
     /// What went, or would go.
     package internal(set) var freed: [ItemKind: Sum] = [:]
+    /// On request: the items before the cleaning, without those that are attached to others, and the names of all that went.
+    package internal(set) var items: [StoredItem]?
+    package private(set) var freedNames: Set<ItemName> = []
     /// Bytes that stay, by the reason.
     package internal(set) var kept: [KeepReason: Int64] = [:]
     /// Items that were to go and came into use meanwhile.
@@ -90,6 +105,7 @@ package struct CleaningReport: Hashable, Sendable {
     private static let failuresMax = 16
 
     mutating func add(_ item: StoredItem) {
+        if items != nil { freedNames.insert(item.name) }
         freed[item.name.kind, default: Sum()].count += 1
         freed[item.name.kind, default: Sum()].byteCount += item.byteCount
     }

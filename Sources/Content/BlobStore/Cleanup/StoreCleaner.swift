@@ -108,6 +108,11 @@ package struct StoreCleaner: Sendable {
             store: store, layersOfStep: layersOfStep, kinds: request.kinds, countsInodes: countsInodes,
             layersNeedBlobs: request.eviction != nil)
         let items = try inventory.items() + claimed
+        let main = items.lazy.filter { !$0.name.kind.isAttached }
+        if request.listsItems, report.items == nil { report.items = Array(main) }
+        if let only = request.only {
+            for item in main where !only.contains(item.name) && kept[item.name] == nil { kept[item.name] = .unasked }
+        }
         let roots = kept.filter { $0.value == .root }
         for item in try pinned(request, now).union(busy) { kept[item] = .pinned }
         if request.eviction != nil, request.eviction != .runningBuilds {

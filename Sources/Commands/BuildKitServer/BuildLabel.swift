@@ -1,0 +1,43 @@
+// Says whose a served build is and what it builds: in its record, to the nodes' queues, and in the request log.
+
+import BuildDriver
+import DockerFlags
+import DockerOutputs
+import MeshProtocol
+import Synchronization
+
+final class BuildLabel: Sendable {
+    private let fields = Mutex<[String: String]>([:])
+
+    var logFields: [String: String] { fields.withLock { $0 } }
+
+    func attribution(
+        of request: FrontendRequest, _ outputs: OutputPlan, _ facts: FactCollector, for rights: CallerRights,
+        in command: CommandTable.Command
+    ) -> BuildServer.Attribution {
+        var origin = BuildOrigin()
+        (origin.caller, origin.command, origin.commandStartedAt) = (rights.peer, command.nonce, command.startedAt)
+        (origin.target, origin.tags) = (outputs.displayName ?? Self.target(of: request.options), outputs.tags)
+        (origin.ref, origin.links) = (facts.finished.ref, Set(request.links.values).sorted())
+        fields.withLock { [origin] in $0 = ["target": origin.target, "tags": origin.tags.joined(separator: ",")] }
+        // Every replica derives the same name for a caller.
+        let groups = (rights.peer.isEmpty ? [] : [BuildSummary.id(of: [rights.name])]) + [command.nonce]
+        return BuildServer.Attribution(slotGroups: groups) { [origin, weak facts] summary in
+            var origin = origin
+            (origin.source, summary.commit) = facts?.finished.revision ?? ("", "")
+            summary.setOrigin(origin)
+            self.fields.withLock { [id = summary.id] in $0["record"] = id }
+        }
+    }
+
+    /// For a build without a tag. buildx does not send the name of a bake target, so its Dockerfile and stage stand for it.
+    static func target(of options: [String: String]) -> String {
+        let path = ((options["vcs:localdir:dockerfile"] ?? "") + "/" + (options["filename"] ?? "")).split(
+            separator: "/")
+        let names = path.map {
+            $0.split(separator: ".").filter { $0.lowercased() != "dockerfile" }.joined(separator: ".")
+        }
+        let parts = [names.last { !$0.isEmpty } ?? "", options["target"] ?? ""].filter { !$0.isEmpty }
+        return parts.isEmpty ? "image" : parts.joined(separator: "-")
+    }
+}

@@ -1,0 +1,27 @@
+// Finds the builds that belong to one buildx command.
+
+/// buildx sends no ID for a bake, but makes all its calls on one connection.
+struct CommandTable: Sendable {
+    struct Command: Equatable, Sendable {
+        let nonce: String
+        /// Unix milliseconds.
+        let startedAt: Int64
+    }
+
+    /// After so many milliseconds without a build, a connection's next build begins a new command, as in `compose watch`.
+    private static let pauseMax: Int64 = 3_000
+
+    private var entries: [Int: (command: Command, builds: Int, lastEnd: Int64)] = [:]
+
+    /// Gives `new` unless the connection has a command.
+    mutating func begin(on connection: Int, else new: Command) -> Command {
+        entries = entries.filter { $1.builds > 0 || new.startedAt - $1.lastEnd < Self.pauseMax }
+        entries[connection, default: (new, 0, 0)].builds += 1
+        return entries[connection]?.command ?? new
+    }
+
+    mutating func end(on connection: Int, at now: Int64) {
+        entries[connection]?.builds -= 1
+        entries[connection]?.lastEnd = now
+    }
+}
