@@ -30,7 +30,7 @@ import Testing
         #expect(try await !session.hasAgent("other"))
     }
 
-    @Test func `asks for each login once`() async throws {
+    @Test func `asks for a login each time, as it may have expired`() async throws {
         let hosts = Mutex<[String]>([])
         let credentials = scratch.session { _, _, stream in
             let host = GoPath.text(try await stream.receive(BytesMessage.self).data)
@@ -42,6 +42,7 @@ import Testing
             try await stream.send(reply)
         }.credentials
         for _ in 0..<2 {
+            hosts.withLock { $0 = [] }
             let hub = try await credentials.credential(for: "docker.io", repository: nil)
             #expect(hub == .password(user: "ann", password: "s"))
             #expect(try await credentials.credential(for: "token.test", repository: "a") == .identityToken("s"))

@@ -26,6 +26,8 @@ actor Authorizer {
 
     private let tokens: TokenService
     private let credentials: any CredentialSource
+    /// Nil unless `credentials` is a `TokenDelegate`.
+    private let routes: TokenRoutes?
     private let timing: Timing
     /// What each origin asked for last.
     private var challenges: [String: Challenge] = [:]
@@ -45,6 +47,7 @@ actor Authorizer {
     init(_ exchange: HTTPExchange, _ configuration: RegistryConfiguration) {
         tokens = TokenService(exchange, configuration)
         credentials = configuration.credentials
+        routes = (configuration.credentials as? any TokenDelegate).map(TokenRoutes.init)
         timing = configuration.timing
     }
 
@@ -68,7 +71,7 @@ actor Authorizer {
                 }
                 let scopes = scope.texts + (extraScopes[key] ?? [])
                 let question = TokenQuestion(endpoint: endpoint, realm: realm, service: service, scopes: scopes)
-                let answer = try await token(question, scope, login, asked).token
+                let answer = try await routedToken(question, scope, login, asked)
                 keep(Token(text: answer.text, end: timing.now() + answer.lifetime), key)
                 return "Bearer " + answer.text
             }
@@ -76,6 +79,8 @@ actor Authorizer {
     }
 
     /// A new token for `scope` alone, if it may go to another host. `now`: Unix seconds.
+    ///
+    /// Never a delegate's token: that may be, or contain, a login which this host has not seen and so cannot look for.
     func sharedToken(_ endpoint: Endpoint, _ scope: Scope, as login: Login, now: Int64, _ asked: Asked) async throws
         -> SharedToken
     {
@@ -83,8 +88,12 @@ actor Authorizer {
             let path = scope.repository
         else { return .withheld(reason: "the registry issues no tokens") }
         let question = TokenQuestion(endpoint: endpoint, realm: realm, service: service, scopes: scope.texts)
-        let (answer, shown) = try await token(question, scope, login, asked)
-        return SharedToken(answer.text, expiresIn: answer.expiresIn, path: path, credentials: shown, now: now)
+        do {
+            let (answer, shown) = try await token(question, scope, routes == nil ? login : .first, asked)
+            return SharedToken(answer.text, expiresIn: answer.expiresIn, path: path, credentials: shown, now: now)
+        } catch let error as RegistryError where error.isDenied && routes != nil {
+            return .withheld(reason: "the caller has no valid password for the whole registry")
+        }
     }
 
     /// False for a registry that has not asked for a login.
@@ -93,8 +102,22 @@ actor Authorizer {
         return try await credential(.second, endpoint.name, scope.repository, asked) != nil
     }
 
+    /// Whether a request that was denied may pass as the other `Login`.
+    func hasAlternative(_ endpoint: Endpoint, _ scope: Scope, _ asked: Asked) async throws -> Bool {
+        if routes != nil { usesTokens(endpoint) } else { try await hasSecondLogin(endpoint, scope, asked) }
+    }
+
     func usesTokens(_ endpoint: Endpoint) -> Bool {
         if case .bearer? = challenges[endpoint.address.hostAndPort] { true } else { false }
+    }
+
+    private func routedToken(_ question: TokenQuestion, _ scope: Scope, _ login: Login, _ asked: Asked) async throws
+        -> TokenService.Token
+    {
+        guard let routes else { return try await token(question, scope, login, asked).token }
+        return try await routes.token(question, as: login, asked) {
+            try await token(question, scope, .first, asked).token
+        }
     }
 
     /// An expired login in a file of podman, say, must not block what the primary config or anybody may read.

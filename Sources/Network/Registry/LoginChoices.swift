@@ -1,7 +1,7 @@
 // Remembers which of two logins a registry has accepted, so that later requests begin with it.
 import Synchronization
 
-/// `CredentialSource.credential` and `CredentialSource.secondLogin`.
+/// `CredentialSource.credential` and `CredentialSource.secondLogin`; with a `TokenDelegate`, the two `TokenRoutes`.
 enum Login: Sendable {
     case first, second
 

@@ -64,7 +64,7 @@ extension RegistryClient {
         let login = logins.accepted(by: endpoint, for: scope) ?? .first
         let first = try await send(request, endpoint, scope, as: login, asked)
         guard [401, 403].contains(first.status), first.address.isSameOrigin(as: endpoint.address),
-            try await authorizer.hasSecondLogin(endpoint, scope, asked)
+            try await authorizer.hasAlternative(endpoint, scope, asked)
         else { return first }
         let second: Answer
         do {

@@ -137,9 +137,12 @@ struct TokenService: Sendable {
         guard isToken(text) else {
             throw RegistryError(.unusable, asking, status: 200, reason: "its response contains no token")
         }
-        let named = Duration.seconds(min(max(written?.expiresIn ?? 0, 0), 1 << 32))
-        let lifetime = min(max(named, lifetimeUsual), lifetimeMax)
-        return Token(text: text, lifetime: lifetime - margin, expiresIn: written?.expiresIn)
+        return Token(text: text, lifetime: lifetime(expiresIn: written?.expiresIn ?? 0), expiresIn: written?.expiresIn)
+    }
+
+    /// How long a token is used.
+    static func lifetime(expiresIn seconds: Int64) -> Duration {
+        min(max(.seconds(seconds), lifetimeUsual), lifetimeMax) - margin
     }
 }
 
