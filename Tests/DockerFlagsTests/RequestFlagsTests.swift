@@ -124,6 +124,12 @@ import Testing
         }
     }
 
+    @Test func `limits the number of distinct platforms`() throws {
+        let most = (1...256).map { "linux/a\($0)" }
+        #expect(try request { $0.platforms = most + most }.platforms.count == 256)
+        #expect(failure { $0.platforms = most + ["linux/amd64"] }.contains("at most 256 platforms"))
+    }
+
     @Test func `names contexts in the familiar form`() throws {
         let digest = "@sha256:" + String(repeating: "a", count: 64)
         let texts = [

@@ -62,6 +62,9 @@ package struct RequestFlags: Sendable {
         return values.sorted { $0.key < $1.key }.map { Projects.BuildArgument(name: $0.key, value: $0.value) }
     }
 
+    /// With an attestation for each, their index stays within `ManifestIndex.manifestsMax`.
+    private static let platformsMax = 256
+
     private func platforms(on host: CallerHost) throws -> [Platform] {
         let variable = "DOCKER_DEFAULT_PLATFORM"
         let (origin, lists) =
@@ -74,6 +77,9 @@ package struct RequestFlags: Sendable {
                 )
             }
             if !found.contains(platform) { found.append(platform) }
+            guard found.count <= Self.platformsMax else {
+                throw UsageError("\(origin): a build can have at most \(Self.platformsMax) platforms. Name fewer")
+            }
         }
         return found
     }
