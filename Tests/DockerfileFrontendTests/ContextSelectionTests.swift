@@ -117,6 +117,27 @@ import Testing
         #expect(try selected("in", folder) == ["in", "lib/sub/l", "lib/sub/x"])
     }
 
+    @Test func `lists no directory for plain sources`() throws {
+        struct Unlisted: ContextListing {
+            func linkTarget(at path: PathBytes) -> PathBytes? { nil }
+            func paths(below path: PathBytes, matching matcher: any PathMatcher) -> [PathBytes] {
+                Issue.record("a directory was listed")
+                return []
+            }
+        }
+        let selection = try ContextSelection(["a", "./b/c", "/d/"], in: Unlisted())
+        #expect(["a", "b/c", "b/x", "d/e"].filter { selection.isMatched($0) } == ["a", "b/c", "d/e"])
+    }
+
+    @Test func `ends when its task is cancelled`() async {
+        let task = Task {
+            while !Task.isCancelled { await Task.yield() }
+            return try ContextSelection(["*"], in: SmallContext([("a", nil)]))
+        }
+        task.cancel()
+        await #expect(throws: CancellationError.self) { try await task.value }
+    }
+
     @Test func `leaves links in a folder that is copied alone`() throws {
         let entries = [("src/up", "../lib"), ("src/deep/up", "/lib"), ("src/x", nil)] as [(String, String?)]
         #expect(try selected("src", entries) == ["src/deep/up", "src/up", "src/x"])

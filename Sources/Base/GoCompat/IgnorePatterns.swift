@@ -1,7 +1,7 @@
 // Lists of patterns with the meaning of moby's patternmatcher: .dockerignore, `--exclude` and `--parents`.
 
 package struct IgnorePatterns: Sendable, Equatable {
-    private var patterns: [IgnorePattern]
+    private(set) var patterns: [IgnorePattern]
 
     package var isEmpty: Bool { patterns.isEmpty }
     package var count: Int { patterns.count }

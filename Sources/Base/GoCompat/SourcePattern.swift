@@ -36,6 +36,15 @@ package struct ParentsPattern: Sendable {
         }.map(GoGlob.init)
     }
 
+    /// The one path, relative to the head, at or below which all matches lie; nil where there may be several.
+    package var literalPath: [UInt8]? {
+        guard let pattern = patterns.patterns.first, !pattern.isGlob, !pattern.isException,
+            // It matches any byte that is not UTF-8.
+            !pattern.text.unicodeScalars.contains("\u{FFFD}")
+        else { return nil }
+        return Array(pattern.text.utf8)
+    }
+
     /// Whether `path`, relative to the head, or a directory above it matches.
     package func matches(_ path: [UInt8]) -> Bool { patterns.matches(path) }
 

@@ -1,7 +1,7 @@
 // Values that are computed once for each key.
 import Synchronization
 
-/// A failure is kept like a value, so that a silent remote is waited for once.
+/// A failure is kept like a value, so that a silent remote is waited for once. A cancellation is its caller's alone.
 package final class Memo<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private let cells = Mutex<[Key: OnceValue<Result<Value, any Error>>]>([:])
 
@@ -14,6 +14,8 @@ package final class Memo<Key: Hashable & Sendable, Value: Sendable>: Sendable {
             cells[key] = cell
             return cell
         }
-        return try cell.value { Result(catching: make) }.get()
+        return try cell.value {
+            do { return .success(try make()) } catch  where !(error is CancellationError) { return .failure(error) }
+        }.get()
     }
 }

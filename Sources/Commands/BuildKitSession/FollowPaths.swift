@@ -59,6 +59,8 @@ struct FollowPaths: Sendable {
     private func missing(in list: ListedTree?) -> [[PathBytes]] {
         var needs = SourceNeeds(list)
         for source in sources {
+            // Each wildcard reads the list. The whole directory is never too little, and a cancelled task asks for nothing.
+            if Task.isCancelled { return [[]] }
             if reading == .literal { needs.add(path: source) } else { needs.add(source: source) }
         }
         return needs.patterns.map { Array($0.prefix(Self.depthMax).prefix(while: Self.isSafe)) }.filter {

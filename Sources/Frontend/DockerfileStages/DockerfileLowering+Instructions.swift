@@ -77,7 +77,7 @@ extension DockerfileLowering {
     }
 
     private func text(_ keyword: String, _ pairs: [KeyValuePair]) -> String {
-        pairs.reduce(keyword) { $0 + " \($1.key)=\($1.value)" }
+        pairs.reduce(into: keyword) { $0 += " \($1.key)=\($1.value)" }
     }
 
     /// The directory is made at once, owned by the user of the moment, as BuildKit does.

@@ -110,9 +110,8 @@ extension DockerfileLowering {
             platform: below?.platform ?? StagePlatform(programs: recipe.platform),
             pending: below?.pending ?? [], last: below?.last,
             base: below?.last.map(NameWord.imageName))
-        let leavesTriggers = recipe.dockerfile.stages[index].instructions.contains {
-            $0.instruction.keyword == .onbuild
-        }
+        let instructions = recipe.dockerfile.stages[index].instructions
+        let leavesTriggers = instructions.contains { $0.instruction.keyword == .onbuild }
         if leavesTriggers { start.pending.append(.clearOnBuild) }
         return start
     }
@@ -162,6 +161,7 @@ extension DockerfileLowering {
     }
 
     private mutating func lower(_ located: LocatedInstruction, _ walk: inout Walk) throws {
+        try Task.checkCancellation()
         let names = recipe.image.staged ? try walk.names.inputs(of: located, self) : []
         if case .arg(let arg) = located.instruction {
             let declared = try walk.scope.declare(

@@ -7,10 +7,10 @@ import Stages
 struct InstructionScope {
     /// The image's configuration so far: environment, user, shell and working directory.
     private(set) var config = ContainerConfig()
-    /// Variables for RUN, in the order of their last setting: the image's environment, and the build arguments declared
-    /// so far.
-    private(set) var variables: EnvironmentList = []
-    /// The same by name, for expansion.
+    /// The last setting of each variable, numbered: moving a name to the end of a list would cost the list's length.
+    private var settings: [String: (number: Int, entry: String)] = [:]
+    private var settingCount = 0
+    /// `variables` by name, for expansion.
     private(set) var environment: [String: String] = [:]
     /// The names of all ARGs so far, with or without a value, numbered in their order.
     private(set) var declared: [String: Int] = [:]
@@ -70,9 +70,14 @@ struct InstructionScope {
         return names.isEmpty ? [] : ["|\(names.count)"] + names.map { "\($0)=\(environment[$0, default: ""])" }
     }
 
+    /// Variables for RUN, in the order of their last setting: the image's environment, and the build arguments declared
+    /// so far.
+    var variables: EnvironmentList { EnvironmentList(settings.values.sorted { $0.number < $1.number }.map(\.entry)) }
+
     private mutating func declare(_ name: String, _ value: String) {
-        if environment.updateValue(value, forKey: name) != nil { variables[name] = nil }
-        variables[name] = value
+        environment[name] = value
+        settings[name] = (settingCount, name + "=" + value)
+        settingCount += 1
     }
 
     /// ENV: for the image, too.

@@ -31,11 +31,11 @@ extension BuildMachine {
         for stage in chain.reversed() {
             let (definition, below) = (images[stage.image].stages[stage.number], content.layers.count)
             if let layer = layer(of: stage) {
-                content = content.adding(layer: layer, of: definition)
+                content.add(layer: layer, of: definition)
                 continue
             }
             guard let maker = maker(of: stage), shard.contains(maker) else { return nil }
-            content = content.adding(layer: nil, of: definition)
+            content.add(layer: nil, of: definition)
             let line = definition.history.map { _ in content.changes.count - 1 }
             awaited.append(AwaitedLayer(maker: maker, source: source, below: below, line: line))
         }

@@ -34,15 +34,18 @@ package struct StageContent: Sendable {
         self.changes = changes
     }
 
-    /// This content with what `stage` made of it. A stage that turned out to change no file has no layer, and its
+    /// Adds what `stage` made of this content. A stage that turned out to change no file has no layer, and its
     /// line in the history says so: engines count the lines against the layers.
+    package mutating func add(layer: LayerName?, of stage: Stage) {
+        if let layer { layers.append(layer) }
+        changes += stage.changes
+        if let history = stage.history { changes.append(.history(createdBy: history, isEmptyLayer: layer == nil)) }
+    }
+
+    /// Copies all layers and changes: a loop over stages must use `add`.
     package func adding(layer: LayerName?, of stage: Stage) -> StageContent {
         var content = self
-        if let layer { content.layers.append(layer) }
-        content.changes += stage.changes
-        if let history = stage.history {
-            content.changes.append(.history(createdBy: history, isEmptyLayer: layer == nil))
-        }
+        content.add(layer: layer, of: stage)
         return content
     }
 }

@@ -45,6 +45,7 @@ package struct FileCopier {
         for source in request.sources {
             writer.origin = source.origin
             for (number, pattern) in source.patterns.enumerated() {
+                try writer.checkpoint()
                 if request.keepsParents {
                     try copyWithParents(pattern, from: source.root)
                 } else if source.hasWildcards {

@@ -30,6 +30,7 @@ package struct ContextSelection: PathMatcher {
     package init(_ patterns: [String], in context: some ContextListing) throws {
         // A source is read in each of the three ways. Where it is malformed for one, the instruction fails by itself.
         for pattern in patterns {
+            try Task.checkCancellation()
             if let end = try follow(LinkWalk.parts(of: pattern.utf8), in: context) { take(end) }
             if let source = try? SourcePattern(pattern), !source.wildcards.isEmpty {
                 for end in try expand(source, in: context) { take(end) }
@@ -38,6 +39,7 @@ package struct ContextSelection: PathMatcher {
         }
         // One file makes a directory exist. Inner directories go first: their files serve the outer ones.
         for path in needed.sorted(by: { $1.lexicographicallyPrecedes($0) }) where !path.isEmpty && !isMatched(path) {
+            try Task.checkCancellation()
             guard try context.paths(below: path, matching: self).isEmpty else { continue }
             if let first = try context.paths(below: path, matching: AllPaths()).first { take(first) }
         }
@@ -100,6 +102,10 @@ package struct ContextSelection: PathMatcher {
         needed.formUnion(heads)
         var found: [PathBytes] = []
         for head in heads where !isMatched(head) {
+            // A listing for each plain source would cost the number of sources times the size of their directory.
+            if let path = pattern.literalPath, isMatched(head.isEmpty ? path : head + [GoPath.slash] + path) {
+                continue
+            }
             let matcher = AllOf([Outside(selection: self), BasePath(head, Parents(pattern: pattern))])
             found += try context.paths(below: head, matching: matcher)
         }

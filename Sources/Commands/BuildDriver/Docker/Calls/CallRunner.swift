@@ -88,7 +88,7 @@ struct CallRunner {
         if case .base(let base) = stages[chain[0]].work {
             content = base.linked?.content ?? StageContent(root: .base(base))
         }
-        for number in chain { content = content.adding(layer: layer(number), of: stages[number]) }
+        for number in chain { content.add(layer: layer(number), of: stages[number]) }
         var order = AssemblyOrder(digest: key ?? StageDigest(of: []), content: content, platform: target.platform)
         (order.linked, order.isPlatformExplicit) = (stages[chain[0]].linkedImage, target.isPlatformExplicit)
         return try ImageAssembler(store: session.environment.store, now: Clock.milliseconds).image(
