@@ -1,4 +1,5 @@
-# Alerts for a mesh whose nodes Prometheus scrapes as the job "weft". The thresholds are starting points.
+# Alerts for a mesh whose nodes Prometheus scrapes as the job "weft", and its servers for buildx as "weft-server".
+# The thresholds are starting points.
 groups:
   - name: weft
     rules:
@@ -78,3 +79,61 @@ groups:
         labels: {severity: info}
         annotations:
           summary: 'The cache hit rate is below 10%. weft mesh builds BUILD has the reasons.'
+  - name: weft-server
+    rules:
+      - alert: WeftServerDown
+        expr: up{job="weft-server"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The server {{ $labels.instance }} does not answer.'
+      - alert: WeftServerMeshUnreachable
+        expr: weft_server_mesh_reachable == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The server {{ $labels.instance }} cannot use its mesh. Its /health has the reason.'
+      - alert: WeftServerCertificateExpiring
+        expr: weft_server_certificate_end_seconds - time() < 7 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.certificate }} certificate of the server {{ $labels.instance }} expires within a week.'
+      - alert: WeftServerNearBuildLimit
+        expr: weft_server_builds_running / weft_server_builds_limit > 0.8
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The server {{ $labels.instance }} runs over 80% of the builds that it may. Add servers or workers.'
+      # A caller reaches its share before the server reaches its limit.
+      - alert: WeftServerBuildsRefused
+        expr: increase(weft_server_refused_total{reason="limit"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'The server {{ $labels.instance }} refused builds above a limit. Its log names the caller.'
+      - alert: WeftServerRequestsRefused
+        expr: rate(weft_server_refused_total{reason!="limit"}[5m]) > 0
+        for: 30m
+        labels: {severity: info}
+        annotations:
+          summary: 'The server {{ $labels.instance }} keeps refusing requests ({{ $labels.reason }}). See its log.'
+      - alert: WeftServerBuildsFailing
+        expr: >-
+          sum without (outcome) (increase(weft_server_builds_total{outcome="failed"}[30m])) >= 5
+          > sum without (outcome) (increase(weft_server_builds_total{outcome!="cancelled"}[30m])) / 2
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Most builds of the server {{ $labels.instance }} fail. See its log.'
+      - alert: WeftServerDiskFull
+        expr: weft_server_disk_free_bytes < 256 * 1024 ^ 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The server {{ $labels.instance }} has under 256 MiB of free disk space.'
+      - alert: WeftServerMemoryHigh
+        expr: weft_server_resident_memory_bytes > 4 * 1024 ^ 3
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The server {{ $labels.instance }} uses more than 4 GiB.'

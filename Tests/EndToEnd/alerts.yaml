@@ -27,3 +27,45 @@ tests:
       - expr: count by (job) (ALERTS{alertstate="firing"})
         eval_time: 3h
         exp_samples: [{labels: '{job="troubled"}', value: 4}]
+  # Each fault of a server fires one alert. A sound server fires none, nor does one that is replaced.
+  - interval: 1m
+    input_series:
+      - {series: 'up{instance="sound",job="weft-server"}', values: '1x180'}
+      - {series: 'up{instance="troubled",job="weft-server"}', values: '0x180'}
+      - {series: 'up{instance="replaced",job="weft-server"}', values: '1x177 0x2'}
+      - {series: 'weft_server_mesh_reachable{instance="sound"}', values: '1x180'}
+      - {series: 'weft_server_mesh_reachable{instance="troubled"}', values: '0x180'}
+      - {series: 'weft_server_mesh_reachable{instance="replaced"}', values: '1x177 0x2'}
+      - {series: 'weft_server_certificate_end_seconds{instance="sound",certificate="tls"}', values: '700000x180'}
+      - {series: 'weft_server_certificate_end_seconds{instance="troubled",certificate="tls"}', values: '500000x180'}
+      - {series: 'weft_server_builds_running{instance="sound"}', values: '800x180'}
+      - {series: 'weft_server_builds_running{instance="troubled"}', values: '900x180'}
+      - {series: 'weft_server_builds_limit{instance="sound"}', values: '1024x180'}
+      - {series: 'weft_server_builds_limit{instance="troubled"}', values: '1024x180'}
+      - {series: 'weft_server_refused_total{instance="sound",reason="denied"}', values: '0x177 50x2'}
+      - {series: 'weft_server_refused_total{instance="troubled",reason="denied"}', values: '0+1x180'}
+      - {series: 'weft_server_refused_total{instance="sound",reason="limit"}', values: '0x100 1x79'}
+      - {series: 'weft_server_refused_total{instance="troubled",reason="limit"}', values: '0x177 1x2'}
+      - {series: 'weft_server_builds_total{instance="sound",outcome="failed"}', values: '0+1x180'}
+      - {series: 'weft_server_builds_total{instance="sound",outcome="succeeded"}', values: '0+2x180'}
+      - {series: 'weft_server_builds_total{instance="troubled",outcome="failed"}', values: '0+2x180'}
+      - {series: 'weft_server_builds_total{instance="troubled",outcome="succeeded"}', values: '0+1x180'}
+      - {series: 'weft_server_builds_total{instance="troubled",outcome="cancelled"}', values: '0+9x180'}
+      - {series: 'weft_server_builds_total{instance="replaced",outcome="failed"}', values: '0x160 2x19'}
+      - {series: 'weft_server_disk_free_bytes{instance="sound"}', values: '500000000x180'}
+      - {series: 'weft_server_disk_free_bytes{instance="troubled"}', values: '100000000x180'}
+      - {series: 'weft_server_resident_memory_bytes{instance="sound"}', values: '3000000000x180'}
+      - {series: 'weft_server_resident_memory_bytes{instance="troubled"}', values: '5000000000x180'}
+    promql_expr_test:
+      - expr: count by (instance, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{instance="troubled",alertname="WeftServerDown"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftServerMeshUnreachable"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftServerCertificateExpiring"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftServerNearBuildLimit"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftServerBuildsRefused"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftServerRequestsRefused"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftServerBuildsFailing"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftServerDiskFull"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftServerMemoryHigh"}', value: 1}
