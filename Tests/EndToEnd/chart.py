@@ -1,11 +1,12 @@
 """The Helm chart against a real API server, where no pod runs (Chart.md). chart_cluster.py runs them."""
 import base64
 import json
+import re
 from pathlib import Path
 
 from chart_world import CHART, GROUPS, PodCluster, Release, helm, need_from_conda
 from manual import FENCE, MANUAL
-from packaging import REPOSITORY, attempt, output
+from packaging import REPOSITORY, output
 from services import wait_until
 from world import need
 
@@ -135,10 +136,29 @@ def check_buildx_is_restricted(release):
     release.cluster.call('POST', '/api/v1/namespaces/strict/pods', pod)
 
 
+def check_servers_are_replaced_in_turn(release):
+    deployment = release.get('deployments/weft-buildx')['spec']
+    assert deployment['replicas'] == 2 and deployment['strategy']['rollingUpdate']['maxUnavailable'] == 0, deployment
+    apart = deployment['template']['spec']['affinity']['podAntiAffinity']['preferredDuringSchedulingIgnoredDuringExecution']
+    budget = release.get('poddisruptionbudgets/weft-buildx')['spec']
+    for selector in (budget['selector'], *(term['podAffinityTerm']['labelSelector'] for term in apart)):
+        assert selected(release, selector['matchLabels']) == {'weft-buildx'}, selector
+
+
+def scraped_job(endpoint, pod):
+    """The label `job` after Prometheus's relabeling."""
+    assert endpoint['port'] in [port['name'] for port in pod['spec']['containers'][0]['ports']], pod
+    labels = {'__meta_kubernetes_pod_label_' + re.sub(r'\W', '_', key): value for key, value in pod['metadata']['labels'].items()}
+    return [rule['replacement'] for rule in endpoint['relabelings'] if rule['targetLabel'] == 'job'
+            and re.fullmatch(rule.get('regex', '.*'), ';'.join(labels[name] for name in rule.get('sourceLabels', [])))][-1]
+
+
 def check_monitoring(release):
     monitor, rules = release.get('podmonitors/weft'), Path(release.world.path('rules.json'))
     assert selected(release, monitor['spec']['selector']['matchLabels']) == set(templates(release))
     assert monitor['metadata']['labels']['release'] == 'prometheus'
+    jobs = {name: scraped_job(*monitor['spec']['podMetricsEndpoints'], pod) for name, pod in templates(release).items()}
+    assert jobs.pop('weft-buildx') == 'weft-server' and set(jobs.values()) == {'weft'}, jobs
     rules.write_text(json.dumps(release.get('prometheusrules/weft')['spec']))
     count = Path(CHART, 'prometheus-rules.yaml').read_text().count('- alert:')
     assert f'{count} rules found' in output('promtool', 'check', 'rules', str(rules))
@@ -183,6 +203,7 @@ def test_a_release_from_install_to_reinstall(world):
     check_values_arrived(release)
     check_nodes_have_the_cache_login(release)
     check_buildx_is_restricted(release)
+    check_servers_are_replaced_in_turn(release)
     check_monitoring(release)
     check_autoscalers(release)
     release.helm('rollback', '1')
@@ -205,7 +226,7 @@ def test_bad_values_are_refused(world):
             ('pools.big.slots=0', '/pools/big/slots'), ('pools.big.slot=1', "'slot' not allowed"), ('pools.B_g.slots=1', 'B_g'),
             ('workers.platform=arm64', '/workers/platform'), ('ci.address=weft.example.com', '/ci/address'),
             ('voters.storage.size=10GiB', '/voters/storage/size'), ('config.tls.key=k', 'config.tls is set by the chart'),
-            ('buildx.enabled=true', '--set buildx.tlsSecret='), ('buildx.replicas=2', "'replicas' not allowed"),
+            ('buildx.enabled=true', '--set buildx.tlsSecret='), ('buildx.drainSeconds=30m', '/buildx/drainSeconds'),
             ('buildx.allowFetch={http://localhost}', '/buildx/allowFetch/0'), ('buildx.storeBudget=5Gi', '/buildx/storeBudget'),
             ('cache.repo=localhost:1/cache:tag', '/cache/repo'), ('cache.repo=http://localhost:1/cache', '/cache/repo'),
             ('cache.dockerConfig=/etc', "'dockerConfig' not allowed"), ('config.cache.mounts=false', 'config.cache is set by'),
@@ -252,45 +273,45 @@ def buildx_objects(world, **values):
 
 
 def test_the_buildx_server_is_optional(world):
-    assert set(buildx_objects(world)) == {'Deployment', 'Service'}
+    assert set(buildx_objects(world)) == {'Deployment', 'PodDisruptionBudget', 'Service'}
     run = helm(world, 'template', 'weft', CHART, f'--set=image={IMAGE}')
     assert run.code == 0 and 'buildx' not in run.output, run
 
 
 def test_the_buildx_server_gets_its_values(world):
     callers, registries = [{'podSelector': {'matchLabels': {'job': 'ci'}}}], {'ports': [{'port': 443}]}
+    scrapers = [{'podSelector': {'matchLabels': {'app': 'prometheus'}}}]
     objects = buildx_objects(
         world, allowFetch=['*', '[::1]:8080'], args=['--insecure-registry'], env=[{'name': 'NOTE', 'value': ODD}],
         storeBudget='3GiB', storage={'size': '5Gi'}, platform='linux/arm64', service={'port': 443},
-        networkPolicy={'enabled': True, 'from': callers, 'egress': [registries]})
+        replicas=3, drainSeconds=7200, drainDelaySeconds=0, affinity={'nodeAffinity': {}},
+        networkPolicy={'enabled': True, 'from': callers, 'metricsFrom': scrapers, 'egress': [registries]})
     deployment, service, policy = (objects[kind]['spec'] for kind in ('Deployment', 'Service', 'NetworkPolicy'))
     pod = deployment['template']
     [server], volumes = pod['spec']['containers'], {volume['name']: volume for volume in pod['spec']['volumes']}
-    assert (deployment['replicas'], deployment['strategy']['type']) == (1, 'Recreate')
+    assert deployment['replicas'] == 3 and pod['spec']['affinity'] == {'nodeAffinity': {}}
+    assert {'--drain-timeout=7200s', '--drain-delay=0s'} <= set(server['args'])
+    assert pod['spec']['terminationGracePeriodSeconds'] > 7200
     assert pod['spec']['automountServiceAccountToken'] is False and pod['spec']['nodeSelector']['kubernetes.io/arch'] == 'arm64'
     assert server['args'][-3:] == ['--allow-fetch=*', '--allow-fetch=[::1]:8080', '--insecure-registry']
     assert variables(pod)['WEFT_MESH_JOIN'] == 'weft.builds.svc.cluster.local:6000' and variables(pod)['NOTE'] == ODD
-    assert server['env'][0]['valueFrom']['secretKeyRef'] == {'name': 'weft-ci', 'key': 'identity'}
+    [mount] = (each for each in server['volumeMounts'] if each['name'] == 'identity')
+    # The kubelet never updates a mount with a subPath.
+    assert variables(pod)['WEFT_MESH_IDENTITY_FILE'] == f'{mount["mountPath"]}/identity' and 'subPath' not in mount
     assert [volumes[name]['secret']['secretName'] for name in ('identity', 'tls')] == ['weft-ci', 'served']
     assert 'ephemeral' in volumes['data'] and '--store-budget=3GiB' in server['args']
     assert service['selector'] == policy['podSelector']['matchLabels'] == pod['metadata']['labels']
     assert service['ports'] == [{'name': 'buildx', 'port': 443, 'targetPort': server['ports'][0]['name']}]
-    assert policy['ingress'] == [{'from': callers, 'ports': [{'port': server['ports'][0]['containerPort']}]}]
+    assert policy['ingress'] == [{'from': peers, 'ports': [{'port': port['containerPort']}]}
+                                 for peers, port in zip((callers, scrapers), server['ports'], strict=True)]
     assert policy['egress'][2:] == [registries]
 
 
-def test_the_buildx_server_ignores_the_released_cleanup_resources(world):
-    assert buildx_objects(world, cleanupResources={'requests': {'cpu': '10m'}}) == buildx_objects(world)
-
-
-def test_a_new_identity_restarts_the_buildx_server(world):
-    server = buildx_objects(world)['Deployment']['spec']['template']['spec']['containers'][0]
-    mount = next(mount['mountPath'] for mount in server['volumeMounts'] if mount['name'] == 'identity')
-    probe = [word.replace(mount, world.folder) for word in server['livenessProbe']['exec']['command']]
-    for stored, code in (('first', 0), ('second', 1)):
-        Path(world.path('identity')).write_text(stored)
-        run = attempt(*probe, env={**world.environment(), 'WEFT_MESH_IDENTITY': 'first'})
-        assert run.code == code and stored not in run.output + run.errors, run
+def test_the_buildx_server_takes_released_values(world):
+    """As with --reuse-values, which hides the defaults of new keys."""
+    released = buildx_objects(world, cleanupResources={'requests': {'cpu': '10m'}}, replicas=None, drainSeconds=None,
+                              drainDelaySeconds=None, networkPolicy={'enabled': True, 'metricsFrom': None})
+    assert released == buildx_objects(world, networkPolicy={'enabled': True})
 
 
 def test_the_chart_has_the_current_alerts(world):

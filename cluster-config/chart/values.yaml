@@ -108,6 +108,11 @@ buildx:
   enabled: false
   # A Secret with the server's tls.crt and tls.key, from any issuer. Required.
   tlsSecret: ''
+  replicas: 2
+  # How long a pod that is deleted still accepts connections. It must cover the time that a load balancer takes to drop the pod.
+  drainDelaySeconds: 10
+  # How long it may finish its builds.
+  drainSeconds: 1800
   # HOST or HOST:PORT from which the server fetches git contexts and sources of ADD. '*' is any host.
   allowFetch: []
   # Further flags, such as --insecure-registry.
@@ -121,6 +126,8 @@ buildx:
     enabled: false
     # The peers that may call, as in a NetworkPolicy. Default: all.
     from: []
+    # The peers that may read metrics and health. Default: all.
+    metricsFrom: []
     # Rules for registries and `allowFetch`. The mesh and DNS are always allowed.
     egress: []
   # The host to run on, and so the platform of builds that name none. Default: any Linux host.
@@ -131,10 +138,11 @@ buildx:
   storage:
     size: ''
     class: ''
-  # The server evicts its cache above this size. Leave room for running builds in `storage.size`.
+  # Each server evicts its cache above this size. Leave room for running builds in `storage.size`.
   storeBudget: 10GiB
   resources:
     requests: {cpu: 500m, memory: 1Gi}
+  # Default: servers prefer different hosts and zones.
   affinity: {}
   nodeSelector: {}
   tolerations: []

@@ -55,3 +55,18 @@ labels:
 {{- define "weft.monitoringMetadata" -}}
 {{- toYaml (mergeOverwrite (include "weft.metadata" (list . "") | fromYaml) (pick .Values.monitoring "labels")) -}}
 {{- end }}
+
+{{/* Takes labels as YAML. The pods that have them prefer different hosts and zones. */}}
+{{- define "weft.spread" -}}
+affinity:
+  podAntiAffinity:
+    preferredDuringSchedulingIgnoredDuringExecution:
+      {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: {{ . }}
+          labelSelector:
+            matchLabels:
+              {{- $ | nindent 14 }}
+      {{- end }}
+{{- end }}

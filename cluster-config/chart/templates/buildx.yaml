@@ -2,6 +2,11 @@
 {{- $buildx := .Values.buildx }}
 {{- $server := list . $buildx }}
 {{- $port := 7411 }}
+{{- $metricsPort := 5070 }}
+{{- /* With --reuse-values, a release of an earlier chart lacks these three. */}}
+{{- $replicas := dig "replicas" 2 $buildx | int }}
+{{- $drain := dig "drainSeconds" 1800 $buildx | int }}
+{{- $delay := dig "drainDelaySeconds" 10 $buildx | int }}
 {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 ---
 apiVersion: apps/v1
@@ -9,9 +14,11 @@ kind: Deployment
 metadata:
   {{- include "weft.metadata" (list . "-buildx") | nindent 2 }}
 spec:
-  # All calls of a build must reach one server, also during an upgrade.
-  replicas: 1
-  strategy: {type: Recreate}
+  # All calls of a buildx command use one connection, so the Service needs no session affinity.
+  replicas: {{ $replicas }}
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
   selector:
     matchLabels:
       {{- include "weft.buildxLabels" . | nindent 6 }}
@@ -24,6 +31,11 @@ spec:
       {{- end }}
     spec:
       {{- include "weft.scheduling" $server | nindent 6 }}
+      {{- if not $buildx.affinity }}
+      {{- include "weft.spread" (include "weft.buildxLabels" .) | nindent 6 }}
+      {{- end }}
+      {{- /* After the drain, the server needs time to cancel the remaining builds. */}}
+      terminationGracePeriodSeconds: {{ add $delay $drain 30 }}
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
@@ -62,6 +74,9 @@ spec:
             - --tls-key=/etc/weft-tls/tls.key
             - --backend-storage-path=/var/lib/weft/store
             - --store-budget={{ $buildx.storeBudget }}
+            - --metrics-listen=0.0.0.0:{{ $metricsPort }}
+            - --drain-delay={{ $delay }}s
+            - --drain-timeout={{ $drain }}s
             {{- range $buildx.allowFetch }}
             - {{ print "--allow-fetch=" . | quote }}
             {{- end }}
@@ -73,24 +88,19 @@ spec:
           securityContext: {{ toJson $restricted }}
           ports:
             - {name: buildx, containerPort: {{ $port }}}
+            - {name: metrics, containerPort: {{ $metricsPort }}}
           readinessProbe:
-            tcpSocket: {port: buildx}
+            httpGet: {port: metrics, path: /health}
             periodSeconds: 5
-          # The voters renew the identity in the Secret, but a variable changes only when its container restarts.
+            timeoutSeconds: 5
           livenessProbe:
-            exec:
-              command:
-                - sh
-                - -c
-                - >-
-                  printf %s "$WEFT_MESH_IDENTITY" | cmp -s - /etc/weft-identity/identity
-                  || { echo 'the identity was replaced: restarting to use the new one'; exit 1; }
-            periodSeconds: 30
+            httpGet: {port: metrics, path: /health/live}
+            periodSeconds: 20
             timeoutSeconds: 10
-            # After a start, the file may lag behind the variable for a sync period of the kubelet.
             failureThreshold: 6
           env:
-            - {name: WEFT_MESH_IDENTITY, valueFrom: {secretKeyRef: {name: {{ .Release.Name }}-ci, key: identity}}}
+            # Unlike a variable, the file changes when the voters renew the identity.
+            - {name: WEFT_MESH_IDENTITY_FILE, value: /etc/weft-identity/identity}
             # The identity's own address may be outside the cluster.
             - {name: WEFT_MESH_JOIN, value: {{ include "weft.serviceAddress" . | quote }}}
             - {name: HOME, value: /var/lib/weft}
@@ -105,6 +115,18 @@ spec:
             {{- range $buildx.volumeMounts }}
             - {{ toJson . }}
             {{- end }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "weft.metadata" (list . "-buildx") | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  # No server is ready while the mesh is down, which must not block the drain of a host.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      {{- include "weft.buildxLabels" . | nindent 6 }}
 ---
 apiVersion: v1
 kind: Service
@@ -136,6 +158,10 @@ spec:
   ingress:
     - ports: [{port: {{ $port }}}]
       {{- with $buildx.networkPolicy.from }}
+      from: {{ toJson . }}
+      {{- end }}
+    - ports: [{port: {{ $metricsPort }}}]
+      {{- with $buildx.networkPolicy.metricsFrom }}
       from: {{ toJson . }}
       {{- end }}
   egress:

@@ -14,6 +14,11 @@ spec:
       # The rules select by `job`, and the autoscalers by `mesh` and `pool`.
       relabelings:
         - {action: replace, targetLabel: job, replacement: weft}
+        - action: replace
+          targetLabel: job
+          replacement: weft-server
+          sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component]
+          regex: buildx
         - {action: replace, targetLabel: mesh, replacement: {{ .Release.Name | quote }}}
         - {action: replace, targetLabel: pool, sourceLabels: [__meta_kubernetes_pod_label_weft_pool]}
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}

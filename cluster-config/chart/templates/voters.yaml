@@ -35,17 +35,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       {{- if not .Values.voters.affinity }}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: {{ . }}
-                labelSelector:
-                  matchLabels:
-                    {{- include "weft.voterLabels" $ | nindent 20 }}
-            {{- end }}
+      {{- include "weft.spread" (include "weft.voterLabels" .) | nindent 6 }}
       {{- end }}
       containers:
         - name: weft
