@@ -1,9 +1,9 @@
 """The chart's pods under a real kubelet: no build fails while the mesh grows, is upgraded and loses pods (Chart.md)."""
 import json
-import re
 import urllib.request
 from pathlib import Path
 
+from chart_bakes import Caller
 from chart_images import build_images
 from chart_jobs import Command, Job
 from chart_world import CHART, HOST, Release
@@ -19,6 +19,7 @@ from workers import leave_host_network
 
 CA_KEYS = ('authority.pem', 'authority.key', 'ledger-authority.pem', 'ledger-authority.key')
 VOTERS = [f'weft-voter-{number}' for number in range(3)]
+OWNERS = {'voter': 'statefulsets/weft-voter', 'worker': 'deployments/weft-worker-default', 'buildx': 'deployments/weft-buildx'}
 # Every pod must fit on this host.
 SMALL = {'resources': {'requests': {'cpu': '10m', 'memory': '64Mi'}}}
 
@@ -29,7 +30,8 @@ class RunningRelease(Release):
         super().__init__(world, self.kubernetes.api)
         self.kubernetes.add_volumes(16)
         self.values = {'image': f'{registry.host}/weft/node:test', 'config': {'capacity': {'reserve': '1MiB'}},
-                       'voters': {**SMALL}, 'workers': {**SMALL, 'replicas': 0, 'drainSeconds': 15}}
+                       'voters': {**SMALL}, 'workers': {**SMALL, 'replicas': 0, 'drainSeconds': 15},
+                       'buildx': {**SMALL, 'enabled': True, 'tlsSecret': 'buildx-tls', 'args': ['--insecure-registry']}}
         relay = Relay(registry, address=HOST)
         world.services.append(relay)
         self.registry_host = relay.host
@@ -44,10 +46,10 @@ class RunningRelease(Release):
     def pods(self, component):
         return self.all(f'pods?labelSelector=app.kubernetes.io/component={component}')
 
-    def is_settled(self):
+    def is_settled(self, ignored=()):
         """Whether exactly the wanted pods exist, current and ready. One that has restarted is a failure."""
-        for component, path in (('voter', 'statefulsets/weft-voter'), ('worker', 'deployments/weft-worker-default')):
-            owner, pods = self.get(path), self.pods(component).values()
+        for component, path in OWNERS.items():
+            owner, pods = self.get(path), [pod for name, pod in self.pods(component).items() if name not in ignored]
             for pod in pods:
                 assert not any(status['restartCount'] for status in pod['status'].get('containerStatuses', [])), pod['status']
             if not (owner['status'].get('observedGeneration') == owner['metadata']['generation'] and all(map(is_ready, pods))
@@ -67,10 +69,15 @@ class RunningRelease(Release):
     def on_voter(self, *command):
         return self.kubectl('exec', VOTERS[0], '--', *command)
 
-    def voters_metric(self, name):
-        pages = [urllib.request.urlopen(f'http://{pod["status"]["podIP"]}:5070/metrics', timeout=30).read().decode()
-                 for pod in self.pods('voter').values()]
-        return sum(map(float, re.findall(rf'^{name}(?:{{.*}})? (\S+)$', ''.join(pages), re.M)))
+    def metric(self, component, prefix):
+        """Pod → the sum of its series that begin with `prefix`."""
+        def read(pod):
+            page = urllib.request.urlopen(f'http://{pod["status"]["podIP"]}:5070/metrics', timeout=30).read().decode()
+            return sum(float(line.split()[-1]) for line in page.splitlines() if line.startswith(prefix))
+        return {name: read(pod) for name, pod in self.pods(component).items()}
+
+    def total(self, component, prefix):
+        return sum(self.metric(component, prefix).values())
 
     def lasting_state(self):
         """Hashes of the CAs, the ledgers' tags in the repo of the small builds, and the records of the example."""
@@ -85,13 +92,13 @@ def build_the_example_from_zero_workers(release, job):
     build = job.start('example', '''/usr/share/weft/copy-example ~/example; cd ~/example
         weft build --repo "$REGISTRY/harbour" --add-custom-tag %image%''')
     build.runs_until(lambda: 'waiting up to 5m for a node' in build.log.read_text(), 'the client says that it waits')
-    build.runs_until(lambda: release.voters_metric('weft_stages_backlog') > 0, 'the voters export a backlog')
+    build.runs_until(lambda: release.total('voter', 'weft_stages_backlog') > 0, 'the voters export a backlog')
     release.values['workers']['replicas'] = 1
     release.apply()
     assert set(built_by(build.succeeds())) == set(release.pods('worker'))
     notice = files(release.registry, 'harbour', 'timetable')['srv/timetable/notice.txt'][-1]
     assert f'sha256:{notice}' == sha256(Path(EXAMPLE, 'timetable/notice.txt').read_bytes())
-    assert job.reaches('weft') and release.voters_metric('weft_relay_bytes_total') > 0
+    assert job.reaches('weft') and release.total('voter', 'weft_relay_bytes_total') > 0
     for pod in (*release.pods('worker').values(), release.pods('voter')[VOTERS[0]]):
         assert not job.reaches(pod['status']['podIP'])
 
@@ -111,20 +118,44 @@ def add_a_worker_and_delete_a_busy_one(release, job):
     release.settle()
 
 
-def upgrade_during_builds(release, job):
-    """One build lasts for the whole upgrade, so its step outlives a drain. Others start one after another."""
+def renew_the_servers_identity(release, caller):
+    def ends():
+        return release.metric('buildx', 'weft_server_certificate_end_seconds{certificate="identity"}')
+    before = ends()
+    release.kubectl('patch', 'secret/weft-ci', '--patch={"data": {"identity": null}}')
+    eventually(lambda: 'identity' in release.secret('ci'), 'the voters issue an identity')
+    # The kubelet would update the volumes only after a minute.
+    release.kubectl('annotate', 'pods', *before, 'renewed=true')
+    eventually(lambda: all(end > before[name] for name, end in ends().items()), 'the servers have the new identity')
+    caller.bake().succeeds()
+    release.settle()
+
+
+def upgrade_during_builds(release, job, caller):
+    """A build and a bake last for the whole upgrade, so their steps outlive a worker's drain. The bake's second target
+    is built by a deleted server, after all nodes were replaced. Other builds and bakes start one after another."""
     def identities():
-        return {pod['metadata']['uid'] for component in ('voter', 'worker') for pod in release.pods(component).values()}
+        return {pod['metadata']['uid'] for component in OWNERS for pod in release.pods(component).values()}
+
+    def build_and_bake():
+        return all(started.succeeds() for started in (job.build(), caller.bake()))
     build, gate = job.held_build(1)
-    build.runs_until(lambda: gate.callers, 'a step runs')
+    bake = caller.bake(gate.step)
+    bake.runs_until(lambda: len(gate.callers) == 2, 'both steps run')
+    [busy] = (name for name, count in release.metric('buildx', 'weft_server_builds_running').items() if count)
     before = identities()
     release.values['config'] |= {'administrators': ['client:ann'], 'classes': [{'name': 'default', 'publish': ['**']}]}
     release.values['workers']['storage'] = {'size': '30Gi'}
+    release.values['buildx']['storeBudget'] = '1GiB'
     release.apply()
-    build.runs_until(lambda: job.build().succeeds() and release.is_settled(), 'the upgrade is complete')
+    bake.runs_until(lambda: build_and_bake() and release.is_settled(ignored=[busy]), 'the upgrade is complete')
+    draining = release.metric('buildx', 'weft_server_draining')
+    assert draining.pop(busy) == 1 and list(draining.values()) == [0, 0], draining
     gate.opened.set()
     build.succeeds()
-    assert not before & identities() and len(set(gate.callers)) > 1, gate.callers
+    bake.succeeds()
+    release.settle()
+    assert not before & identities() and len(gate.callers) >= 4, gate.callers
 
 
 def lose_the_first_voters_volume(release, job):
@@ -228,6 +259,7 @@ def test_builds_survive_scaling_upgrades_and_a_lost_volume(world):
 
     release = RunningRelease(world, registry)
     release.apply()
+    caller = Caller(release)
     release.settle()
     job = Job(release, f'{registry.host}/weft/client:test')
     build_the_example_from_zero_workers(release, job)
@@ -235,10 +267,18 @@ def test_builds_survive_scaling_upgrades_and_a_lost_volume(world):
     assert_no_secret_is_logged(release)
     build_through_a_port_forward(release)
     state = release.lasting_state()
-    for change in (upgrade_during_builds, lose_the_first_voters_volume, shrink_and_grow_the_voters, reinstall):
+    caller.connect()
+    renew_the_servers_identity(release, caller)
+    upgrade_during_builds(release, job, caller)
+    assert release.lasting_state() == state
+    assert_no_secret_is_logged(release)
+    for change in (lose_the_first_voters_volume, shrink_and_grow_the_voters, reinstall):
         change(release, job)
+        caller.connect()
+        caller.bake().succeeds()
         assert release.lasting_state() == state, change.__name__
         assert_no_secret_is_logged(release)
     restore_after_losing_all_volumes(release, job)
+    caller.bake().succeeds()
     # Workers that are killed would leave the empty cgroups of their steps.
     release.uninstall()

@@ -18,11 +18,12 @@ weft build --repo "$REGISTRY/shop"
 
 
 class Gate(ThreadingHTTPServer):
-    """Answers no request until it is opened. `callers` has the address of each request."""
+    """Answers no request until it is opened. `step` sends one, and `callers` has the address of each."""
 
     def __init__(self):
         self.callers, self.opened = [], threading.Event()
         super().__init__((HOST, 0), self.Handler)
+        self.step = f'busybox wget -qO- http://{HOST}:{self.server_port}/'
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     class Handler(BaseHTTPRequestHandler):
@@ -108,4 +109,4 @@ class Job:
     def held_build(self, count):
         gate = Gate()
         self.world.services.append(gate)
-        return self.build(f'wget -qO- http://{HOST}:{gate.server_port}/', count), gate
+        return self.build(gate.step, count), gate
