@@ -1,4 +1,4 @@
-"""The mesh of shared_mesh.py: voters without slots, workers, a registry, and clients with empty stores."""
+"""The mesh of shared_mesh.py and server_soak.py: voters without slots, workers, a registry, and clients with empty stores."""
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"
 import argparse
 import contextlib
@@ -71,7 +71,9 @@ class Pool:
         self.world, self.timeout, self.serial = world, options.timeout, 0
         registry = world.registry()
         self.registry = f'127.0.0.1:{registry.port}'
-        self.base = push_shell(registry, busybox()).replace(registry.host, self.registry)
+        # Nodes upload only to the name that their config has.
+        registry.host, self.docker_registry = self.registry, registry
+        self.base = push_shell(registry, busybox())
         self.repo = f'{self.registry}/shop'
         self.voters = [f'voter{number}' for number in range(options.voters)]
         self.names = self.voters + [f'worker{number}' for number in range(workers)]
