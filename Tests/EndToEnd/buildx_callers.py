@@ -199,7 +199,7 @@ def test_a_replaced_identity_is_taken_without_a_restart(world):
 
     def install(name):
         own = f'{mesh.tls}/clients/{name}/{name}'
-        fields = {'certificate': Path(f'{own}.pem').read_text() + Path(own).with_name('ca.pem').read_text(),
+        fields = {'certificate': Path(f'{own}.pem').read_text() + Path(mesh.tls, 'authority.pem').read_text(),
                   'key': Path(f'{own}.key').read_text(), 'join': mesh.addresses()}
         Path(path + '.new').write_text(f'weft-identity-1.{base64.b64encode(json.dumps(fields).encode()).decode()}\n')
         os.rename(path + '.new', path)

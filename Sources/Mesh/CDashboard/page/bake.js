@@ -53,7 +53,7 @@ export class Bake {
         const [target, shift, model] = [targetOf(build), build.startMilliseconds ?? 0, this.#records.get(build.id)?.model];
         if (!model) return [];
         /** @type {(name: string) => string} */
-        const rename = (name) => name.replace(/^[^/ ]+/, () => target);
+        const rename = (name) => name.replace(/^[^/ ]+(?=\/| \[)/, () => target);
         joined.images.set(target, { name: target, needs: build.needs ?? [] });
         return [...model.stages.values()].flatMap((stage) => {
             const key = rename(stage.key);
@@ -65,7 +65,9 @@ export class Bake {
                 start: span.start + shift,
                 end: span.end + shift,
             }));
-            joined.stages.set(key, { ...stage, key, name: rename(stage.name), state: model.stateOf(stage), spans, target });
+            const missReason = stage.missReason.endsWith(" was rebuilt") ? rename(stage.missReason) : stage.missReason;
+            const [name, state] = [rename(stage.name), model.stateOf(stage)];
+            joined.stages.set(key, { ...stage, key, name, state, missReason, spans, target });
             this.sources.set(key, { build, stage });
             return spans;
         });
