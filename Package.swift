@@ -423,7 +423,8 @@ let modules: [Target] = [
     tests(
         of: "BuildDriver",
         with: [
-            "CommandSupport", "Digests", "Images", "Ledgers", "MeshProtocol", "Projects", "Reports", "Scheduling",
+            "CommandSupport", "Digests", "DockerFlags", "Images", "Ledgers", "MeshProtocol", "Projects", "RPC",
+            "Reports", "Scheduling",
             "Solver", "Stages", "Tasks", .system,
         ]),
     tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),

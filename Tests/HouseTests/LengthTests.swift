@@ -9,7 +9,7 @@ import Testing
     static let oversized: [String: Int] = [
         "BlobExchange.PeerLayers": 497,
         "BlobStore.LayerFolder": 414,
-        "BuildDriver.BuildSession": 467,
+        "BuildDriver.BuildSession": 465,
         "DockerfileStages.DockerfileLowering": 865,
         "Executor.NodeRunner": 541,
         "Git.Repository": 426,
@@ -24,7 +24,7 @@ import Testing
         "RPC.LinkSession": 327,
         "Registry.RegistryClient": 1022,
         "RegistryServer.RegistryService": 569,
-        "RemoteExecution.NodeHost": 482,
+        "RemoteExecution.NodeHost": 479,
         "Sandbox.Runtime": 394,
         "Scheduling.Scheduler": 1017,
         "Solver.BuildMachine": 1761,

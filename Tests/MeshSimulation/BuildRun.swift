@@ -144,7 +144,7 @@ package struct BuildRun: Sendable {
         case .warning(let text): "warning: \(text)"
         case .verified(let title, _, let differences): "verified \(title), \(differences.count) differences"
         case .stepSkipped, .planned, .stageOutput, .stageProgress, .transferred, .detail, .recording, .shellOpened,
-            .shellClosed, .baseResolved:
+            .shellClosed, .baseResolved, .missExplained:
             "-"
         }
     }

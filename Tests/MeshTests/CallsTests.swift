@@ -53,6 +53,7 @@ import Testing
             diary.write("\(try await desk.takeOver(GoldenMessages.handoverRequest).layers.count)")
             _ = try await desk.report(BuildDemand(build: "b", backlog: 1, runningElsewhere: 2))
             _ = try await desk.durations(DurationQuery(buildClass: "", project: "p"))
+            _ = try await desk.fingerprints(GoldenMessages.fingerprintQuery)
             try await desk.recall(RecallRequest(watcher: "ear"))
             // An offer is accepted, declined, and made by a node that was not asked.
             for (name, node, build) in [("t1", "right", "b"), ("t2", "right", nil), ("t3", "other", "b")] {

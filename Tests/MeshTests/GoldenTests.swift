@@ -11,6 +11,7 @@ import Testing
 
     private static let messages =
         GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.offers
+        + GoldenMessages.fingerprints
         + GoldenMessages.remoteCache + GoldenMessages.deltaLayers + GoldenMessages.frames
 
     /// Name and bytes of each line.
@@ -56,7 +57,7 @@ import Testing
     @Test func `are read by the fuzzer, too`() {
         let fuzzed = Set(MessageReaders.all.map { ObjectIdentifier($0) })
         for (name, message) in GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches
-            + GoldenMessages.offers
+            + GoldenMessages.offers + GoldenMessages.fingerprints
         {
             #expect(fuzzed.contains(ObjectIdentifier(type(of: message))), "\(name) is not in MessageReaders")
         }

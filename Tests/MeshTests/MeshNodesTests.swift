@@ -65,9 +65,10 @@ import Testing
     }
 
     @Test(arguments: [
-        (1, "node 1...1, own 2...9"), (2, "node 1...2, own 3...9"), (3, "node 1...3, own 4...9"),
-        (4, "node 1...4, own 5...9"), (5, "node 1...5, own 6...9"), (6, "node 1...6, own 7...9"),
-        (7, "node 1...7, own 8...9"), (8, "node 1...8, own 9...9"), (9, "node 1...9, own none"),
+        (1, "node 1...1, own 2...10"), (2, "node 1...2, own 3...10"), (3, "node 1...3, own 4...10"),
+        (4, "node 1...4, own 5...10"), (5, "node 1...5, own 6...10"), (6, "node 1...6, own 7...10"),
+        (7, "node 1...7, own 8...10"), (8, "node 1...8, own 9...10"), (9, "node 1...9, own 10...10"),
+        (10, "node 1...10, own none"),
     ])
     func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
         let card = NodeCard(

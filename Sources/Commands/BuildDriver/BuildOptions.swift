@@ -1,6 +1,8 @@
 // How a build runs: the values of the flags of the same names.
 import CommandSupport
 package import DockerFlags
+import FoundationEssentials
+import Sandbox
 import Settings
 import Stages
 
@@ -43,6 +45,11 @@ package struct BuildOptions: Sendable {
 
     /// The same on this host, where werf's default applies.
     var hostLimit: Int? { parallel && parallelTasksLimit == nil ? 5 : nodeLimit }
+
+    /// The slots of this host.
+    var slots: Int {
+        hostLimit ?? max(4, min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max) * 2)
+    }
 
     func publishPatience() throws -> Duration {
         guard let span = TimeSpan(publishTimeout) else {

@@ -33,6 +33,19 @@ package struct PreviewedImage: Sendable {
     package let missingSources: [Int: [String]]
     /// What to do when git ignores one of them.
     package let ignoredSourceHint: String?
+    /// `BuildOutcome.causes`, of all images.
+    fileprivate let causes: [StageIndex: String]
+
+    /// What the mesh says has changed for a stage and for those that it depends on, the lowest first.
+    package func causes(upTo last: Int) -> [(stage: String, cause: String)] {
+        var needed: Set = [last]
+        for number in (0...last).reversed() where needed.contains(number) {
+            needed.formUnion(solved.stages[number].inputs.map(\.number))
+        }
+        return needed.sorted().compactMap { number in
+            causes[StageIndex(image: solved.number, number: number)].map { (titles[number], $0) }
+        }
+    }
 
     /// The number of the `dockerfile` stage of an unstaged image.
     package var whole: Int? { solved.stages.firstIndex(where: \.collectsSteps) }
@@ -75,7 +88,7 @@ extension BuildSession {
                 otherVariants: solved.otherVariants, sameAs: sameAs,
                 missingSources: missingSources,
                 ignoredSourceHint: reading.sources.inputs.ignoredSourceHint(
-                    missingSources.values.joined().sorted(), image: solved.number))
+                    missingSources.values.joined().sorted(), image: solved.number), causes: outcome.causes)
         }
     }
 }

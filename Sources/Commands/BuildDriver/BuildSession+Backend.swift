@@ -5,7 +5,6 @@ import Digests
 import DockerfileFrontend
 import Executor
 import Fetching
-import FoundationEssentials
 import Images
 import MeshAccess
 import NodeState
@@ -37,6 +36,8 @@ struct BuildBackend {
     /// As `BuildRequest.chainsSteps`.
     var chainsSteps = true
     var meshDurations: [[UInt8]] = []
+    /// Nil without a mesh.
+    var explainer: MissExplainer?
 
     var fetcher: LayerFetcher { caches.fetcher }
 
@@ -53,6 +54,16 @@ struct BuildBackend {
         return await verifying.value
     }
 
+    func run(_ coordinator: Coordinator, _ mode: BuildRequest.Mode) async -> BuildOutcome {
+        let outcome = await coordinator.run()
+        return mode == .check ? outcome : await explainer?.explaining(outcome, isPlan: mode.isPlan) ?? outcome
+    }
+
+    func complete(_ world: inout Coordinator.World) {
+        world.remoteCaches = caches.lookups
+        if let explainer { world.willBuild = explainer.willBuild }
+    }
+
     /// Adds what the request must know of the mesh.
     func complete(_ request: inout BuildRequest) {
         request.workerWait = nodes.workerWait
@@ -67,10 +78,6 @@ extension BuildSession {
     /// The same with a mesh and a registry. Nodes compress and upload, so a publication mostly waits for round trips, and
     /// eight would limit the build to about ten images a second.
     private static let meshTransfersMax = 32
-
-    private var slots: Int {
-        flags.hostLimit ?? max(4, min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max) * 2)
-    }
 
     func withBackend(
         _ reading: Reading, _ mode: BuildRequest.Mode,
@@ -90,7 +97,7 @@ extension BuildSession {
             try await fetcher.bring([layer]) { _ in }
         }
         let here = NodeArrival(
-            id: BuildMachine.ownNode, name: "", capacity: .init(run: slots, transfer: Self.transfersMax),
+            id: BuildMachine.ownNode, name: "", capacity: .init(run: flags.slots, transfer: Self.transfersMax),
             worker: worker, platforms: HostPlatforms.detect())
         return try await body(
             BuildBackend(
@@ -111,7 +118,7 @@ extension BuildSession {
         let caches = BuildCaches(flags, peers, inputs, mesh: mesh, environment)
         let (fetcher, runner) = (caches.fetcher, caches.runner)
         let nodes = try mesh.join(
-            Worker(runner: runner), slots: slots,
+            Worker(runner: runner), slots: flags.slots,
             transfers: environment.repos.isLocal ? Self.transfersMax : Self.meshTransfersMax,
             fetcher, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
         // An agent that happens to be there must not fail a step that older nodes run without one.
@@ -136,13 +143,15 @@ extension BuildSession {
             patchChecker: patchChecker(mode, fetcher, runner, remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,
             noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths,
-            chainsSteps: environment.siblings == nil || !mesh.nodes.hasOlderNodes, meshDurations: await books ?? [])
+            chainsSteps: environment.siblings == nil || !mesh.nodes.hasOlderNodes, meshDurations: await books ?? [],
+            explainer: MeshFingerprints(connection).map { MissExplainer($0, build: mesh.name, self, reading) })
         if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
         let recording = mode == .build ? BuildRecording(mesh, opened, reading.images.map(\.target)) : nil
         let outcome = try await mesh.run(recording, sharing: repo?.summaries, durations) { try await body(backend) }
         if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
+        await backend.explainer?.finish()
         return outcome
     }
 }

@@ -95,7 +95,7 @@ package struct BuildSession {
         let outcome = try await withBackend(reading, mode) { backend in
             let plan = try coordinator(reading, mode, on: backend, durations: [], report: environment.report)
             if !opened.project.hasRepo { environment.signals.call { plan.stop(.user) } }
-            return await plan.run()
+            return await backend.run(plan, mode)
         }
         return (reading, outcome)
     }
@@ -147,15 +147,13 @@ package struct BuildSession {
             coordinator.stop(.user)
             terminal?.hangUp()
         }
-        var outcome = await coordinator.run()
+        var outcome = await backend.run(coordinator, mode)
         outcome.addIgnoredSourceHint(reading.sources.inputs)
         if backend.isVerified, outcome.failure == nil {
             outcome.verification = await backend.verify(coordinator, in: environment)
         }
         if mode == .build { await backend.caches.finish(outcome) }
-        let history = InputHistory(opened: opened, environment: environment)
-        history.explainMisses(outcome, reading.images)
-        if mode == .build { history.remember(outcome, reading.images) }
+        if mode == .build { InputHistory(opened: opened, environment: environment).remember(outcome, reading.images) }
         learned.add(outcome.durations)
         if let terminal {
             await flags.introspection.conclude(&outcome, coordinator, terminal, backend.fetcher, environment)
@@ -182,7 +180,8 @@ package struct BuildSession {
             destination: deliver.destination(on: backend, store: environment.store), nodes: backend.nodes,
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) })
         (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
-        (world.terminal, world.remoteCaches) = (terminal, backend.caches.lookups)
+        world.terminal = terminal
+        backend.complete(&world)
         return Coordinator(request, world: world, isVerified: backend.isVerified)
     }
 }

@@ -1,11 +1,9 @@
 // Reads and updates the step durations that the mesh keeps for a project. Nothing here can fail the build.
 import MeshAccess
 import MeshProtocol
-import NodeState
 import Projects
 import Scheduling
 import Settings
-import Tasks
 
 struct MeshDurations {
     private let connection: MeshConnection
@@ -27,11 +25,10 @@ struct MeshDurations {
     }
 
     private func send(_ measured: [UInt8]) async -> [[UInt8]] {
-        let (client, keepers) = (connection.client, connection.nodes.durationKeepers(of: project))
-        let query = DurationQuery(buildClass: client.settings.buildClass, project: project, measured: measured)
-        let books = try? await mapBounded(keepers, atOnce: max(keepers.count, 1)) { address in
-            await client.answer(of: address) { try await $0.durations(query).book } ?? []
+        let query = DurationQuery(
+            buildClass: connection.client.settings.buildClass, project: project, measured: measured)
+        return await connection.askKeepers(of: project, since: DurationQuery.version) {
+            try await $0.durations(query).book
         }
-        return books ?? []
     }
 }

@@ -24,6 +24,8 @@ package struct OpenedProject {
     let sshAgents: SSHAgents?
     /// Nil for `weft docker build`.
     let git: ProjectRepository?
+    /// Set in a Docker build.
+    var dockerIdentity: (@Sendable () -> ImageIdentity)?
 
     static let hostPlatform = HostPlatforms.host
 
@@ -66,6 +68,11 @@ package struct OpenedProject {
     package static func read(_ flags: ProjectOpening, store: RepoOptions?) throws -> OpenedProject {
         let (git, files, project) = try ProjectRepository.read(flags, store: store)
         return OpenedProject(project, files, git)
+    }
+
+    /// May run git.
+    func identity(of image: ProjectImage) -> ImageIdentity {
+        dockerIdentity?() ?? ImageIdentity(project: project.name, image: image.name, commit: commit)
     }
 
     /// After the command has written its files, so that later commands know them as weft's own.

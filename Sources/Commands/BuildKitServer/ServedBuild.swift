@@ -210,7 +210,7 @@ final class ServedBuild: Sendable {
         wanted.scanner = outputs.scanner
         wanted.hostNetwork = solve.allowsHostNetwork ? .allowed : host.requiresEntitlements ? .refused : .warned
         let build = DockerBuild(
-            wanted, named: outputs.displayName, for: caller, facts: caller.facts, environment: environment)
+            wanted, namedBy: outputs, for: caller, facts: caller.facts, environment: environment)
         if let call = request.call {
             let answer = try await build.answer(call)
             try await image.offer(.answered(call, answer)) {}

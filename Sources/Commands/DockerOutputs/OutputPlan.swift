@@ -93,14 +93,16 @@ package struct OutputPlan: Sendable {
 
     package var files: [String] { request.outputs.flatMap(\.files) }
 
-    /// The last path element of the first name, for logs.
-    package var displayName: String? {
-        (request.tags + request.outputs.flatMap(\.image.names)).first?.repository.path.split(separator: "/").last.map(
-            String.init)
+    /// The repository of the first name.
+    package var repository: RepositoryName? {
+        (request.tags + request.outputs.flatMap(\.image.names)).first?.repository
     }
 
     /// The names of its images, each once.
     package var tags: [String] { Set((request.tags + request.outputs.flatMap(\.image.names)).map(\.normal)).sorted() }
+
+    /// Its last path element, for logs.
+    package var displayName: String? { repository?.path.split(separator: "/").last.map(String.init) }
 
     /// The name of the progress vertex.
     package var title: String {

@@ -61,6 +61,13 @@ package struct RemoteURL: Sendable, Hashable, CustomStringConvertible {
         userInfo.map { String(text[..<$0.startIndex] + text[$0.endIndex...]) } ?? text
     }
 
+    /// `host/path`, which is the same for the HTTPS and SSH addresses of a repository.
+    package var hostAndPath: String {
+        let host = (authority ?? text[..<pathStart]).split(separator: "@").last?.prefix { $0 != ":" } ?? ""
+        let path = text[pathStart...].split(separator: "/").joined(separator: "/")
+        return host.lowercased() + "/" + path.dropLast(path.hasSuffix(".git") ? ".git".count : 0)
+    }
+
     /// Without credentials, but with the user that ssh logs in as.
     var publicText: String {
         guard httpOrigin == nil, let userInfo else { return description }

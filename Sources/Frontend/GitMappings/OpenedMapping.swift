@@ -60,6 +60,14 @@ struct OpenedMapping: MappedFiles {
         }
     }
 
+    func fileIDs(matching patterns: [String]?) async throws -> [(path: [UInt8], id: [UInt8])] {
+        try await threads.run {
+            let matcher = try patterns.map { BasePath(selection.scope, try IncludeGlobs($0)) }
+            return try selection.files().filter { matcher?.isMatched($0.path) ?? true }
+                .map { (path: $0.path, id: $0.id.bytes + String($0.kind.rawValue).utf8) }
+        }
+    }
+
     func tree() async throws -> MappedTree {
         try await placed(mapping.location.description) {
             try await threads.run {

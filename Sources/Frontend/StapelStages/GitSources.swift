@@ -28,6 +28,8 @@ package protocol MappedFiles: Sendable {
     func checksum(ofDependencies patterns: [String]) async throws -> DependencyChecksum
     /// The paths, from the repository's root, that these `stageDependencies` match and that differ from `earlier`.
     func changedPaths(matching patterns: [String], since earlier: MappingCommit) async throws -> [String]
+    /// The files that these `stageDependencies` match, or all for nil, with bytes that stand for their content and mode.
+    func fileIDs(matching patterns: [String]?) async throws -> [(path: [UInt8], id: [UInt8])]
     func tree() async throws -> MappedTree
     func changes(since earlier: MappingCommit) async throws -> [MappedChange]
     /// All its files.

@@ -2,7 +2,6 @@
 package import MeshProtocol
 package import RPC
 package import Reports
-package import Stages
 import Synchronization
 package import SystemPackage
 
@@ -51,11 +50,6 @@ package final class BuildRecorder: Sendable {
 
     /// For secrets that become known during the build.
     package func replaceMask(by mask: SecretMask) { state.withLock { ($0.stages.mask, $0.log.mask) = (mask, mask) } }
-
-    /// Replaces the solver's reason with a more exact one.
-    package func explainMiss(of title: StageTitle, _ reason: String) {
-        state.withLock { $0.add($0.stages.explainMiss(of: title, reason)) }
-    }
 
     /// Nil unless `weft mesh cancel` has reached the build.
     package var cancelledBy: String? {

@@ -30,6 +30,7 @@ struct StageTable {
     ///   - now: milliseconds since the start of the build.
     ///   - log: the offsets of what the event added to the log.
     mutating func step(_ event: BuildEvent, at now: Int, log: Range<Int> = 0..<0) -> StageEntry? {
+        if case .missExplained(let title, let cause) = event { return explainMiss(of: title, cause) }
         guard let title = Self.subject(of: event) else { return nil }
         let name = title.description
         var row =
@@ -49,7 +50,8 @@ struct StageTable {
         return isChanged ? row.entry : nil
     }
 
-    mutating func explainMiss(of title: StageTitle, _ reason: String) -> StageEntry? {
+    /// Replaces the solver's reason with a more exact one.
+    private mutating func explainMiss(of title: StageTitle, _ reason: String) -> StageEntry? {
         guard rows[title.description]?.entry.missReason.isEmpty == false else { return nil }
         let reason = kept(reason)
         rows[title.description]?.entry.missReason = reason

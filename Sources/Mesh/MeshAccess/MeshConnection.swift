@@ -1,7 +1,9 @@
 // A client's links to a mesh, with the nodes that it has found over them.
+package import MeshProtocol
 package import NodeState
 import PeerConnections
 import Settings
+import Tasks
 
 package struct MeshConnection: Sendable {
     package let client: MeshClient
@@ -22,6 +24,17 @@ package struct MeshConnection: Sendable {
             await nodes.discover()
             return try await nodes.watched { try await body(self) }
         }
+    }
+
+    /// The answers that come in time from the nodes of `MeshNodes.keepers`, which are asked at once.
+    package func askKeepers<Value: Sendable>(
+        of name: String, since version: UInt32, _ question: @escaping @Sendable (NodeDesk) async throws -> Value
+    ) async -> [Value] {
+        let keepers = nodes.keepers(of: name, since: version)
+        let answers: [Value?]? = try? await mapBounded(keepers, atOnce: max(keepers.count, 1)) { address -> Value? in
+            await client.answer(of: address, question)
+        }
+        return answers?.compactMap(\.self) ?? []
     }
 
     /// Runs beside the client's exchange of revocation lists. Discovery reports the errors.

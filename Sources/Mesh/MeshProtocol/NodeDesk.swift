@@ -99,7 +99,11 @@ package distributed actor NodeDesk {
     }
 
     package distributed func durations(_ query: DurationQuery) async throws -> DurationAnswer {
-        try await services.durations(query, from: try caller())
+        try await services.history?.durations(query, from: try caller()) ?? DurationAnswer()
+    }
+
+    package distributed func fingerprints(_ query: FingerprintQuery) async throws -> FingerprintAnswer {
+        try await services.history?.fingerprints(query, from: try caller()) ?? FingerprintAnswer()
     }
 
     package distributed func drain(_ reason: DrainReason) async throws {
@@ -210,6 +214,9 @@ extension NodeDesk {
             "node.ledger/1", "C6ledgeryAA12LedgerAnswerOAA0F5QueryVYaKFTE", [.node, .client], .seconds(30)),
         target("node.records/1", "C7recordsyAA12RecordAnswerVAA0F5QueryOYaKFTE", [.node, .client], .seconds(10)),
         target("node.durations/1", "C9durationsyAA14DurationAnswerVAA0F5QueryVYaKFTE", [.node, .client], .seconds(10)),
+        target(
+            "node.fingerprints/1", "C12fingerprintsyAA17FingerprintAnswerVAA0F5QueryVYaKFTE", [.node, .client],
+            .seconds(10)),
         target("node.usage/1", "C5usageyAA0C5UsageVAA0F5QueryVYaKFTE", [.node, .client], .seconds(10)),
         target("node.takeOver/1", "C8takeOveryAA7LackingVAA15HandoverRequestVYaKFTE", [.node], layersTime),
         target("node.drain/1", "C5drainyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),

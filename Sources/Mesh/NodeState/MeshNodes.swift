@@ -87,13 +87,13 @@ package final class MeshNodes: Sendable {
         }
     }
 
-    /// The two nodes that keep a project's durations, by rendezvous hashing. Nodes without slots go first: an autoscaler
-    /// does not remove them.
-    package func durationKeepers(of project: String) -> [PeerAddress] {
+    /// The two nodes that keep a project's durations or an image's fingerprints, by rendezvous hashing. Nodes without slots
+    /// go first: an autoscaler does not remove them.
+    package func keepers(of name: String, since version: UInt32) -> [PeerAddress] {
         let able = state.withLock { Array($0.nodes.values) }.filter {
-            $0.isPresent && $0.version >= DurationQuery.version && $0.classes.contains(buildClass)
+            $0.isPresent && $0.version >= version && $0.classes.contains(buildClass)
         }
-        return able.map { (rank: ($0.hasSlots ? 1 : 0, BlobDigest(of: Array("\(project) \($0.name)".utf8))), node: $0) }
+        return able.map { (rank: ($0.hasSlots ? 1 : 0, BlobDigest(of: Array("\(name) \($0.name)".utf8))), node: $0) }
             .sorted { $0.rank < $1.rank }.prefix(2).map(\.node.address)
     }
 

@@ -134,7 +134,7 @@ package final class NodeHost: NodeServices {
     package let health: NodeHealth
     package let surroundings: Surroundings
     package let recordStore: RecordStore
-    private let durationStore: DurationStore
+    package let history: (any HistoryServices)?
     private let clock = MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)
     let logger: Logger
     /// As they were when the node started.
@@ -159,7 +159,7 @@ package final class NodeHost: NodeServices {
         self.threads = threads
         self.health = health
         recordStore = records
-        durationStore = DurationStore(store: store.root)
+        history = NodeHistory(store: store.root, threads: threads)
         self.surroundings = surroundings
         self.logger = logger
         lasting = LastingStages(clock) { [claims = surroundings.claims] in await claims?.isAwaited($0) ?? false }
@@ -216,10 +216,6 @@ package final class NodeHost: NodeServices {
 
     package func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer {
         await surroundings.ledger?.answer(query, from: peer) ?? .voters([])
-    }
-
-    @concurrent package func durations(_ query: DurationQuery, from peer: PeerIdentity) async throws -> DurationAnswer {
-        try await threads.run { try self.durationStore.answer(query, from: peer) }
     }
 
     @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {

@@ -116,6 +116,17 @@ package final class InputTable: Sendable {
         }
     }
 
+    /// The paths that a key takes of a build context, each with bytes that differ when its content or mode does. The path
+    /// of a directory ends in a slash.
+    package func fileIDs(of key: ContextKey, image: Int) throws -> [(path: [UInt8], id: [UInt8])] {
+        switch key {
+        case .sources(let patterns): try context(of: image).fileIDs(patterns)
+        case .directory(let name, let patterns):
+            try directory(name, of: StageIndex(image: image, number: 0)).fileIDs(patterns)
+        case .git, .download: throw Self.notAContext(key)
+        }
+    }
+
     /// The sources for which `work` fails when it runs.
     package func missingSources(of work: StageWork, image: Int) throws -> [String] {
         try images[image].context == nil ? [] : context(of: image).missingSources(of: work)

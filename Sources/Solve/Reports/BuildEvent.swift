@@ -28,6 +28,8 @@ package enum BuildEvent: Sendable {
     case imageAssembled(StageTitle, byteCount: Int64)
     case stageFailed(StageTitle, message: String)
     case stageStopped(StageTitle)
+    /// After the last stage: the inputs of a built stage that differ from those of an earlier build.
+    case missExplained(StageTitle, cause: String)
     /// Bytes moved of one transfer so far; `total` nil when unknown.
     case transferred(Transfer, byteCount: Int64, total: Int64?)
     /// Once for each platform of an image.

@@ -67,7 +67,7 @@ package struct BuildTrace: Sendable {
         case .stageStopped(let title): end(title, "stopped", at: time)
         case .transferred(let transfer, let byteCount, let total): move(transfer, byteCount, total, at: time)
         case .stageStarted, .publishStarted, .stageOutput, .stageProgress, .verified, .warning, .detail: break
-        case .stepSkipped, .recording, .shellOpened, .shellClosed, .baseResolved: break
+        case .stepSkipped, .recording, .shellOpened, .shellClosed, .baseResolved, .missExplained: break
         }
     }
 

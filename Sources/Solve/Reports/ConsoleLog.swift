@@ -137,6 +137,8 @@ package struct ConsoleLog: Sendable {
         case .transferred(let transfer, let count, let total): transferred(transfer, count, total, at: time)
         case .imageFinished(let record): finished(record)
         case .verified(let title, let node, let differences): verified(title, node, differences)
+        case .missExplained(let title, let cause):
+            say(.normal, ["Cache miss at \(style.name(title)): \(HarmlessText.title(cause))"])
         case .warning(let text): warn(text)
         case .detail(let text): say(.verbose, HarmlessText.lines(text))
         case .missing(let title, let digest):

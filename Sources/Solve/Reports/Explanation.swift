@@ -151,6 +151,17 @@ extension ExplainedChange {
     }
 }
 
+/// What differs from an earlier build that the mesh knows.
+package struct ExplainedCause: Encodable, Hashable, Sendable {
+    let stage: String
+    let cause: String
+
+    package init(stage: String, cause: String) {
+        self.stage = stage
+        self.cause = cause
+    }
+}
+
 package struct ExplainedRebuild: Encodable, Hashable, Sendable {
     package enum Comparison: String, Encodable, Sendable {
         /// No build that named this stage is remembered.
@@ -187,10 +198,12 @@ package struct ExplainedRebuild: Encodable, Hashable, Sendable {
     /// As in `ExplainedStage`.
     package var changedFiles: [ExplainedFiles]?
     package var otherCommits: [String]?
+    /// For this stage and those below it.
+    package var meshCauses: [ExplainedCause]?
 
     private enum CodingKeys: String, CodingKey {
         case stage, platform, text, place, outcome, comparison, digest, oldDigest, oldStage, oldCommit, changes, below
-        case missingSources, changedFiles, otherCommits
+        case missingSources, changedFiles, otherCommits, meshCauses
     }
 
     package init(stage: String, text: String, place: String, outcome: String, comparison: Comparison) {

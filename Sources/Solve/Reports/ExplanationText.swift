@@ -152,6 +152,7 @@ package struct ExplanationText: Sendable {
         let since = stage.oldCommit.map { "since the build of commit \($0.prefix(12))" } ?? "since the last build"
         let formerly = stage.oldStage.map { ", where it was \($0)" } ?? ""
         switch stage.comparison {
+        case .unknown where stage.meshCauses != nil: break
         case .unknown: lines.append("  this host has no record of an earlier build of this stage")
         case .new: lines.append("  it is new \(since)")
         case .unnamed: lines.append("  its inputs are not all known yet")
@@ -167,6 +168,10 @@ package struct ExplanationText: Sendable {
             lines.append(
                 "  files for \(short(files.to)) that differ from \(baseline) (commit \(files.commit.prefix(12))):")
             lines += Self.listed(files.paths.map(short), atMost: 20).map { "    " + $0 }
+        }
+        if let causes = stage.meshCauses {
+            lines.append("  compared with the builds on the mesh:")
+            lines += causes.map { "    " + HarmlessText.title("\($0.stage): \($0.cause)") }
         }
         for cause in stage.below { lines += ["", "because of"] + rebuild(cause) }
         return lines

@@ -108,6 +108,8 @@ package struct BuildOutcome: Sendable {
     package let images: [SolvedImage]
     /// Nil when nothing was made a second time.
     package var verification: Verification?
+    /// What changed since an earlier build on the mesh, at the first missed stage that each change reaches.
+    package var causes: [StageIndex: String] = [:]
 }
 
 package struct MissingStage: Hashable, Sendable {

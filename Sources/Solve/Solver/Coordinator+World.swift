@@ -1,6 +1,7 @@
 // What a coordinator is given: a frontend, a destination, nodes and a clock.
 package import Reports
 package import Scheduling
+package import Stages
 
 extension Coordinator {
     /// Where the images of a build go.
@@ -28,6 +29,8 @@ extension Coordinator {
         package var terminal: (any SharedTerminal)?
         /// They are asked after the nodes, in this order.
         package var remoteCaches: [any RemoteStepLookup] = []
+        /// Hears of each stage that goes to a worker or is published.
+        package var willBuild: @Sendable (StageIndex) -> Void = { _ in }
 
         package init(
             frontend: any Frontend, destination: Destination, nodes: Nodes,

@@ -125,6 +125,7 @@ package actor Coordinator {
                 let reason = CacheUnavailable("its node does not have what earlier steps wrote to a cache mount")
                 start([job], in: &group) { _ in throw await self.located(reason, order) }
             case .publish(let job, var order):
+                world.willBuild(order.stage)
                 let check = machine.commitCheck(of: order.stage)
                 order.isCurrent = { [world] in await check.isCurrent(at: $0, by: world.frontend) }
                 order.isAncestor = world.ancestry.isAncestor
@@ -232,6 +233,7 @@ package actor Coordinator {
             sender.yield(.jobFailed(jobs[0], message: "its node was lost", .retryable))
             return
         }
+        for order in orders { world.willBuild(order.stage) }
         if isVerified { for (job, order) in zip(jobs, orders) { self.orders[job] = order } }
         let (report, sender) = (world.report, sender)
         let (purpose, terminal) = (machine.request.introspection, world.terminal)

@@ -69,9 +69,14 @@ package struct SolvedImage: Sendable {
         state.namer.waiting.first { $0.stage.number == number }?.for.number
     }
 
-    /// The stages that had to be built although nothing that they stand on had to.
-    package var ownMisses: [Int] {
-        stages.indices.filter { if case .made = state.states[$0].fate { miss($0) == .absent } else { false } }
+    /// Whether the build had to build the stage, and no node found its result by content either.
+    package func isMiss(_ number: Int) -> Bool {
+        guard case .made = state.states[number].fate else { return false }
+        return state.states[number].result?.isCached != true
+    }
+
+    package func hasResult(_ number: Int) -> Bool {
+        state.states[number].result != nil || state.states[number].published != nil
     }
 
     /// Of a stage that is built.

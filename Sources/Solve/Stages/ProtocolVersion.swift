@@ -4,7 +4,7 @@
 /// (Upgrading.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 9
+    package static let current: UInt32 = 10
     /// The first that forwards SSH agents.
     package static let sshAgents: UInt32 = 4
     /// The first that records the writes to cache mounts, and moves them. No work requires it: the solver keeps a step from

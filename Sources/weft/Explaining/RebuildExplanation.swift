@@ -23,10 +23,12 @@ struct RebuildExplanation {
         guard let number = image.titles.firstIndex(of: title) else { return nil }
         let stages = image.solved.stages
         var result = explained(number, stages)
+        let causes = image.causes(upTo: number).map { ExplainedCause(stage: $0, cause: mask.masked($1)) }
+        result.meshCauses = causes.isEmpty ? nil : causes
         if image.image.stapel != nil {
             result.below = stapelCauses(below: number, stages)
         } else if !stages[number].collectsSteps {
-            result.below = causes(of: number, stages)
+            result.below = self.causes(of: number, stages)
         } else if hasOtherRecord(number) {
             let steps = stages.indices.lazy.filter { stages[$0].publicity == .step }.map { explained($0, stages) }
             result.below = steps.first { [.changed, .new].contains($0.comparison) }.map { [$0] } ?? []

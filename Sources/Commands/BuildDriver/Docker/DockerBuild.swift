@@ -27,17 +27,20 @@ package struct DockerBuild {
 
     private let request: DockerBuildRequest
     private let displayName: String?
+    private let repository: String?
     private let caller: (any BuildCaller)?
     private let facts: FactCollector
     private let environment: BuildEnvironment
 
     /// - Parameter caller: nil when the user of this process asks.
     package init(
-        _ request: DockerBuildRequest, named name: String?, for caller: (any BuildCaller)?, facts: FactCollector,
+        _ request: DockerBuildRequest, namedBy outputs: OutputPlan, for caller: (any BuildCaller)?,
+        facts: FactCollector,
         environment: BuildEnvironment
     ) {
         self.request = request
-        displayName = name
+        displayName = outputs.displayName
+        repository = outputs.repository?.description
         self.caller = caller
         self.facts = facts
         self.environment = environment
@@ -52,7 +55,7 @@ package struct DockerBuild {
         let facts = FactCollector(ofCommand: request, labels: outputs.labels)
         var request = request
         request.scanner = outputs.scanner
-        self.init(request, named: outputs.displayName, for: nil, facts: facts, environment: environment)
+        self.init(request, namedBy: outputs, for: nil, facts: facts, environment: environment)
     }
 
     package func run(writing outputs: OutputPlan) async throws -> WrittenOutputs {
@@ -155,13 +158,17 @@ package struct DockerBuild {
         main?.onChange = onChange
         let images = ContextImages(
             contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host)
-        let project = OpenedProject(
+        var project = OpenedProject(
             image(named: sources.dockerfile.name), dockerfile: sources.dockerfile.bytes,
             directories: main.map { [ContentSource.mainDirectory: $0] } ?? [:], sshAgents: git.agents,
             clones: git.clones,
             caller: caller,
             docker: BuildContexts(
                 request, main: main, fetcher: fetcher, images: images, report: environment.report, onChange: onChange))
+        project.dockerIdentity = { [request, facts, repository, text = sources.dockerfile.bytes, name = caller?.name] in
+            ImageIdentity(
+                request, options: facts.finished.options, repository: repository, dockerfile: text, caller: name ?? "")
+        }
         return (project, sources.dockerfile)
     }
 

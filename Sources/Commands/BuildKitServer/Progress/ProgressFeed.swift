@@ -92,6 +92,9 @@ struct ProgressFeed: Sendable {
         case .verified(let title, _, let differences) where !differences.isEmpty:
             return notice(
                 "WARNING: \(title.vertexName()) is not reproducible: \(differences.joined(separator: "; "))", now)
+        case .missExplained(let title, let cause):
+            let name = "Cache miss at \(title.displayName): \(cause)"
+            return close(index(.own(name), name: name), .done, now)
         case .recording(_, let link): return notice("Mesh build: " + link, now)
         case .planned, .imageStarted, .imageFinished, .verified, .detail, .missing, .shellOpened, .shellClosed,
             .publishStarted, .stagePublished, .imageAssembled:

@@ -25,12 +25,19 @@ package protocol NodeServices: Sendable {
     func certificate(_ query: CertificateQuery, from peer: PeerIdentity) async -> CertificateAnswer
     func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer
     @concurrent func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer
-    @concurrent func durations(_ query: DurationQuery, from peer: PeerIdentity) async throws -> DurationAnswer
+    /// Nil on a node without a store.
+    var history: (any HistoryServices)? { get }
     /// Throws `CallError.refused` on a node that can't keep results.
     @concurrent func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking
     /// Takes no more orders, and takes them again. Throws `CallError.refused` for who may not say so.
     func drain(_ reason: String, for peer: PeerIdentity) async throws
     func resume(_ reason: String, for peer: PeerIdentity) async throws
+}
+
+/// What a node keeps of earlier builds, for clients whose stores are empty.
+package protocol HistoryServices: Sendable {
+    @concurrent func durations(_ query: DurationQuery, from peer: PeerIdentity) async throws -> DurationAnswer
+    @concurrent func fingerprints(_ query: FingerprintQuery, from peer: PeerIdentity) async throws -> FingerprintAnswer
 }
 
 extension NodeServices {
@@ -44,9 +51,7 @@ extension NodeServices {
         NodeUsage(diskBytes: 0, freeBytes: 0, servedBytes: [])
     }
 
-    @concurrent package func durations(_ query: DurationQuery, from peer: PeerIdentity) async throws -> DurationAnswer {
-        DurationAnswer()
-    }
+    package var history: (any HistoryServices)? { nil }
 
     @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {
         throw CallError.refused(peer: await card().name, reason: "it keeps no build records")

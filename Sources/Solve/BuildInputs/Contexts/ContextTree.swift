@@ -60,6 +60,20 @@ package final class ContextTree: ContextListing, Sendable {
         return Files(committed: try tree.checkedOut(files.committed), added: files.added)
     }
 
+    /// Runs none of git's filters.
+    func fileIDs(_ patterns: [String]) throws -> [(path: [UInt8], id: [UInt8])] {
+        let files = try files(below: [], matching: ContextSelection(patterns, in: self))
+        var ids = files.committed.map {
+            (path: GoPath.relative($0.path, to: scope), id: $0.id.bytes + [$0.kind.shipped.rawValue])
+        }
+        for (file, content) in zip(files.added, try added?.contents(of: files.added) ?? []) {
+            if let digest = content.digest {
+                ids.append((file.path, digest.blob.rawBytes + [file.kind.shipped.rawValue]))
+            }
+        }
+        return ids
+    }
+
     // MARK: Names
 
     /// The `ContextName` of the selected files. It holds no time, no commit and nothing of this host.

@@ -1,5 +1,6 @@
 // A build context in a directory, with Docker's rules: all mode bits, empty directories, and no git.
 import BlobStore
+import Digests
 package import FileTrees
 import Git
 package import GoCompat
@@ -56,6 +57,18 @@ final class DirectoryContext: ContextListing, Sendable {
         let context = try selected(patterns).context
         let shipped = try context.entries.map { ShippedFile(entry: $0, source: .listed(try $0.treeFile(), files)) }
         return (shipped, context.folders)
+    }
+
+    func fileIDs(_ patterns: [String]) throws -> [(path: [UInt8], id: [UInt8])] {
+        func bytes(_ mode: UInt32) -> [UInt8] {
+            [UInt8(truncatingIfNeeded: mode >> 8), UInt8(truncatingIfNeeded: mode)]
+        }
+        let context = try selected(patterns).context
+        var ids = context.entries.map { (path: $0.path, id: $0.digest.rawBytes + bytes($0.permissions ?? 0)) }
+        for folder in context.folders {
+            if let mode = folder.permissions { ids.append((folder.path + [GoPath.slash], bytes(mode))) }
+        }
+        return ids
     }
 
     private func selected(_ patterns: [String]) throws -> (context: ShippedContext, name: String) {

@@ -68,7 +68,7 @@ struct CallRunner {
         let (reading, outcome) = try await session.plan([], expandsAll: false)
         if let failure = outcome.failure { throw UsageError(failure) }
         let pairs = zip(outcome.images, reading.images.map(\.target))
-        var answer = CallAnswer(plans: pairs.map { PlatformPlan($0, for: $1.platform) })
+        var answer = CallAnswer(plans: pairs.map { PlatformPlan($0, for: $1.platform, causes: outcome.causes) })
         answer.images = try pairs.map { solved, target in
             try image(of: solved.stages, for: target, key: solved.digest(solved.stages.count - 1)) { number in
                 guard solved.stages[number].work.changesFiles else { return nil }

@@ -23,7 +23,7 @@ struct PlatformPlan {
     /// Nil while a linked target is not built, since it covers that target's layers.
     private let key: String?
 
-    init(_ solved: SolvedImage, for platform: Platform) {
+    init(_ solved: SolvedImage, for platform: Platform, causes: [StageIndex: String]) {
         self.platform = platform
         key = solved.stages.contains(where: \.isUnbuiltLink) ? nil : solved.digest(solved.stages.count - 1)?.hex
         // By stage, the nearest stage at or below it whose files are not built yet.
@@ -35,7 +35,10 @@ struct PlatformPlan {
                 stage.work.needsNothingBelow && input == nil && stage.parent.flatMap { unbuilt[$0.number] } != nil
                 && solved.hasCachedResult(number)
             let runs = fate.isBuilt && stage.work.changesFiles && !isLinkedHit
-            let reason = runs ? Self.reason(of: stage, after: input) : nil
+            var reason = runs ? Self.reason(of: stage, after: input) : nil
+            if reason?.code == "not-cached", let cause = causes[StageIndex(image: solved.number, number: number)] {
+                reason?.text = HarmlessText.title(cause)
+            }
             unbuilt.append(runs || stage.isUnbuiltLink ? stage : stage.parent.flatMap { unbuilt[$0.number] })
             // A step whose result nothing needs any more counts as a cache hit.
             if stage.work.changesFiles {

@@ -1,0 +1,40 @@
+// Reads and adds the fingerprints that the mesh keeps of an image's builds. Nothing here can fail the build.
+
+import Digests
+import MeshAccess
+import MeshProtocol
+import RPC
+import Settings
+import Tasks
+
+struct MeshFingerprints: Sendable {
+    private static let additionsAtOnce = 32
+    /// For all images together, so that a silent node delays the end of a build only once.
+    private static let addingTimeMax = Duration.seconds(2)
+
+    private let connection: MeshConnection
+
+    /// Nil where the client's config turns records off.
+    init?(_ connection: MeshConnection) {
+        guard connection.client.settings.records else { return nil }
+        self.connection = connection
+    }
+
+    func read(_ image: BlobDigest) async -> [StoredFingerprint] {
+        var seen: Set<StoredFingerprint> = []
+        return await send(image, nil).filter { seen.insert($0).inserted }
+    }
+
+    func add(_ additions: [(image: BlobDigest, fingerprint: StoredFingerprint)]) async {
+        _ = try? await Deadline.within(Self.addingTimeMax, otherwise: CancellationError()) {
+            try await mapBounded(additions, atOnce: Self.additionsAtOnce) { await send($0.image, $0.fingerprint) }
+        }
+    }
+
+    private func send(_ image: BlobDigest, _ added: StoredFingerprint?) async -> [StoredFingerprint] {
+        let query = FingerprintQuery(buildClass: connection.client.settings.buildClass, image: image, added: added)
+        return await connection.askKeepers(of: image.hex, since: FingerprintQuery.version) {
+            try await $0.fingerprints(query)
+        }.flatMap(\.fingerprints)
+    }
+}
