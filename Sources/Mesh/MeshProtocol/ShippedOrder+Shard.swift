@@ -12,6 +12,15 @@ extension ShippedOrder {
             buildClass: buildClass, groups: groups)
     }
 
+    /// A node's name for a group of a client. Names of groups can be guessed, and no client may charge slots to another's.
+    package static func group(_ name: String, of client: String) -> String { client + "/" + name }
+
+    package func scopingGroups(to client: String) -> ShippedOrder {
+        var scoped = self
+        scoped.groups = groups.map { Self.group($0, of: client) }
+        return scoped
+    }
+
     /// Handed over together with the next orders of its shard.
     package func followed(by following: [ShippedOrder]) -> ShippedOrder {
         ShippedOrder(

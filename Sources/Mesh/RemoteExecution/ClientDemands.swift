@@ -27,13 +27,16 @@ package final class ClientDemands: Sendable {
     /// This node's share of the stages that wait in clients.
     package var backlog: Int { reports.withLock { $0.values.reduce(0) { $0 + $1.demand.backlog } } }
 
+    /// A report names a build, or a group of its client.
     func note(_ demand: BuildDemand) -> BuildSlots {
+        let group = ShippedOrder.group(demand.build, of: IncomingCall.current?.peer.name ?? "")
         reports.withLock { reports in
-            guard let call = IncomingCall.current, reports[demand.build] != nil || reports.count < Self.buildsMax
-            else { return }
-            reports[demand.build] = Report(demand: demand, call: call)
+            guard let call = IncomingCall.current, reports[group] != nil || reports.count < Self.buildsMax else {
+                return
+            }
+            reports[group] = Report(demand: demand, call: call)
         }
-        return BuildSlots(running: admission.running(of: demand.build))
+        return BuildSlots(running: admission.running(of: demand.build) + admission.running(of: group))
     }
 
     /// Expires reports and held slots until the task is cancelled.
@@ -42,6 +45,8 @@ package final class ClientDemands: Sendable {
             let elsewhere = reports.withLock { reports in
                 reports = reports.filter(\.value.isCurrent)
                 return reports.mapValues(\.demand.runningElsewhere)
+                    .merging(
+                        reports.values.map { ($0.demand.build, $0.demand.runningElsewhere) }, uniquingKeysWith: max)
             }
             admission.tick(runningElsewhere: elsewhere)
         } while await Ticks.next(SlotQueue.tickInterval)

@@ -26,7 +26,7 @@ extension NodeHost {
         for order in [shard] + shard.following {
             var filled = order.order.filled(by: layers)
             if filled.introspection != nil { filled.terminal = { try await events.askTerminal($0) } }
-            let order = order.replacing(filled)
+            let order = order.replacing(filled).scopingGroups(to: IncomingCall.current?.peer.name ?? "")
             if let missing = UnmadeLayer(order.order) {
                 outcomes.append(.failed(message: "\(missing)", isRetryable: false))
                 break

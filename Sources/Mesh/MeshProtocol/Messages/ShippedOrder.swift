@@ -21,7 +21,7 @@ package struct ShippedOrder: Sendable {
     package let following: [ShippedOrder]
     /// The groups whose builds share slots as one, the widest first: a server's caller, and that caller's command. Older nodes
     /// ignore them.
-    package let groups: [String]
+    package internal(set) var groups: [String]
 
     private static let groupsMax = 4
     /// Contexts of one order.
