@@ -64,7 +64,10 @@ package struct CleaningRequest: Hashable, Sendable {
             if let budget, total > budget { target.budget = Watermarks.low(ofBudget: budget) }
             target.lacking = bytes.excess(free: disk.freeBytes, incoming: incoming)
             target.lackingInodes = disk.mayLackInodes ? inodes.excess(free: disk.freeInodes) : 0
-        case .everything: target.budget = 0
+        case .everything:
+            target.budget = 0
+            // A budget is met without the items that have no bytes.
+            if listsItems { target.lackingInodes = .max }
         case .runningBuilds:
             target.lacking = max(0, bytes.freeAtHigh - disk.freeBytes)
             target.lackingInodes = disk.mayLackInodes ? inodes.freeAtHigh - disk.freeInodes : 0

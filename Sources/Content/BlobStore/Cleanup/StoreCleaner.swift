@@ -39,7 +39,10 @@ package struct StoreCleaner: Sendable {
     }
 
     func clean(_ request: CleaningRequest, now: Int64, _ checkpoint: () throws -> Void) throws -> CleaningReport? {
-        guard let lock = try lock() else { return nil }
+        // A server's callers may ask for lists at any rate, which must not keep eviction waiting.
+        let onlyLists = request.isDryRun && request.listsItems
+        let lock = onlyLists ? nil : try lock()
+        guard onlyLists || lock != nil else { return nil }
         defer { withExtendedLifetime(lock) {} }
         store.freeSpace.sample()
         // On a full disk nothing can be written, and room is what is wanted.
