@@ -99,21 +99,29 @@ import Testing
     }
 
     @Test func `are sought among the builds of one Docker image`() {
-        func keys(_ options: [String: String], tag: String? = nil, text: UInt8 = 0, by caller: String = "a")
+        func keys(
+            _ options: [String: String], tag: String? = nil, text: UInt8 = 0, by caller: String = "a",
+            client: String = "c"
+        )
             -> [BlobDigest]
         {
             ImageIdentity(
                 DockerBuildRequest(context: .caller("context")), options: options, repository: tag, dockerfile: [text],
-                caller: caller
+                caller: caller, commit: ""
             )
-            .keys(for: BuildHost.platform)
+            .keys(for: BuildHost.platform, client: client)
         }
         let shop = ["vcs:source": "https://job:token@git.test/shop.git"]
-        #expect(keys(shop) == keys(["vcs:source": "git@git.test:shop", "vcs:localdir:context": "."], text: 1, by: "b"))
+        #expect(
+            keys(shop)
+                == keys(
+                    ["vcs:source": "git@git.test:shop", "vcs:localdir:context": "."], text: 1, by: "b", client: "d"))
         #expect(keys(shop, tag: "r/a").last == keys(shop).first)
-        #expect(keys([:], tag: "r/a")[0] == keys([:], tag: "r/a", text: 1, by: "b")[0])
+        #expect(keys([:], tag: "r/a")[0] == keys([:], tag: "r/a", text: 1)[0])
         var all = [keys(shop), keys(shop, tag: "r/a"), keys([:], tag: "r/a"), keys([:], tag: "s/a"), keys([:])]
-        all += [keys([:], text: 1), keys([:], by: "b")]
+        all += [
+            keys([:], text: 1), keys([:], by: "b"), keys([:], tag: "r/a", by: "b"), keys([:], tag: "r/a", client: "d"),
+        ]
         for key in ["vcs:source", "vcs:localdir:context", "vcs:localdir:dockerfile", "filename"] {
             all.append(keys(shop.merging([key: "x"]) { $1 }))
         }

@@ -142,14 +142,15 @@ package struct MeshClient: Sendable {
 
     /// Nil when there is none in time.
     package func answer<Value: Sendable>(
-        of address: PeerAddress, _ question: @escaping @Sendable (NodeDesk) async throws -> Value?
+        of address: PeerAddress, within timeout: Duration = answerTimeMax,
+        _ question: @escaping @Sendable (NodeDesk) async throws -> Value?
     ) async -> Value? {
-        try? await Deadline.within(Self.answerTimeMax, otherwise: CancellationError()) { [links] in
+        try? await Deadline.within(timeout, otherwise: CancellationError()) { [links] in
             try await question(links.node(at: address).desk)
         }
     }
 
-    private static let answerTimeMax = Duration.seconds(2)
+    package static let answerTimeMax = Duration.seconds(2)
 
     /// The first node of the config that answers.
     package func desk() async throws -> NodeDesk {

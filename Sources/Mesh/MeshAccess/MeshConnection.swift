@@ -28,11 +28,12 @@ package struct MeshConnection: Sendable {
 
     /// The answers that come in time from the nodes of `MeshNodes.keepers`, which are asked at once.
     package func askKeepers<Value: Sendable>(
-        of name: String, since version: UInt32, _ question: @escaping @Sendable (NodeDesk) async throws -> Value
+        of name: String, since version: UInt32, within timeout: Duration = MeshClient.answerTimeMax,
+        _ question: @escaping @Sendable (NodeDesk) async throws -> Value
     ) async -> [Value] {
         let keepers = nodes.keepers(of: name, since: version)
         let answers: [Value?]? = try? await mapBounded(keepers, atOnce: max(keepers.count, 1)) { address -> Value? in
-            await client.answer(of: address, question)
+            await client.answer(of: address, within: timeout, question)
         }
         return answers?.compactMap(\.self) ?? []
     }

@@ -1,6 +1,7 @@
 // Lets the builds of a server share one connection to the mesh.
 package import Logging
 import NodeState
+import PKI
 package import Settings
 import Synchronization
 import Tasks
@@ -39,6 +40,7 @@ package final class SharedConnection: Sendable {
             guard settings == connection.client.settings, openedAt.duration(to: .now) < SharedConnection.lifetime else {
                 return false
             }
+            guard (try? connection.client.files.read().peer) == connection.client.own else { return false }
             return isReady.current == nil || !connection.nodes.holders.isEmpty
         }
     }

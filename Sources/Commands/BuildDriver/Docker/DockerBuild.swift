@@ -167,7 +167,8 @@ package struct DockerBuild {
                 request, main: main, fetcher: fetcher, images: images, report: environment.report, onChange: onChange))
         project.dockerIdentity = { [request, facts, repository, text = sources.dockerfile.bytes, name = caller?.name] in
             ImageIdentity(
-                request, options: facts.finished.options, repository: repository, dockerfile: text, caller: name ?? "")
+                request, options: facts.finished.options, repository: repository, dockerfile: text, caller: name ?? "",
+                commit: facts.finished.revision.commit)
         }
         return (project, sources.dockerfile)
     }

@@ -11,6 +11,8 @@ import SystemPackage
 struct ImageIdentity: Equatable, Sendable {
     /// A build is compared with those under the first name, and is kept under all.
     private let names: [[String]]
+    /// Without a git remote, names such as `app` are common, and tell images apart only for one client.
+    private var isOfOneClient = false
     /// Empty where it is not known.
     let commit: String
 
@@ -26,12 +28,12 @@ struct ImageIdentity: Equatable, Sendable {
     ///   - repository: that of its first tag. The tag itself changes with each commit.
     init(
         _ request: DockerBuildRequest, options: [String: String], repository: String?, dockerfile: [UInt8],
-        caller: String
+        caller: String, commit: String
     ) {
         var url = options["vcs:source"].map { RemoteURL($0) }
         var directory = options["vcs:localdir:context"] ?? ""
         var fileDirectory = options["vcs:localdir:dockerfile"] ?? ""
-        var commit = options["vcs:revision"] ?? ""
+        var commit = commit
         switch request.context {
         case .directory(let path):
             guard let origin = CheckoutOrigin(of: FilePath(path)) else { break }
@@ -45,7 +47,6 @@ struct ImageIdentity: Equatable, Sendable {
             let source = try? RepositoryAddress.source(
                 address, checksum: nil, keepsGitDirectory: nil, secrets: [], place: "")
             url = source.map { RemoteURL($0.url) }
-            commit = ""
             directory = source?.subdirectory ?? ""
             fileDirectory = directory
         case .caller, .standardInput, .url: break
@@ -53,14 +54,16 @@ struct ImageIdentity: Equatable, Sendable {
         let source = url.map { [$0.hostAndPath] + [directory, fileDirectory].map { $0 == "." ? "" : $0 } }
         let file = [options["filename"] ?? "Dockerfile", request.target ?? ""]
         let untagged = source.map { ["git"] + $0 } ?? ["text", caller, BlobDigest(of: dockerfile).hex]
-        let tagged = repository.map { ["tag", $0] + (source ?? []) }
+        let tagged = repository.map { ["tag", $0] + (source ?? [caller, directory, fileDirectory]) }
+        isOfOneClient = source == nil
         names = [tagged, untagged].compactMap(\.self).map { $0 + file }
         self.commit = String(commit.prefix(while: \.isHexDigit).prefix(Self.commitLengthMax))
     }
 
     private static let commitLengthMax = 64
 
-    func keys(for platform: Platform) -> [BlobDigest] {
-        names.map { BlobDigest(of: Array(($0 + [platform.description]).joined(separator: "\0").utf8)) }
+    func keys(for platform: Platform, client: String) -> [BlobDigest] {
+        let scope = [platform.description, isOfOneClient ? client : ""]
+        return names.map { BlobDigest(of: Array(($0 + scope).joined(separator: "\0").utf8)) }
     }
 }

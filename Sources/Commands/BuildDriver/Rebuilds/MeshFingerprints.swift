@@ -3,14 +3,15 @@
 import Digests
 import MeshAccess
 import MeshProtocol
+import PeerConnections
 import RPC
 import Settings
 import Tasks
 
 struct MeshFingerprints: Sendable {
     private static let additionsAtOnce = 32
-    /// For all images together, so that a silent node delays the end of a build only once.
-    private static let addingTimeMax = Duration.seconds(2)
+    /// As for records. All additions share it, so that a silent node delays the end of a build only once.
+    private static let timeout = Duration.seconds(5)
 
     private let connection: MeshConnection
 
@@ -20,20 +21,22 @@ struct MeshFingerprints: Sendable {
         self.connection = connection
     }
 
+    var client: String { connection.client.links.system.name }
+
     func read(_ image: BlobDigest) async -> [StoredFingerprint] {
         var seen: Set<StoredFingerprint> = []
         return await send(image, nil).filter { seen.insert($0).inserted }
     }
 
     func add(_ additions: [(image: BlobDigest, fingerprint: StoredFingerprint)]) async {
-        _ = try? await Deadline.within(Self.addingTimeMax, otherwise: CancellationError()) {
+        _ = try? await Deadline.within(Self.timeout, otherwise: CancellationError()) {
             try await mapBounded(additions, atOnce: Self.additionsAtOnce) { await send($0.image, $0.fingerprint) }
         }
     }
 
     private func send(_ image: BlobDigest, _ added: StoredFingerprint?) async -> [StoredFingerprint] {
         let query = FingerprintQuery(buildClass: connection.client.settings.buildClass, image: image, added: added)
-        return await connection.askKeepers(of: image.hex, since: FingerprintQuery.version) {
+        return await connection.askKeepers(of: image.hex, since: FingerprintQuery.version, within: Self.timeout) {
             try await $0.fingerprints(query)
         }.flatMap(\.fingerprints)
     }

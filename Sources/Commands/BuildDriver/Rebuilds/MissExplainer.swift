@@ -102,7 +102,7 @@ final class MissExplainer: Sendable {
             let lookup = Lookup {
                 [mesh, opened = session.opened, threads = environment.threads, request = reading.images[image]] in
                 guard let identity = try? await threads.run({ opened.identity(of: request.image) }) else { return nil }
-                return (identity, await mesh.read(identity.keys(for: request.target.platform)[0]))
+                return (identity, await mesh.read(identity.keys(for: request.target.platform, client: mesh.client)[0]))
             }
             lookups[image] = lookup
             return lookup
@@ -116,7 +116,7 @@ final class MissExplainer: Sendable {
         let request = reading.images[solved.number]
         let image = try await environment.threads.run { try ImageSteps(solved, of: request, misses: misses) }
         let files = try await files(image.sources, of: solved.number)
-        return try await environment.threads.run { [build] in
+        return try await environment.threads.run { [build, mesh] in
             let causes = BuildComparison.causes(
                 of: image.steps, files: files, commit: identity.commit,
                 among: earlier.compactMap { try? ImageFingerprint(encoded: $0.bytes) })
@@ -128,7 +128,9 @@ final class MissExplainer: Sendable {
                 commit: identity.commit, build: build, time: Clock.milliseconds(), steps: image.steps.map(\.stored),
                 files: files)
             if isKept, let stored = own.stored {
-                explained.additions = identity.keys(for: request.target.platform).map { ($0, stored) }
+                explained.additions = identity.keys(for: request.target.platform, client: mesh.client).map {
+                    ($0, stored)
+                }
             }
             return explained
         }

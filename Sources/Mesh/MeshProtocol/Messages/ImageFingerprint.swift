@@ -10,7 +10,7 @@ package struct ImageFingerprint: Equatable, Sendable {
     package struct Value: Hashable, Sendable {
         package let kind: ImageFingerprint.Kind
         package let name: String
-        /// So short that it can't confirm a guess of a secret. One change in 65,536 goes unnamed for that.
+        /// Short, so that it tells little of a random secret. One change in 65,536 goes unnamed for that.
         package let hash: UInt16
     }
 
