@@ -12,6 +12,7 @@ import Testing
         var (summary, origin) = (build(number, outcome), BuildOrigin())
         (origin.caller, origin.command, origin.commandStartedAt) = ("ann", "bake", 10)
         (origin.target, origin.tags) = (name, tag.map { [$0] } ?? [])
+        origin.ref = "\(number % 1000)"
         summary.setOrigin(origin)
         (summary.milliseconds, summary.counts.built, summary.error) = (100, 2, outcome.isFinal ? "\(outcome)" : "")
         return summary
@@ -59,6 +60,10 @@ import Testing
         #expect(
             (total.outcome, total.error, total.milliseconds, total.counts.built) == (.failed, "web: failed", 140, 6))
         #expect(group(target(1, .failed), target(2)).summary.outcome == .running)
+    }
+
+    @Test func `only the last attempt of a target counts`() {
+        #expect(group(target(1, .failed), target(1001, .succeeded)).builds.map(\.summary.outcome) == [.succeeded])
     }
 
     @Test func `equal targets get distinct names`() {

@@ -15,9 +15,10 @@ from docker_mesh import NEVER, commands_run
 from docker_world import STAMP
 from mesh_builds import BLOCKING, builds, project, start_blocked
 from mesh_operations import release, sleepers
-from mesh_world import CLIENT, Mesh
+from mesh_world import CLIENT, PORT, Mesh
+from released_world import older_binary, running
 from services import wait_until
-from tiers import slow
+from tiers import long, slow
 from world import finish, need
 
 CLIENTS = dict.fromkeys([CLIENT, 'server', 'ann', 'bob'], 'default')
@@ -103,6 +104,30 @@ def test_a_bake_is_one_entry_that_its_caller_can_cancel(world):
     [row] = [row for row in builds(mesh) if row['caller'] == 'bob']
     assert (row['outcome'], row['error']) == ('cancelled', 'bob is revoked: left the team'), row
     assert re.search(rf'build cancelled address=\S+ caller=client/bob record={row["id"]} ', server.log), server.log
+
+    assert ann.docker('buildx', 'bake', directory=ann.bake_directory({'good': (STAMP, None), 'bad': ('RNU\n', None)})).code == 1
+    [[last, *_]] = table(mesh, '--limit=1')
+    wait_until(lambda: builds(mesh, last)['outcome'] == 'failed', 'a Dockerfile that does not parse fails the entry')
+    assert 'bad.Dockerfile:2' in builds(mesh, last)['error']
+
+
+@long
+def test_an_older_node_and_an_older_client_work_with_the_records_of_a_bake(world):
+    older, mesh = older_binary(), Mesh(world, 'ab', start=False, clients=CLIENTS)
+    with running(world, older):
+        mesh['a'].start()
+    mesh.start()
+    ann, times = NetworkServer(world, mesh, client='server').caller('ann'), range(2160, 2163)
+    bake = ann.start(ann.bake_directory({f't{seconds}': (blocking(seconds), None) for seconds in times}), 'bake')
+    for seconds in times:
+        wait_for_step(mesh, bake, seconds)
+    assert mesh['a'].titles()
+    wait_until(lambda: [row.get('caller') for row in builds(mesh)] == ['ann'] * 3, 'the newer node has the records')
+    [[group, *_]] = table(mesh)
+    run = mesh.weft('mesh', 'cancel', group, mesh=mesh.config('ann'))
+    assert run.code == 0 and bake.finish().code == 1, run
+    with running(world, older):
+        assert [(row['owner'], row['outcome']) for row in builds(mesh)] == [('server', 'cancelled')] * 3
 
 
 def test_one_caller_takes_neither_all_slots_nor_all_builds(world):
@@ -200,7 +225,7 @@ def test_a_replaced_identity_is_taken_without_a_restart(world):
     def install(name):
         own = f'{mesh.tls}/clients/{name}/{name}'
         fields = {'certificate': Path(f'{own}.pem').read_text() + Path(mesh.tls, 'authority.pem').read_text(),
-                  'key': Path(f'{own}.key').read_text(), 'join': mesh.addresses()}
+                  'key': Path(f'{own}.key').read_text(), 'join': [f'{mesh["a"].address}:{PORT}']}
         Path(path + '.new').write_text(f'weft-identity-1.{base64.b64encode(json.dumps(fields).encode()).decode()}\n')
         os.rename(path + '.new', path)
 

@@ -13,6 +13,7 @@ import Registry
 package import Reports
 package import Settings
 import Solver
+import Synchronization
 import SystemPackage
 import Tasks
 
@@ -146,6 +147,7 @@ package struct BuildEnvironment: Sendable {
     {
         guard let siblings else { return try await openMesh().map(MeshConnection.init)?.run(body) }
         guard let settings = try meshSettings() else { return nil }
+        recordTap.hasReachedMesh.store(true, ordering: .relaxed)
         return try await siblings.connection.run(settings, host.logger, warn: warn, body)
     }
 

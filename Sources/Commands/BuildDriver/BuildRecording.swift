@@ -21,6 +21,10 @@ final class RecordTap: Sendable {
 
     private let state = Mutex<(recorder: BuildRecorder?, earlyWarnings: [BuildEvent])>((nil, []))
     private let secrets = Mutex<Set<[UInt8]>>([])
+    let hasReachedMesh = Atomic(false)
+
+    /// Of the secrets that `hide` got.
+    var mask: SecretMask { SecretMask(values: secrets.withLock { Array($0) }) }
 
     var current: BuildRecorder? { state.withLock { $0.recorder } }
 
@@ -61,13 +65,28 @@ struct BuildRecording {
 
     /// Nil where the client's config turns records off.
     init?(_ mesh: MeshBuild, _ opened: OpenedProject, _ targets: [BuildTarget]) {
+        let mask = SecretMask(opened.project.images, environment: mesh.environment.variables)
+        self.init(mesh, project: opened.project.name, commit: opened.commit, mask: mask, targets)
+    }
+
+    /// Records a served build that has failed before it reached the mesh: its bake would be listed without the cause.
+    static func record(earlyFailure text: String, in environment: BuildEnvironment) async {
+        guard !environment.recordTap.hasReachedMesh.load(ordering: .relaxed), !environment.signals.isStopped else {
+            return
+        }
+        _ = try? await environment.withMesh { connection in
+            let (mesh, mask) = (MeshBuild(connection, environment), environment.recordTap.mask)
+            await BuildRecording(mesh, project: Project.dockerName, commit: "", mask: mask, [])?.finish(failure: text)
+        }
+    }
+
+    private init?(_ mesh: MeshBuild, project: String, commit: String, mask: SecretMask, _ targets: [BuildTarget]) {
         guard mesh.client.settings.records else { return nil }
         let (environment, links) = (mesh.environment, mesh.client.links)
         var summary = mesh.summary
-        (summary.project, summary.commit, summary.repo) = (opened.project.name, opened.commit, environment.flags.repo)
+        (summary.project, summary.commit, summary.repo) = (project, commit, environment.flags.repo)
         summary.startedAt = Clock.milliseconds()
         environment.attribution?.describe(&summary)
-        let mask = SecretMask(opened.project.images, environment: environment.variables)
         self.mesh = mesh
         hasKeepers = !mesh.nodes.recordKeepers.isEmpty
         let spools = RecordStream.allCases.map { _ in environment.store.work.temporaryPath("record") }
@@ -89,10 +108,7 @@ struct BuildRecording {
         let environment = mesh.environment
         if hasKeepers { environment.report(.recording(id: mesh.name, link: link)) }
         environment.recordTap.connect(recorder)
-        defer {
-            environment.recordTap.connect(nil)
-            for path in spools { HostFolder.removeTree(path) }
-        }
+        defer { environment.recordTap.connect(nil) }
         var outcome: BuildOutcome
         do {
             async let _: Void = replicator.run { [mesh] in mesh.slowdown }
@@ -119,6 +135,7 @@ struct BuildRecording {
     }
 
     private func finish(failure: String?) async {
+        defer { for path in spools { HostFolder.removeTree(path) } }
         recorder.finish(
             failure == nil ? .succeeded : mesh.environment.signals.isStopped ? .cancelled : .failed,
             error: failure ?? "")

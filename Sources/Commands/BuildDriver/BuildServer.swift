@@ -12,6 +12,8 @@ package import Reports
 package struct BuildServer: Sendable {
     /// Whose build it is.
     package struct Attribution: Sendable {
+        /// False for `--call`, and for the reading of a bake file.
+        package var isBuild = true
         /// As `ShippedOrder.groups`.
         let slotGroups: [String]
         /// Asked when the record begins, since a remote context has been fetched by then.
@@ -81,6 +83,7 @@ package struct BuildServer: Sendable {
         defer { host.store.evictor?.noteRelease() }
         do { result = .success(try await host.store.pins.withBuildScope { try await build(environment) }) } catch {
             result = .failure(error)
+            if caller.attribution.isBuild { await BuildRecording.record(earlyFailure: "\(error)", in: environment) }
         }
         try? await environment.client.shutdown()
         try await host.threads.run { environment.remotes.removeAll() }

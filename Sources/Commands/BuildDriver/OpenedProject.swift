@@ -87,7 +87,7 @@ package struct OpenedProject {
 
 extension Project {
     /// What build records and learned durations call all builds by Docker's rules. No werf.yaml can have this name.
-    fileprivate static let dockerName = "docker_build"
+    static let dockerName = "docker_build"
 
     /// False for a build by Docker's rules, which returns its images.
     var hasRepo: Bool { name != Self.dockerName }

@@ -20,7 +20,7 @@ final class BuildLabel: Sendable {
         (origin.target, origin.tags) = (outputs.displayName ?? Self.target(of: request.options), outputs.tags)
         (origin.ref, origin.links) = (facts.finished.ref, Set(request.links.values).sorted())
         fields.withLock { [origin] in $0 = ["target": origin.target, "tags": origin.tags.joined(separator: ",")] }
-        // Every replica derives the same name for a caller.
+        // Replicas with one identity count a caller's slots together.
         let groups = (rights.peer.isEmpty ? [] : [BuildSummary.id(of: [rights.name])]) + [command.nonce]
         return BuildServer.Attribution(slotGroups: groups) { [origin, weak facts] summary in
             var origin = origin

@@ -3,6 +3,11 @@
 import GRPC
 import Synchronization
 
+/// Not a `GRPCStatus`, since a client can make its build fail with any of those.
+struct ShareExceeded: Error {
+    let status: GRPCStatus
+}
+
 final class CallerTable<Value: Sendable>: Sendable {
     /// For the call that another one refers to.
     private static var arrivalTimeMax: Duration { .seconds(30) }
@@ -45,7 +50,7 @@ final class CallerTable<Value: Sendable>: Sendable {
         }
         if let refusal {
             remember(refusal, for: [caller, id])
-            throw refusal
+            throw ShareExceeded(status: refusal)
         }
         defer { shares.withLock { $0.release(for: caller) } }
         guard entries.add(.success(value), as: [caller, id]) else {

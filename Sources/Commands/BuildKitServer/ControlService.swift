@@ -2,7 +2,6 @@
 import BuildDriver
 import BuildKitSession
 import CommandSupport
-import FoundationEssentials
 import GRPC
 import HTTPMessages
 import Sandbox
@@ -49,13 +48,14 @@ final class ControlService: GRPCHandler {
     }
 
     func handle(_ call: GRPCCall) async throws {
-        do {
-            try await route(call, admit(call.caller))
-        } catch let status as GRPCStatus
-            where [.unauthenticated, .permissionDenied, .resourceExhausted].contains(status.code)
-        {
+        let rights: CallerRights
+        do { rights = try admit(call.caller) } catch let status as GRPCStatus {
             log.note(refusal: status, of: call.caller)
             throw status
+        }
+        do { try await route(call, rights) } catch let refusal as ShareExceeded {
+            log.note(refusal: refusal.status, of: call.caller)
+            throw refusal.status
         }
     }
 
@@ -133,7 +133,8 @@ final class ControlService: GRPCHandler {
     private func solve(_ call: GRPCCall, _ rights: CallerRights) async throws {
         let request = try await call.stream.receive(ControlSolve.self)
         let build = ServedBuild(request, for: call.caller)
-        let new = CommandTable.Command(nonce: UUID().uuidString.lowercased(), startedAt: Clock.milliseconds())
+        let new = CommandTable.Command(
+            nonce: String(UInt128.random(in: 0 ... .max), radix: 16), startedAt: Clock.milliseconds())
         let command = commands.withLock { $0.begin(on: call.caller.connection, else: new) }
         defer { commands.withLock { $0.end(on: call.caller.connection, at: Clock.milliseconds()) } }
         let host = ServedBuild.Host(

@@ -178,10 +178,12 @@ final class ServedBuild: Sendable {
             let outputs = try OutputPlan(
                 solve.allExporters, options: plan.request.options, platforms: platforms, client: caller)
             for warning in plan.request.warnings + outputs.warnings { progress.note(.warning(warning)) }
+            var attribution = label.attribution(
+                of: plan.request, outputs, caller.facts, for: host.rights, in: host.command)
+            attribution.isBuild = !plan.onlyReads && plan.request.call == nil
             let access = BuildServer.Caller(
                 credentials: session.credentials, isConfined: caller.isConfined,
-                attribution: label.attribution(
-                    of: plan.request, outputs, caller.facts, for: host.rights, in: host.command), stop: stop,
+                attribution: attribution, stop: stop,
                 report: progress.note)
             let response = try await host.server.run(for: access) {
                 if plan.onlyReads {

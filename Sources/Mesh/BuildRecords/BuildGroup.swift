@@ -13,8 +13,10 @@ package struct BuildGroup: Sendable {
     static func all(of builds: [RecordReader.Build]) -> [BuildGroup] {
         var members = Dictionary(grouping: builds, by: \.summary.groupID)
         return builds.compactMap { members.removeValue(forKey: $0.summary.groupID) }.map { group in
-            BuildGroup(
-                builds: group.sorted { ($0.summary.startedAt, $0.summary.id) < ($1.summary.startedAt, $1.summary.id) })
+            let newest = group.sorted { ($0.summary.startedAt, $0.summary.id) > ($1.summary.startedAt, $1.summary.id) }
+            // A target that starts over, as after a full disk, has a record for each attempt.
+            var refs: Set<String?> = []
+            return BuildGroup(builds: newest.filter { refs.insert($0.summary.origin?.ref).inserted }.reversed())
         }
     }
 

@@ -45,23 +45,30 @@ package struct GroupReader: Sendable {
             return try await records.log(of: group.builds[0], stage: stage, follows: follows, take)
         }
         let parts = stage?.split(separator: "/", maxSplits: 1).map(String.init) ?? []
-        let targets = zip(group.names, group.builds).filter { parts.isEmpty || $0.0 == parts[0] }
-        guard !targets.isEmpty else {
+        guard parts.isEmpty || group.names.contains(parts[0]) else {
             throw RecordError(
                 "build \(group.id) has no target \"\(parts[0])\": `weft mesh builds \(group.id)` lists them")
         }
         let output = Mutex(())
-        _ = try await mapBounded(targets, atOnce: follows ? RecordReader.callsMax : 1) { name, build in
-            try await records.log(of: build, stage: parts.dropFirst().first, follows: follows) { entries in
-                let named = entries.map {
-                    LogEntry(
-                        stage: name + $0.stage.drop { $0 != "/" && $0 != " " }, text: $0.text,
-                        milliseconds: $0.milliseconds, isError: $0.isError)
-                }
-                try output.withLock { _ in try take(named) }
+        var (group, read) = (group, Set<String>())
+        // A target may begin its record after the others.
+        while true {
+            let targets = zip(group.names, group.builds).filter {
+                (parts.isEmpty || $0 == parts[0]) && read.insert($1.summary.id).inserted
             }
+            if targets.isEmpty { return group.summary }
+            _ = try await mapBounded(targets, atOnce: follows ? RecordReader.callsMax : 1) { name, build in
+                try await records.log(of: build, stage: parts.dropFirst().first, follows: follows) { entries in
+                    let named = entries.map {
+                        LogEntry(
+                            stage: name + $0.stage.drop { $0 != "/" && $0 != " " }, text: $0.text,
+                            milliseconds: $0.milliseconds, isError: $0.isError)
+                    }
+                    try output.withLock { _ in try take(named) }
+                }
+            }
+            group = try await find(group.summary.groupID)
         }
-        return try await find(group.id).summary
     }
 
     /// Returns when all targets have stopped.

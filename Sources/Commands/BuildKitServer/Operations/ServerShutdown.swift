@@ -11,8 +11,8 @@ import Transport
 struct ServerShutdown: Sendable {
     /// A connection without calls for so long is not between two calls of one command.
     private static let idleTime = Duration.seconds(5)
-    /// For stopped builds to tell their callers why.
-    private static let answerTime = Duration.seconds(3)
+    /// For stopped builds to end their steps and records, and tell their callers why.
+    private static let answerTime = Duration.seconds(20)
     private static let pollInterval = Duration.milliseconds(100)
 
     private let settings: ServerSettings
