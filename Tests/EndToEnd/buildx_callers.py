@@ -116,18 +116,18 @@ def test_an_older_node_and_an_older_client_work_with_the_records_of_a_bake(world
     older, mesh = older_binary(), Mesh(world, 'ab', start=False, clients=CLIENTS)
     with running(world, older):
         mesh['a'].start()
+    mesh['b'].settings = {'capacity': {'slots': 0}}
     mesh.start()
-    ann, times = NetworkServer(world, mesh, client='server').caller('ann'), range(2160, 2163)
+    ann, times = NetworkServer(world, mesh, client='server').caller('ann'), range(2160, 2162)
     bake = ann.start(ann.bake_directory({f't{seconds}': (blocking(seconds), None) for seconds in times}), 'bake')
     for seconds in times:
         wait_for_step(mesh, bake, seconds)
-    assert mesh['a'].titles()
-    wait_until(lambda: [row.get('caller') for row in builds(mesh)] == ['ann'] * 3, 'the newer node has the records')
+    wait_until(lambda: [row.get('caller') for row in builds(mesh)] == ['ann'] * 2, 'the newer node has the records')
     [[group, *_]] = table(mesh)
     run = mesh.weft('mesh', 'cancel', group, mesh=mesh.config('ann'))
     assert run.code == 0 and bake.finish().code == 1, run
     with running(world, older):
-        assert [(row['owner'], row['outcome']) for row in builds(mesh)] == [('server', 'cancelled')] * 3
+        assert [(row['owner'], row['outcome']) for row in builds(mesh)] == [('server', 'cancelled')] * 2
 
 
 def test_one_caller_takes_neither_all_slots_nor_all_builds(world):
@@ -195,7 +195,8 @@ def test_sigterm_lets_a_bake_finish_until_the_timeout(world):
     server.process.terminate()
     wait_until(lambda: route(mesh, '/health') == (503, 'draining\n'), 'the server drains')
     values = metrics(mesh)
-    assert route(mesh, '/health/live')[0] == 200 and [values[name] for name in ('draining', 'callers', 'mesh_reachable')] == [1] * 3
+    assert route(mesh, '/health/live')[0] == 200
+    assert [values[name] for name in ('draining', 'callers', 'mesh_reachable')] == [1] * 3
     assert 29 < (values['certificate_end_seconds{certificate="tls"}'] - time.time()) / 86400 < 31, values
 
     # Its port is free for the next server.

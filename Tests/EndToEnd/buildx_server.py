@@ -8,7 +8,7 @@ import stat
 from pathlib import Path
 
 import git_servers
-from buildx_world import CREATE, Buildx, Server, assert_refused, served
+from buildx_world import CREATE, Buildx, Server, served
 from docker_world import STAMP, Builder, WebServer
 from multiarch import HOST
 from released_world import DOCKER_RELEASES

@@ -35,12 +35,13 @@ package struct BuildGroup: Sendable {
         // A target fails when one that it links to is cancelled.
         if outcome == .failed, all.contains(where: { !$0.cancelledBy.isEmpty }) { outcome = .cancelled }
         let causes = zip(names, all).filter { $1.outcome == outcome && !$1.error.isEmpty }
-        let cause = causes.first { $1.counts.failed > 0 || !$1.cancelledBy.isEmpty } ?? causes.first
+        // The others may have failed because of the one that ended first.
+        let cause = causes.min { $0.1.endedAt < $1.1.endedAt }
         (total.outcome, total.error) = (outcome, cause.map { "\($0): \($1.error)" } ?? "")
         total.cancelledBy = all.map(\.cancelledBy).max() ?? ""
         total.commit = all.map(\.commit).first { !$0.isEmpty } ?? ""
         total.milliseconds = UInt32(
-            clamping: all.map { $0.startedAt - all[0].startedAt + Int64($0.milliseconds) }.max() ?? 0)
+            clamping: all.map { $0.endedAt - all[0].startedAt }.max() ?? 0)
         total.isLogTruncated = all.contains(where: \.isLogTruncated)
         for count: WritableKeyPath<BuildCounts, UInt32> in [\.built, \.failed, \.repoHits, \.stepHits, \.contentHits] {
             total.counts[keyPath: count] = sum { $0.counts[keyPath: count] }
@@ -61,4 +62,8 @@ package struct BuildGroup: Sendable {
         }
         return distinct(tagged) { "-" + $0.id.prefix(6) }
     }
+}
+
+extension BuildSummary {
+    fileprivate var endedAt: Int64 { startedAt + Int64(milliseconds) }
 }
