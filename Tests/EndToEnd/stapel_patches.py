@@ -80,6 +80,16 @@ def test_new_files_and_modes_rebuild_the_stage_whose_script_treats_them(world):
     world.weft(app.project, 'build', app.repo, '--check-built-images', store=world.path('second'))
 
 
+def test_the_first_file_of_a_mapped_directory_gets_what_commands_set_there(world):
+    sources = {'tools/install': 'find /app/full -maxdepth 1 -type f -exec chmod 600 {} +', 'full/deep/a': '',
+               'keys/a': Link('/none'), 'docs/a': Link('/none')}
+    app = Patched(world, sources, shell={'install': 'sh /app/tools/install',
+                                         'setup': 'find /app/keys -type f -exec chmod 600 {} +'})
+    app.build()
+    for path, built in [('docs/a', PATCH), ('keys/a', ['setup']), ('full/b', ['install', 'setup'])]:
+        assert app.after({path: '2'}) == built, app.run
+
+
 def test_a_directory_that_commands_make_stays_when_git_drops_it(world):
     app = Patched(world, {'a': '', 'logs/.gitkeep': ''}, shell={'install': 'true', 'setup': 'mkdir -p /app/logs'})
     app.build()

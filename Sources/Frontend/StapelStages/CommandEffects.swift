@@ -108,6 +108,11 @@ package struct CommandEffects {
         for case let other? in [place.directory, inner] where !other.isEmpty {
             conflicts.add([probe(other)], for: path)
         }
+        if files.isEmpty, !place.directory.isEmpty {
+            // The base may have files there. Among links alone, `find -type f` leaves no trace at all.
+            let isNamed = inner == nil && names.contains { $0.matches(Array(MappedTree.name(of: place.directory))) }
+            conflicts.add(isNamed ? [] : [.existed, .changed].map { PathProbe(place.directory, $0) }, for: path)
+        }
         if files.isEmpty || inner != nil {
             let cousin = Self.nearest(allFiles, to: (inner ?? place.directory) + [GoPath.slash])
             addAll(cousin.map { regularFiles(in: GoPath.parent(of: $0)) } ?? [], predicting: place.kind, for: path)
