@@ -26,7 +26,7 @@ final class RecordTap: Sendable {
     /// Of the secrets that `hide` got.
     var mask: SecretMask { SecretMask(values: secrets.withLock { Array($0) }) }
 
-    var current: BuildRecorder? { state.withLock { $0.recorder } }
+    private var current: BuildRecorder? { state.withLock { $0.recorder } }
 
     /// Notes each event, and then reports it.
     func passing(to report: @escaping @Sendable (BuildEvent) -> Void) -> @Sendable (BuildEvent) -> Void {

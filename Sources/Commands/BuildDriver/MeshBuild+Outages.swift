@@ -56,16 +56,17 @@ extension MeshBuild {
     /// Reports each outage that begins during the build, until the task is cancelled. A build that needs nodes
     /// stops when they reject its certificate: waiting would not help.
     func reportOutages() async {
+        let buildsAlone = environment.obstacle == nil && workHere != .never
         var reported = nodes.outage?.summary
         while (try? await Task.sleep(for: Self.outageInterval * slowdown)) != nil {
             let outage = nodes.outage
             defer { reported = outage?.summary }
             guard let outage, outage.summary != reported else { continue }
-            if case .rejected = outage, environment.obstacle != nil || workHere == .never {
+            if case .rejected = outage, !buildsAlone {
                 return environment.signals.stop(because: outage.summary + outage.details)
             }
             let waiting = workerWait?.description ?? "waiting for a node"
-            warn(of: outage, environment.obstacle == nil && workHere != .never ? "building locally" : waiting)
+            warn(of: outage, buildsAlone ? "building locally" : waiting)
         }
     }
 

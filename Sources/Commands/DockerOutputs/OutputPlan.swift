@@ -93,15 +93,15 @@ package struct OutputPlan: Sendable {
 
     package var files: [String] { request.outputs.flatMap(\.files) }
 
-    /// The repository of the first name.
-    package var repository: RepositoryName? {
-        (request.tags + request.outputs.flatMap(\.image.names)).first?.repository
-    }
+    private var names: [ImageReference] { request.tags + request.outputs.flatMap(\.image.names) }
 
     /// The names of its images, each once.
-    package var tags: [String] { Set((request.tags + request.outputs.flatMap(\.image.names)).map(\.normal)).sorted() }
+    package var tags: [String] { Set(names.map(\.normal)).sorted() }
 
-    /// Its last path element, for logs.
+    /// The repository of the first name.
+    package var repository: RepositoryName? { names.first?.repository }
+
+    /// The last path element of `repository`, for logs.
     package var displayName: String? { repository?.path.split(separator: "/").last.map(String.init) }
 
     /// The name of the progress vertex.

@@ -20,8 +20,10 @@ package struct BuildGroup: Sendable {
         }
     }
 
+    package var groupID: String { builds[0].summary.groupID }
+
     /// A single build keeps its own.
-    package var id: String { builds.count == 1 ? builds[0].summary.id : builds[0].summary.groupID }
+    package var id: String { builds.count == 1 ? builds[0].summary.id : groupID }
 
     /// Of all builds together; the IDs are those of the first.
     package var summary: BuildSummary {
@@ -31,7 +33,7 @@ package struct BuildGroup: Sendable {
         func sum(_ count: (BuildSummary) -> UInt32) -> UInt32 {
             UInt32(clamping: all.reduce(0) { $0 + Int(count($1)) })
         }
-        var outcome = Self.outcomes.first { all.map(\.outcome).contains($0) } ?? .lost
+        var outcome = Self.outcomes.first(where: Set(all.map(\.outcome)).contains) ?? .lost
         // A target fails when one that it links to is cancelled.
         if outcome == .failed, all.contains(where: { !$0.cancelledBy.isEmpty }) { outcome = .cancelled }
         let causes = zip(names, all).filter { $1.outcome == outcome && !$1.error.isEmpty }

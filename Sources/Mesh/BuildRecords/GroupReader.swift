@@ -17,7 +17,7 @@ package struct GroupReader: Sendable {
         guard filter.isRunning else { return groups }
         // Nodes have left out the targets that have ended.
         return try await mapBounded(groups, atOnce: RecordReader.callsMax) { group in
-            group.summary.origin == nil ? group : try await find(group.summary.groupID)
+            group.builds[0].summary.origin == nil ? group : try await find(group.groupID)
         }
     }
 
@@ -25,7 +25,7 @@ package struct GroupReader: Sendable {
     package func find(_ name: String) async throws -> BuildGroup {
         try await RecordReader.single(name) { filter in
             try await list(filter).flatMap { group in
-                group.summary.groupID.hasPrefix(filter.idPrefix)
+                group.groupID.hasPrefix(filter.idPrefix)
                     ? [group] : group.builds.map { BuildGroup(builds: [$0]) }
             }
         }
@@ -67,7 +67,7 @@ package struct GroupReader: Sendable {
                     try output.withLock { _ in try take(named) }
                 }
             }
-            group = try await find(group.summary.groupID)
+            group = try await find(group.groupID)
         }
     }
 

@@ -56,8 +56,8 @@ package struct MeshQueries: Sendable {
         filter.isRunning = true
         async let running = { [filter] in try await reader.list(filter) }()
         let newest = try await reader.list(BuildFilter(limit: limit))
-        let known = Set(newest.map(\.summary.groupID))
-        return (newest + (try await running).filter { !known.contains($0.summary.groupID) }).map { BuildRow($0) }
+        let known = Set(newest.map(\.groupID))
+        return (newest + (try await running).filter { !known.contains($0.groupID) }).map { BuildRow($0) }
     }
 
     /// - Parameter node: nil asks all.

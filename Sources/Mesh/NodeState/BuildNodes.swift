@@ -42,7 +42,6 @@ package final class BuildNodes: Sendable {
     /// Also drops the workers, which may refer back to this object.
     package func end() {
         mesh.unsubscribe(self)
-        if !groups.isEmpty { note(Scheduler.Demand()) }
         state.withLock { $0 = State() }
         sender.finish()
     }

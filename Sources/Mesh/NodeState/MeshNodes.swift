@@ -188,8 +188,8 @@ package final class MeshNodes: Sendable {
             state.withLock { if $0.nodes[node.name]?.isPresent == true { $0.demand.note(slots, from: node.name) } }
         }
         let groups = state.withLock { state in
-            let slots = state.builds.flatMap { build in build.groups.prefix(1).map { ($0, build.running) } }
             guard state.nodes[node.name]?.hasSlots == true else { return [BuildDemand]() }
+            let slots = state.builds.flatMap { build in build.groups.prefix(1).map { ($0, build.running) } }
             return state.groups.reports(to: node.name, of: Dictionary(slots, uniquingKeysWith: +))
         }
         for report in groups {
