@@ -162,8 +162,8 @@ let modules: [Target] = [
     module(
         "PeerConnections", in: .mesh,
         uses: [
-            "Digests", "Gossip", "HTTPMessages", "MeshProtocol", "NodeState", "PKI", "RPC", "Registry", "Settings",
-            "TLS", "Tasks", "Transport", .httpTypes, .logging, .system,
+            "CommandSupport", "Digests", "Gossip", "HTTPMessages", "MeshProtocol", "NodeState", "PKI", "RPC",
+            "Registry", "Settings", "TLS", "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
     module(
         "BlobExchange", in: .mesh,
@@ -216,11 +216,17 @@ let modules: [Target] = [
             "NodeState", "PKI", "PeerConnections", "Settings", "Transport", .logging, .system,
         ]),
     module(
+        "OIDC", in: .mesh,
+        uses: [
+            "CommandSupport", "Digests", "GoCompat", "HTTPClient", "Kubernetes", "PKI", "Settings", "TLS", "Tasks",
+            .httpTypes, .logging, .system,
+        ]),
+    module(
         "Enrollment", in: .mesh,
         uses: [
             "CommandSupport", "Digests", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Linux", "MeshAccess",
-            "MeshAdmin", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Settings", "TLS", "Transport",
-            .httpTypes, .logging, .system,
+            "MeshAdmin", "MeshProtocol", "NodeState", "OIDC", "PKI", "PeerConnections", "Settings", "TLS", "Tasks",
+            "Transport", .httpTypes, .logging, .system,
         ]),
     module(
         "NodeDaemon", in: .mesh,
@@ -261,7 +267,9 @@ let modules: [Target] = [
             "Digests", "GoCompat", "HTTPClient", "Images", "Linux", "Projects", "Publishing", "Registry",
             "RemoteCaching", "Solver", "Stages", "Tasks", .httpTypes, .system,
         ]),
-    module("CIEnvironment", in: .commands, uses: ["CommandSupport", "Linux", "Registry", .system]),
+    module(
+        "CIEnvironment", in: .commands,
+        uses: ["CommandSupport", "Enrollment", "HTTPClient", "Linux", "PKI", "Registry", "Settings", .system]),
     module(
         "HelmValues", in: .commands,
         uses: [

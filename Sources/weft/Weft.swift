@@ -56,6 +56,7 @@ struct Weft: AsyncParsableCommand {
             let operands = DigestOperands(read.arguments)
             var command = operands.completed(try parseAsRoot(operands.arguments))
             try RootlessStart.prepare(command)
+            try await JobLogin.prepare(command)
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {

@@ -6,6 +6,7 @@ import Fetching
 import MeshAccess
 import MeshProtocol
 import NodeState
+import PKI
 import PeerConnections
 import Projects
 import RPC
@@ -86,6 +87,7 @@ struct BuildRecording {
         var summary = mesh.summary
         (summary.project, summary.commit, summary.repo) = (project, commit, environment.flags.repo)
         summary.startedAt = Clock.milliseconds()
+        if let job = mesh.client.own.subject.job { (summary.job, summary.branch) = (job.link, job.branch) }
         environment.attribution?.describe(&summary)
         self.mesh = mesh
         hasKeepers = !mesh.nodes.recordKeepers.isEmpty

@@ -4,6 +4,7 @@ import BuildDriver
 import DockerFlags
 import DockerOutputs
 import MeshProtocol
+import PKI
 import Synchronization
 
 final class BuildLabel: Sendable {
@@ -26,6 +27,9 @@ final class BuildLabel: Sendable {
             var origin = origin
             (origin.source, summary.commit) = facts?.finished.revision ?? ("", "")
             summary.setOrigin(origin)
+            if !rights.peer.isEmpty {
+                (summary.job, summary.branch) = (rights.job?.link ?? "", rights.job?.branch ?? "")
+            }
             self.fields.withLock { [id = summary.id] in $0["record"] = id }
         }
     }

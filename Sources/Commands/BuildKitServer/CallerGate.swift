@@ -41,9 +41,11 @@ struct CallerGate: Sendable {
                 "this server builds with the class `\(buildClass)`, which the certificate of \(peer.name) lacks: use a "
                     + "server of your own class")
         }
+        // A client that has got a job's name from the CA is still another caller.
+        let kind = peer.subject.job == nil ? peer.role.rawValue : "job"
         return CallerRights(
-            name: "\(peer.role.rawValue)/\(peer.name)", isConfined: true, fetches: .hosts(options.fetchHosts),
-            peer: peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name)
+            name: "\(kind)/\(peer.name)", isConfined: true, fetches: .hosts(options.fetchHosts),
+            peer: peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name, job: peer.subject.job)
     }
 
     func revocation(of certificate: [UInt8]) -> GRPCStatus? {

@@ -11,6 +11,7 @@ import Dockerfiles
 import Git
 import GoCompat
 import Images
+import PKI
 import RemoteCaching
 import Reports
 import Stages
@@ -24,6 +25,7 @@ struct CallerRights: Sendable {
     let fetches: FetchPolicy
     /// As `BuildOrigin.caller`.
     var peer = ""
+    var job: CertifiedJob?
 }
 
 final class SessionCaller: BuildCaller, OutputClient {

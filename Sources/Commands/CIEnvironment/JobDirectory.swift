@@ -6,7 +6,7 @@ package import Registry
 package import SystemPackage
 
 package struct JobDirectory {
-    private let path: FilePath
+    let path: FilePath
 
     private static let prefix = "weft-ci-env-"
     /// Longer than a job may run on GitHub, five days.

@@ -54,6 +54,7 @@ package struct Doctor: Sendable {
         let privileges = StepChecks.privileges()
         guard settings == nil, privileges.status == .failed,
             (try? SettingsFile.client(option: nil, environment: environment)) != nil
+                || SettingsFile.needsLogin(option: nil, environment: environment)
         else { return nil }
         return .warning(
             privileges.name, "\(privileges.detail): all steps run on the mesh",

@@ -31,6 +31,9 @@ package struct BuildRow: Encodable {
     /// The one that is furthest.
     package let bestReplica: String?
     package let stages: [StageRow]?
+    /// Of a CI job that has logged in.
+    package let job: String?
+    package let branch: String?
     /// Only builds of a server have the following.
     package let caller: String?
     package let group: String?
@@ -56,6 +59,7 @@ package struct BuildRow: Encodable {
         (activeStages, queuedStages) = isRunning ? (Int(summary.activeStages), Int(summary.queuedStages)) : (0, 0)
         bestReplica = build.replicas.first?.name
         self.stages = stages?.map(StageRow.init)
+        (job, branch) = (cleanOrNil(summary.job), cleanOrNil(summary.branch))
         let origin = summary.origin
         (caller, group) = (cleanOrNil(identity(origin?.caller ?? "")), origin == nil ? nil : summary.groupID)
         (targets, tags) = (origin.map { [clean($0.target)] }, origin?.tags.map(clean))

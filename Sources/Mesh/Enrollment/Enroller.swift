@@ -34,6 +34,12 @@ struct Enroller: Sendable {
             rule.returning = previous?.name
             let subject = try rule.subject(
                 grant, name: wanted.subject.name, isFixed: request.isNameFixed, host: address)
+            if grant.name == nil, subject.name != previous?.name,
+                settings.login?.rules(naming: subject.name).isEmpty == false
+            {
+                throw JoinRejection(
+                    .name, "names like `\(subject.name)` are for jobs that log in: pass another with --name")
+            }
             let old = subject.name == previous?.name ? previous : nil
             let seconds = grant.certificateDays.map { Int64(Int16(clamping: $0)) * MeshAuthority.day }
             let issued = try authority.issue(
@@ -105,8 +111,7 @@ struct Enroller: Sendable {
         let hosts = rows.filter { $0.state.isPresent || grant.isPool && $0.card.isVoter }.compactMap { row in
             Endpoint(row.card.peerAddress).map { ($0.host, row.name.text) }
         }
-        let rights = (settings.registry.push + settings.registry.pull).flatMap(\.who)
-        let reserved = (settings.administrators + (settings.tls?.renews ?? []) + rights).compactMap {
+        let reserved = settings.principals.compactMap {
             switch $0 {
             case .client(let name), .node(let name): name
             case .user, .ofClass, .anyone: String?.none

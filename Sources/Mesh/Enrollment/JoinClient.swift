@@ -1,10 +1,6 @@
 // The joining host's side: it verifies the node against the token's fingerprint, and only then shows the token.
 import CommandSupport
 import Digests
-import FoundationEssentials
-import HTTPMessages
-import HTTPTypes
-import Logging
 package import NodeState
 package import PKI
 import PeerConnections
@@ -27,10 +23,6 @@ package struct JoinClient {
         package let ledgerKeyPEM: String?
         package let response: EnrollResponse
     }
-
-    private static let timeout = Duration.seconds(15)
-    /// Characters of a node's error that are shown.
-    private static let shownMax = 500
 
     private let node: PeerAddress
     private let token: JoinToken
@@ -95,29 +87,9 @@ package struct JoinClient {
     private static func post<Value: Decodable>(
         _ message: some Encodable, to node: PeerAddress, _ path: String, trusting authority: AuthorityCertificate?
     ) async throws -> Value {
-        var tls = TLSSettings(
-            side: .client, protocols: [TLSSettings.joinProtocol], identity: nil,
-            authorities: Array((authority?.pem ?? "").utf8))
-        tls.verifiesServer = authority != nil
-        var logger = Logger(label: "join")
-        logger.logLevel = .error
         do {
-            let connection = try await PeerConnection.connect(
-                to: node.host, port: node.port, tls: PeerTLS(context: try TLSContext(tls), name: node.tlsName),
-                deadline: timeout, logger: logger)
-            defer { connection.close() }
-            let (head, body) = try await connection.exchange(
-                .peer(.post, path), body: Body(Array(try JSONEncoder().encode(message))), deadline: timeout)
-            let bytes = try await body.bytes(atMost: JoinPath.responseBytesMax)
-            guard head.status == .ok else {
-                let text = String(decoding: bytes.filter { (0x20...0x7E).contains($0) }.prefix(shownMax), as: UTF8.self)
-                if head.status != .forbidden { throw TransientError("cannot join \(node): \(text)") }
-                throw UsageError("cannot join \(node): \(text)")
-            }
-            guard let value = try? JSONDecoder().decode(Value.self, from: Data(bytes)) else {
-                throw UsageError("cannot join \(node): its response is malformed")
-            }
-            return value
+            return try await JoinTransport.post(
+                message, to: node, named: node.tlsName, path, trusting: authority, failure: "cannot join \(node)")
         } catch let failure as TransportFailure {
             throw TransientError("cannot join \(node): \(explanation(failure))")
         }

@@ -6,6 +6,9 @@ enum JoinPath {
     static let authority = "/weft/join/authority"
     static let probe = "/weft/join/probe"
     static let enroll = "/weft/join/enroll"
+    /// Like `authority`, but only nodes with `login` have it.
+    static let loginAuthority = "/weft/login/authority"
+    static let login = "/weft/login"
     static let requestBytesMax = 64 << 10
     static let responseBytesMax = 1 << 20
 }
@@ -77,7 +80,7 @@ package struct EnrollResponse: Codable, Sendable {
 }
 
 extension TLSSettings {
-    /// For a node's peers listener: hosts without a certificate may connect, for joining only.
+    /// For a node's peers listener: hosts without a certificate may connect, only to join or log in.
     package func acceptingTokens(_ accepts: Bool) -> Self {
         guard accepts else { return self }
         var settings = self

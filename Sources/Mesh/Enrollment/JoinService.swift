@@ -1,6 +1,5 @@
 // What the first node answers to hosts without a certificate: its CA certificate, and certificates for join tokens.
 import CommandSupport
-import FoundationEssentials
 import Gossip
 package import HTTPMessages
 import HTTPTypes
@@ -14,6 +13,9 @@ package import Settings
 package import Transport
 
 package struct JoinService: HTTPService {
+    /// Jobs recognize a first node without `login` by this text.
+    static let unknownPathText = "a client certificate is required"
+
     private let peers: any HTTPService
     private let enroller: Enroller
     private let refusals: Refusals
@@ -34,10 +36,11 @@ package struct JoinService: HTTPService {
         guard request.caller.certificate == nil else { return await peers.answer(request) }
         do {
             switch (request.head.method, String(request.path)) {
-            case (.post, JoinPath.authority): return try authority(await Self.body(of: request), request.caller)
-            case (.post, JoinPath.probe): return try await probe(Self.body(of: request))
-            case (.post, JoinPath.enroll): return try await enroll(Self.body(of: request), request.caller)
-            default: throw JoinRejection(.certificateMissing, "a client certificate is required")
+            case (.post, JoinPath.authority):
+                return try authority(await JoinTransport.body(of: request), request.caller)
+            case (.post, JoinPath.probe): return try await probe(JoinTransport.body(of: request))
+            case (.post, JoinPath.enroll): return try await enroll(JoinTransport.body(of: request), request.caller)
+            default: throw JoinRejection(.certificateMissing, Self.unknownPathText)
             }
         } catch let rejection as JoinRejection {
             refusals.note(rejection.reason, of: request.caller.address, rejection.description)
@@ -50,7 +53,7 @@ package struct JoinService: HTTPService {
 
     private func authority(_ query: AuthorityQuery, _ caller: Caller) throws -> ServedResponse {
         try requireOwn(query.fingerprint)
-        return try Self.json(
+        return try JoinTransport.json(
             AuthorityResponse(authority: enroller.authority.certificate.pem, caller: caller.host, probes: true))
     }
 
@@ -67,7 +70,7 @@ package struct JoinService: HTTPService {
             throw JoinRejection(.role, "a client has no port to connect to")
         }
         let isVoter = enroller.view.rows.contains { $0.name.text == enroller.settings.name && $0.card.isVoter }
-        return try Self.json(await PortProbe.answer(request, isVoter: isVoter))
+        return try JoinTransport.json(await PortProbe.answer(request, isVoter: isVoter))
     }
 
     private func enroll(_ request: EnrollRequest, _ caller: Caller) async throws -> ServedResponse {
@@ -80,22 +83,11 @@ package struct JoinService: HTTPService {
                 "peer": "\(peer.name)", "role": "\(token.role.rawValue)", "class": "\(record.grant.buildClass)",
                 "token": "\(record.id)", "from": "\(caller.host)", "serial": "\(peer.serial)",
             ])
-        return try Self.json(response)
+        return try JoinTransport.json(response)
     }
 
     private func requireOwn(_ fingerprint: String) throws(JoinRejection) {
         guard fingerprint != enroller.authority.certificate.fingerprint else { return }
         throw JoinRejection(.tokenForeign, "the join token is of another mesh: check the address and the token")
-    }
-
-    private static func body<Value: Decodable>(of request: ServedRequest) async throws(JoinRejection) -> Value {
-        guard let bytes = try? await request.body.bytes(atMost: JoinPath.requestBytesMax),
-            let value = try? JSONDecoder().decode(Value.self, from: Data(bytes))
-        else { throw JoinRejection(.body, "the join request is malformed, or over \(JoinPath.requestBytesMax) bytes") }
-        return value
-    }
-
-    private static func json(_ value: some Encodable) throws -> ServedResponse {
-        ServedResponse(HTTPResponse(status: .ok), body: .bytes(Array(try JSONEncoder().encode(value))))
     }
 }

@@ -58,6 +58,9 @@ package struct MeshFiles {
                     + (read.peer.classes.isEmpty ? "none" : read.peer.classes.joined(separator: ", ")))
         }
         guard read.peer.validity(at: Clock.seconds) != .expired else {
+            guard !settings.isFromEnvironment else {
+                throw UsageError("the certificate of \(read.peer.name) has expired; " + MeshIdentity.advice(read.peer))
+            }
             throw UsageError(
                 "\(certificate) has expired: run `weft ca renew \(read.peer.name)` on the host with the CA key")
         }

@@ -10,6 +10,9 @@ package struct MeshIdentity: Codable {
     private static let prefix = "weft-identity-1."
     /// Names a file with the text, which is read at each use.
     private static let fileVariable = "WEFT_MESH_IDENTITY_FILE"
+    /// The fingerprint of a mesh's CA. A job that has it, and no identity, logs in with its OIDC token.
+    package static let authorityVariable = "WEFT_MESH_CA"
+    private static let adopted = Mutex<ClientSettings.Identity?>(nil)
     private static let bytesMax = 32 << 10
     /// By the variable's text. The handles keep the memory files open that the paths name.
     private static let loaded = Mutex<[String: (identity: ClientSettings.Identity, files: [Handle])]>([:])
@@ -27,17 +30,31 @@ package struct MeshIdentity: Codable {
     package func text() throws -> String { Self.prefix + (try JSONEncoder().encode(self).base64EncodedString()) }
 
     static func advice(_ client: CertifiedPeer) -> String {
-        "replace $\(ClientSettings.Identity.variable): run `weft mesh token create client --name \(client.name)"
+        guard client.subject.job == nil else {
+            return "a job that runs longer needs a higher `lifetime` in its login rule"
+        }
+        return "replace $\(ClientSettings.Identity.variable): run `weft mesh token create client --name \(client.name)"
             // A CA that was restored from a backup may not know the name.
             + (client.classes.count == 1 ? " --class \(client.classes[0])" : "")
             + "` on the first node, then `weft mesh join --print-identity`"
     }
 
-    /// Nil without either variable. The key stays in memory: the paths are those of this process's descriptors.
+    /// Makes this the identity of the process, unless a variable has one. Child processes do not get it.
+    package func adopt() throws {
+        let identity = try Self.load(try text())
+        Self.adopted.withLock { $0 = identity }
+    }
+
+    static func needsLogin(_ environment: [String: String]) -> Bool {
+        func has(_ name: String) -> Bool { environment[name]?.contains { !$0.isWhitespace } == true }
+        return has(authorityVariable) && !has(ClientSettings.Identity.variable) && !has(fileVariable)
+    }
+
+    /// Nil without either variable and without a login. The key stays in memory: the paths are those of this process's descriptors.
     static func load(from environment: [String: String]) throws -> ClientSettings.Identity? {
         let text = (environment[ClientSettings.Identity.variable] ?? "").filter { !$0.isWhitespace }
         if !text.isEmpty { return try load(text) }
-        guard let path = environment[fileVariable], !path.isEmpty else { return nil }
+        guard let path = environment[fileVariable], !path.isEmpty else { return adopted.withLock { $0 } }
         do { return try load(SettingsFile.text(path).filter { !$0.isWhitespace }) } catch {
             let reason = "\(error)".replacing("$" + ClientSettings.Identity.variable, with: "its content")
             throw UsageError("$\(fileVariable) names \(path): \(reason)")

@@ -39,6 +39,16 @@ package enum SettingsFile {
         return settings
     }
 
+    /// Whether `client` needs the identity of an OIDC login. A named config with a certificate of its own does not.
+    package static func needsLogin(option: String?, environment: [String: String]) -> Bool {
+        guard MeshIdentity.needsLogin(environment) else { return false }
+        switch ClientSettingsPlace(option: option, environment: environment) {
+        case .refused: return false
+        case .named(let path): return (try? readClient(path)) == nil
+        case .usual, .nowhere: return true
+        }
+    }
+
     private static func findClient(
         _ option: String?, _ environment: [String: String], _ ofHost: String, _ unfit: (String) -> Void
     ) throws -> ClientSettings? {

@@ -1,7 +1,6 @@
-// What the node with `tls.enrollment` does beyond the others: it accepts join tokens, adds voters and forgets workers.
+// What the node with `tls.enrollment` does beyond the others: it adds voters and forgets workers.
 import Enrollment
 import Gossip
-import HTTPMessages
 import MeshProtocol
 import NodeState
 import PeerConnections
@@ -12,12 +11,6 @@ import SystemPackage
 
 extension NodeProcess {
     private var enrollment: EnrollmentDirectory? { settings.tls?.enrollment.map { EnrollmentDirectory(FilePath($0)) } }
-
-    func acceptingTokens(_ service: any HTTPService) throws -> any HTTPService {
-        guard let enrollment else { return service }
-        return try JoinService(
-            before: service, enrollment, settings, view, denied: trust.denied, refusals: refusals, logger: logger)
-    }
 
     /// The changes are an administrator's: `administrators` has to list this node, here and on the other voters.
     func runEnrollment() async {

@@ -4,6 +4,7 @@ import BlobStore
 import BuildRecords
 import Claims
 import CommandSupport
+import Enrollment
 import Executor
 import FoundationEssentials
 import Gossip
@@ -47,6 +48,12 @@ extension NodeProcess {
                 ])
             gossip.member.tell(.join(peers.join.map(\.description)))
             for listener in listeners.all { group.addTask { await listener.run() } }
+            group.addTask {
+                await trust.enforce {
+                    listeners.peers.close { trust.denied.refusal(of: $0) != nil }
+                    host.lasting.endDenied()
+                }
+            }
             group.addTask { await links.run() }
             group.addTask { await links.closeIdle() }
             group.addTask { await gossip.run(refreshing: view) }
@@ -96,12 +103,8 @@ extension NodeProcess {
             registry: ownRegistry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
         let peerListener = try await Listener.bind(
             address: peers.listen.host, port: peers.listen.port, tls: trust.server,
-            service: try acceptingTokens(service),
+            service: try TokenServices.add(to: service, settings, view, trust.denied, refusals, logger),
             limits: .peers, refusals: refusals, logger: logger)
-        trust.denied.hear { [trust, host] in
-            peerListener.close { trust.denied.refusal(of: $0) != nil }
-            host.lasting.endDenied()
-        }
         let registryListener = try await ownRegistry.listen(settings.registry, logger: logger)
         let lockListener = try await locks?.listen(logger)
         var listeners = Listeners(peers: peerListener, registry: registryListener, locks: lockListener)

@@ -27,6 +27,13 @@ struct NodeTrust {
     let key: NodeKey
     private let authority: AuthorityCertificate
     private let acceptsTokens: Bool
+    private static let expiryInterval = Duration.seconds(10)
+
+    /// Calls `disconnect` at each revocation, and every few seconds for the logins that have expired.
+    func enforce(_ disconnect: @escaping @Sendable () -> Void) async {
+        denied.hear(disconnect)
+        repeat { disconnect() } while (try? await Task.sleep(for: Self.expiryInterval)) != nil
+    }
 
     init(_ settings: NodeSettings, _ tls: TLSFiles, _ logger: Logger) throws {
         let files = MeshFiles(tls)
@@ -37,7 +44,7 @@ struct NodeTrust {
         var certificates = try CertificateRenewal(tls, denied, logger)
         if let path = tls.enrollment { EnrollmentDirectory(FilePath(path)).follow(&certificates, logger) }
         self.certificates = certificates
-        acceptsTokens = tls.enrollment != nil
+        acceptsTokens = tls.enrollment != nil || settings.login != nil
         try certificates.settle()
         let read = try files.read(ofNode: settings.name)
         server = try CurrentTLSContext(read.settings(.server).acceptingTokens(acceptsTokens))

@@ -1,4 +1,5 @@
 // Who is denied: as this host's own file says, and as the lists that the mesh's authority signed, whoever brought them.
+import CommandSupport
 package import Logging
 import NodeState
 package import PKI
@@ -108,6 +109,9 @@ package final class DeniedPeers: DeniedNodes {
     /// Why a certificate (DER) is refused; nil when it is not.
     package func refusal(of certificate: [UInt8]) -> String? {
         guard let peer = try? CertifiedPeer(der: certificate) else { return "not a mesh certificate" }
+        if peer.subject.job != nil, peer.validity(at: Clock.seconds) == .expired {
+            return "the login of \(peer.name) expired at \(Clock.text(peer.notAfter)): raise `lifetime` in its rule"
+        }
         return current.isDenied(peer).map { "\(peer.name) is revoked: \($0)" }
     }
 }

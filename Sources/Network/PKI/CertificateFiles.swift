@@ -37,6 +37,14 @@ package enum CertificateFiles {
         return text
     }
 
+    /// The certificates of a PEM file, without its keys.
+    package static func certificates(in path: FilePath) throws(AuthorityError) -> String {
+        let text = try read(path)
+        let documents = ((try? PEMDocument.all(in: text)) ?? []).filter { $0.label == Certificate.pemLabel }
+        guard !documents.isEmpty else { throw .unreadable(what: path.string, why: "it has no PEM certificate") }
+        return documents.map(\.text).joined()
+    }
+
     package static func exists(_ path: FilePath) -> Bool { unsafe access(path.string, F_OK) == 0 }
 
     /// The folder and those above it; the folder itself for its owner only when it is new.

@@ -1,4 +1,4 @@
-// Whom a certificate speaks for: name, role, classes and addresses.
+// The subject of a certificate: name, role, classes and addresses.
 
 package enum PeerRole: String, Hashable, Sendable, CaseIterable { case node, client }
 
@@ -12,6 +12,8 @@ package struct CertificateSubject: Hashable, Sendable {
     package let classes: [String]
     /// In order, each once. A node's own name is among them where it can be a DNS name.
     package let addresses: [HostAddress]
+    /// Set after an OIDC login. Such a certificate is never renewed, and its connections end when it expires.
+    package var job: CertifiedJob?
 
     package init(
         name: String, role: PeerRole, classes: [String] = [], addresses: [HostAddress] = []

@@ -156,6 +156,10 @@ import Digests
     }
 
     func isValid(_ signature: [UInt8], of message: [UInt8]) -> Bool {
+        unsafe isValid(signature, of: message, digest: digest)
+    }
+
+    func isValid(_ signature: [UInt8], of message: [UInt8], digest: OpaquePointer?) -> Bool {
         defer { LibCrypto.clearErrors() }
         guard let context = unsafe EVP_MD_CTX_new() else { return false }
         defer { unsafe EVP_MD_CTX_free(context) }

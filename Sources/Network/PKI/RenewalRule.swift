@@ -26,6 +26,7 @@ package enum RenewalRule {
         case .expired: return .refuse("the certificate of `\(peer.name)` has expired; issue one with `weft ca renew`")
         case .notYet: return .refuse("the certificate of `\(peer.name)` is not yet valid; check the clocks")
         }
+        guard peer.subject.job == nil else { return .refuse("`\(peer.name)` is a CI job, which has to log in again") }
         guard peer.role == .node || isListed else {
             return .refuse("the client `\(peer.name)` is not in `tls.renews` on the node with the CA key")
         }

@@ -1,4 +1,4 @@
-// A subject as alternative names of a certificate, and back: strict, because rights hang on them.
+// A subject as alternative names of a certificate, and back: strict, because permissions depend on them.
 
 /// `weft:node/NAME` or `weft:client/NAME` exactly once, `weft:class/CLASS` per class, DNS names, IP addresses.
 enum SubjectNames {
@@ -7,7 +7,7 @@ enum SubjectNames {
     static func names(of subject: CertificateSubject) -> [AlternativeName] {
         let identity = AlternativeName.uri("\(scheme)\(subject.role.rawValue)/\(subject.name)")
         let classes = subject.classes.map { AlternativeName.uri("\(scheme)class/\($0)") }
-        return [identity] + classes + names(of: subject.addresses)
+        return [identity] + classes + names(of: subject.addresses) + (subject.job.map { [.uri($0.uri)] } ?? [])
     }
 
     static func names(of addresses: [HostAddress]) -> [AlternativeName] {
@@ -32,7 +32,9 @@ enum SubjectNames {
         guard name == common else {
             throw .unfit(what: what, why: "its identity is `\(name)` but its subject is `\(common)`")
         }
-        return CertificateSubject(name: name, role: role, classes: parts.classes, addresses: parts.addresses)
+        var subject = CertificateSubject(name: name, role: role, classes: parts.classes, addresses: parts.addresses)
+        subject.job = parts.job
+        return subject
     }
 
     private struct SubjectParts {
@@ -40,6 +42,7 @@ enum SubjectNames {
         var identity: (PeerRole, String)?
         var classes: Set<String> = []
         var addresses: Set<HostAddress> = []
+        var job: CertifiedJob?
 
         mutating func take(_ name: AlternativeName) throws(AuthorityError) {
             switch name {
@@ -60,8 +63,9 @@ enum SubjectNames {
             guard addresses.insert(address).inserted else { throw unfit("it names `\(address)` twice") }
         }
 
-        /// URIs of other schemes say nothing here.
+        /// URIs of unknown schemes are skipped.
         private mutating func takeURI(_ text: String) throws(AuthorityError) {
+            job = job ?? CertifiedJob(uri: text)
             guard text.prefix(scheme.count).lowercased() == scheme else { return }
             let rest = text.dropFirst(scheme.count).split(
                 separator: "/", maxSplits: 1, omittingEmptySubsequences: false)

@@ -20,6 +20,8 @@ package final class Refusals: Sendable {
         case tokenExpired = "expired_token"
         /// A join token that pins another CA.
         case tokenForeign = "foreign_token"
+        /// An OIDC token that is invalid, or that no rule accepts.
+        case login = "login"
         /// A client asked for what only nodes may.
         case role = "role"
         /// Wrong credentials, or some that do not give the right.

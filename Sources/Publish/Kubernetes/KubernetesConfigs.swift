@@ -78,12 +78,8 @@ package struct KubernetesConfigs: Sendable {
 
     /// What Kubernetes gives every pod; nil outside of one.
     var pod: (Kubeconfig.Cluster, Kubeconfig.User)? {
-        guard let host = environment["KUBERNETES_SERVICE_HOST"], let port = environment["KUBERNETES_SERVICE_PORT"],
-            !host.isEmpty
-        else { return nil }
-        let server = "https://\(host.contains(":") ? "[\(host)]" : host):\(port)"
-        let folder = KubernetesAccess.serviceAccount
-        return (.init(server: server, authority: .file(folder + "ca.crt")), .init(tokenFile: folder + "token"))
+        guard let pod = PodAccount(environment) else { return nil }
+        return (.init(server: pod.server, authority: .file(pod.authorityFile)), .init(tokenFile: pod.tokenFile))
     }
 
     func podNamespace() throws -> String {

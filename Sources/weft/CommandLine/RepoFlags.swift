@@ -2,7 +2,7 @@
 import ArgumentParser
 import BuildDriver
 
-struct RepoFlags: ParsableArguments {
+struct RepoFlags: ParsableArguments, MeshOption {
     @Option(help: ArgumentHelp("Repo to publish stages to: a registry repository, or :local.", valueName: "repo"))
     var repo = ":local"
 

@@ -3,7 +3,7 @@ import ArgumentParser
 import BuildDriver
 import DockerFlags
 
-struct DockerHostFlags: ParsableArguments {
+struct DockerHostFlags: ParsableArguments, MeshOption {
     @Option(
         help: ArgumentHelp(
             "Client config of the mesh to build on (default: $WEFT_MESH, ~/.weft/mesh.yaml, or /etc/weft/mesh.yaml on "

@@ -23,6 +23,7 @@ struct MeshCommand: AsyncParsableCommand {
               weft mesh init               start a mesh on this host
               weft mesh join ADDRESS TOKEN   join it as a node or client
               weft mesh token create client  make another join token
+              weft mesh login --buildx     set up buildx in a CI job
               weft mesh status             nodes with their state, load and address
               weft mesh dashboard          nodes and builds in a browser
               weft mesh builds             running and past builds
@@ -39,14 +40,14 @@ struct MeshCommand: AsyncParsableCommand {
               weft mesh voter              list, add, remove or replace voters
             """,
         subcommands: [
-            MeshInitCommand.self, MeshJoinCommand.self, MeshTokenCommand.self,
+            MeshInitCommand.self, MeshJoinCommand.self, MeshLoginCommand.self, MeshTokenCommand.self,
             MeshStatusCommand.self, MeshMembersCommand.self, MeshAvailabilityCommand.self, MeshHomeCommand.self,
             MeshBuildsCommand.self, MeshLogsCommand.self, MeshCancelCommand.self, MeshDashboardCommand.self,
             MeshDrainCommand.self, MeshLedgerCommand.self, MeshVoterCommand.self,
         ], defaultSubcommand: MeshStatusCommand.self)
 }
 
-struct MeshFlags: ParsableArguments {
+struct MeshFlags: ParsableArguments, MeshOption {
     @Option(help: ArgumentHelp("Mesh client config.", valueName: "file"), completion: .file())
     var mesh: String?
 

@@ -46,7 +46,9 @@ extension BuildRow {
             builds.map { [["BUILD", "OUTCOME", "TARGET", "TIME", "BUILT", "CACHED", "TAGS"]] + $0.map(\.targetCells) }
             ?? [head] + (stages ?? []).map(\.cells)
         var facts: [String] = builds == nil ? (tags ?? []).map { "Tag: " + $0 } : []
-        if let repository { facts.append("Repository: " + repository) }
+        for case (let name, let value?) in [("Repository", repository), ("Branch", branch), ("Job", job)] {
+            facts.append("\(name): \(value)")
+        }
         return Self.table([self]) + (facts.isEmpty ? [] : [""] + facts) + [""] + TextTable.lines(rows) + failure
     }
 }

@@ -5,6 +5,7 @@ import { setText } from "./dom.js";
  * @typedef {{id: string, owner: string, class: string, project: string, commit: string, repo: string, started: string,
  *   milliseconds: number, outcome: string, error?: string, built: number, cached: number, failed: number,
  *   activeStages: number, queuedStages: number, logTruncated: boolean, bestReplica: string, caller?: string, group?: string,
+ *   job?: string, branch?: string,
  *   targets?: string[], tags?: string[], repository?: string, builds?: Build[], startMilliseconds?: number,
  *   needs?: string[]}} Build
  */

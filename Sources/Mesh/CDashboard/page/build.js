@@ -2,7 +2,7 @@
 /** @import { Build } from "./api.js" */
 import { getJSON, Poll, readStream } from "./api.js";
 import { Bake, targetOf } from "./bake.js";
-import { badge, buildLink, byID, row, setFacts, setText, update } from "./dom.js";
+import { badge, buildLink, byID, externalLink, row, setFacts, setText, update } from "./dom.js";
 import { counted, date, duration, stageCounts, stateOf, titleOf } from "./format.js";
 import { ImageGraph } from "./graph.js";
 import { LogView } from "./log.js";
@@ -33,6 +33,8 @@ function drawSummary(build, model) {
         Client: `${build.caller ?? build.owner} (${build.class})`,
         Server: build.caller && build.owner,
         Repository: build.repository,
+        Branch: build.branch,
+        Job: build.job && externalLink(build.job),
         Tags: build.builds ? "" : build.tags?.join(" "),
         Repo: build.targets ? "" : build.repo,
         Started: date(build.started),

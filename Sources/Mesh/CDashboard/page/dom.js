@@ -65,7 +65,7 @@ export function update(parent, wanted) {
 
 /**
  * Leaves out those without a value.
- * @type {(id: string, facts: Record<string, string | undefined>) => void}
+ * @type {(id: string, facts: Record<string, Node | string | undefined>) => void}
  */
 export function setFacts(id, facts) {
     update(
@@ -97,3 +97,10 @@ export function row(key, cells) {
 
 /** @type {(id: string) => HTMLElement} */
 export const buildLink = (id) => Object.assign(element("a", "", element("code", "", id.slice(0, 8))), { href: `#/builds/${id}` });
+
+/**
+ * A client wrote the text, so anything but an HTTPS URL stays text.
+ * @type {(text: string) => Node | string}
+ */
+export const externalLink = (text) =>
+    text.startsWith("https://") ? Object.assign(element("a", "", text), { href: text, rel: "noreferrer" }) : text;

@@ -77,8 +77,8 @@ function buildRow(build) {
 function drawBuilds(builds, filter) {
     const words = filter.toLowerCase().split(" ");
     const shown = builds.filter((build) => {
-        const { id, project, commit, owner, caller, repository, targets, tags } = build;
-        const text = [id, stateOf(build), project, commit, owner, build.class, caller, repository, targets, tags]
+        const { id, project, commit, owner, caller, repository, targets, tags, branch, job } = build;
+        const text = [id, stateOf(build), project, commit, owner, build.class, caller, repository, targets, tags, branch, job]
             .join(" ")
             .toLowerCase();
         return words.every((word) => text.includes(word));

@@ -36,6 +36,9 @@ package struct BuildSummary: Hashable, Sendable {
     /// At this moment: stages that run or are being published, and those that are ready and have no slot.
     package var activeStages: UInt32 = 0
     package var queuedStages: UInt32 = 0
+    /// As `CertifiedJob` has them; empty without an OIDC login. Older nodes drop them.
+    package var job = ""
+    package var branch = ""
     /// Nil unless a server built it. Older nodes drop it.
     package private(set) var origin: BuildOrigin?
     /// Equal for the targets of one bake, and hashed as `id` is. Without an origin it is `id`.
@@ -89,6 +92,7 @@ extension BuildSummary: Message {
         fields.count(14, activeStages)
         fields.count(15, queuedStages)
         fields.message(16, origin)
+        for (tag, text) in zip(17..., [job, branch]) { fields.text(tag, text.cut(toBytes: Self.textBytesMax)) }
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -106,6 +110,7 @@ extension BuildSummary: Message {
         counts = try fields.message(13, "counts")
         (activeStages, queuedStages) = (try fields.count(14, "active"), try fields.count(15, "queued"))
         if let origin: BuildOrigin = try fields.optionalMessage(16, "origin") { setOrigin(origin) }
+        (job, branch) = (try text(17, "job"), try text(18, "branch"))
     }
 }
 

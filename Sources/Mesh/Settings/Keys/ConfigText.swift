@@ -52,7 +52,8 @@ package struct ConfigText: Sendable {
         let elements = inner(key.path + "[]")
         if !elements.isEmpty {
             let lines = elements.enumerated().map { place, element in
-                comment(element.text, margin: "    ") + (place == 0 ? "  - " : "    ") + sample(of: element)
+                comment(element.text, margin: "    ") + (place == 0 ? "  - " : "    ")
+                    + sample(of: element).split(separator: "\n").joined(separator: "\n    ") + "\n"
             }
             return "\(key.name):\n" + lines.joined()
         }

@@ -192,6 +192,37 @@ extension KeyTable {
             "locks.listen", "10.0.0.1:55581",
             "Address to listen on: plain HTTP, no authentication. Default: disabled."),
 
+        DocumentedKey("login", "", "With `tls.authorityKey`: CI jobs log in here with OIDC tokens. Default: none may."),
+        DocumentedKey("login.issuers", "", "The issuers whose tokens are accepted."),
+        DocumentedKey("login.issuers[].kind", "gitlab", "One of github, gitlab, kubernetes."),
+        DocumentedKey(
+            "login.issuers[].url", "https://gitlab.example.com",
+            "The tokens' `iss`. Default: that of github.com, or of the cluster that this node runs in."),
+        DocumentedKey(
+            "login.issuers[].keysURL", "https://gitlab.example.com/oauth/discovery/keys",
+            "Its key set. Default: by OIDC discovery."),
+        DocumentedKey(
+            "login.issuers[].authority", "tls/issuer.pem", "CA of its HTTPS server. Default: the host's CAs."),
+        DocumentedKey(
+            "login.issuers[].tokenFile", "issuer-token",
+            "A bearer token for reading its keys; sent only to the host of `keysURL`, or else of `url`. Default: none."),
+        DocumentedKey("login.issuers[].anyOwner", "false", "Allow rules that name no owner, repository or namespace."),
+        DocumentedKey("login.issuers[].rules", "", "The first rule that matches a token applies."),
+        DocumentedKey(
+            "login.issuers[].rules[].claims", "{project_id: 42, ref_protected: true}",
+            "All must match. A list allows several values, and `*` is any text."),
+        DocumentedKey("login.issuers[].rules[].class", "default", "The class that the job gets."),
+        DocumentedKey("login.issuers[].rules[].name", "gitlab", "First part of the job's name. Default: `kind`."),
+        DocumentedKey(
+            "login.issuers[].rules[].lifetime", "2h",
+            "Of the certificate, up to 24h. Default: 2h on GitHub, otherwise that of the token, up to 6h."),
+        DocumentedKey("login.builders", "", "The servers that `weft mesh login --buildx` uses. Default: none."),
+        DocumentedKey("login.builders[].class", "default", "The class that the server builds with."),
+        DocumentedKey("login.builders[].address", "builder.example.com:7411", "Where jobs reach it."),
+        DocumentedKey(
+            "login.builders[].authority", "tls/builder-ca.pem",
+            "CA of its certificate. Default: the mesh's, and those of the job's host."),
+
         DocumentedKey("metrics", "", "Prometheus metrics at /metrics, and a health check at /health."),
         DocumentedKey("metrics.listen", "127.0.0.1:5070", "Address to listen on. Default: disabled."),
         DocumentedKey("dashboard", "", "The read-only web page of the mesh."),

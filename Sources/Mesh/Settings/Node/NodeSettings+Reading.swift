@@ -21,7 +21,7 @@ extension NodeSettings {
         }
         let capacity = try CapacitySettings(try root.inside("capacity"))
         let classes = try BuildClass.all(root, capacity: capacity)
-        return Self(
+        var settings = Self(
             name: name, zone: try root.name("zone") ?? "default",
             store: store, tls: tls, peers: peers,
             registry: try RegistrySettings(try root.inside("registry"), node: tls),
@@ -37,6 +37,8 @@ extension NodeSettings {
             records: try RecordSettings(try root.inside("records")),
             log: try LogSettings(try root.inside("log")),
             drainTimeout: try root.span("drainTimeout", in: drainRange) ?? .seconds(60))
+        settings.login = try LoginSettings(root, of: settings)
+        return settings
     }
 
     private static func locks(_ root: SectionReader, _ ledger: LedgerSettings?) throws(SettingsError) -> Endpoint? {

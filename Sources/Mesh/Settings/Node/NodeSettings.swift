@@ -32,6 +32,13 @@ package struct NodeSettings: Equatable, Sendable {
     package let records: RecordSettings
     package let log: LogSettings
     package let drainTimeout: Duration
+    /// Nil: this node accepts no OIDC tokens.
+    package internal(set) var login: LoginSettings?
+
+    /// All to whom this config gives a permission.
+    package var principals: [Principal] {
+        administrators + (tls?.renews ?? []) + (registry.push + registry.pull).flatMap(\.who)
+    }
 
     package func buildClass(_ name: String) -> BuildClass? { classes.first { $0.name == name } }
 }

@@ -32,12 +32,7 @@ package struct UploadRule: Equatable, Sendable {
         registry = try section.registry(try section.required("registry", section.value("registry")), "registry")
         classes = try section.names("classes")
         allowsPlainHTTP = try section.bool("plainHTTP") ?? false
-        if let unknown = classes?.first(where: { !known.contains($0) }) {
-            throw section.refuse(
-                "classes", section.value("classes") ?? section.node,
-                "names `\(unknown)`, which is not a class in this file.",
-                "Defined classes are \(known.joined(separator: ", ")).")
-        }
+        try section.requireClasses(classes ?? [], at: "classes", among: known)
         if let node = try section.folder("dockerConfig")?.node, classes == nil {
             throw section.refuse(
                 "dockerConfig", node, "requires `classes`.",

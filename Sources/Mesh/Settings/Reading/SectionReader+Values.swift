@@ -139,4 +139,18 @@ extension SectionReader {
         }
         return patterns
     }
+
+    /// The required key `class`.
+    func buildClass(among known: [String]) throws(SettingsError) -> String {
+        let name = try required("class", try name("class"))
+        try requireClasses([name], at: "class", among: known)
+        return name
+    }
+
+    func requireClasses(_ names: [String], at key: String, among known: [String]) throws(SettingsError) {
+        guard let unknown = names.first(where: { !known.contains($0) }) else { return }
+        throw refuse(
+            key, value(key) ?? node, "names `\(unknown)`, which is not a class in this file.",
+            "Defined classes are \(known.joined(separator: ", ")).")
+    }
 }

@@ -1,0 +1,102 @@
+// Issues short-lived certificates to CI jobs that show an OIDC token.
+
+import CommandSupport
+import Digests
+import FoundationEssentials
+import Gossip
+package import HTTPMessages
+import HTTPTypes
+package import Logging
+package import NodeState
+import OIDC
+import PKI
+package import PeerConnections
+package import Settings
+import SystemPackage
+package import Transport
+
+/// It stores nothing, so each node with the CA key and the same config answers alike.
+package struct LoginService: HTTPService {
+    private let next: any HTTPService
+    private let settings: LoginSettings
+    /// Whether `next` may get requests without a certificate.
+    private let acceptsJoins: Bool
+    private let authority: MeshAuthority
+    private let verifier: TokenVerifier
+    private let view: MeshView
+    private let denied: DeniedPeers
+    private let refusals: Refusals
+    private let logger: Logger
+
+    /// Nil for a node without `login`.
+    package init?(
+        before next: any HTTPService, _ node: NodeSettings, _ view: MeshView, denied: DeniedPeers, refusals: Refusals,
+        logger: Logger
+    ) throws {
+        guard let settings = node.login, let tls = node.tls, let key = tls.authorityKey else { return nil }
+        authority = try MeshAuthority(certificate: FilePath(tls.authority), key: FilePath(key))
+        let audience = authority.certificate.fingerprint
+        verifier = try TokenVerifier(
+            settings.issuers, audience: audience, environment: ProcessInfo.processInfo.environment, logger: logger)
+        (self.next, self.settings, acceptsJoins) = (next, settings, tls.enrollment != nil)
+        (self.view, self.denied, self.refusals, self.logger) = (view, denied, refusals, logger)
+        logger.notice("accepting OIDC logins", metadata: ["audience": "\(audience)"])
+    }
+
+    package func answer(_ request: ServedRequest) async -> ServedResponse {
+        guard request.caller.certificate == nil else { return await next.answer(request) }
+        do {
+            switch (request.head.method, String(request.path)) {
+            case (.post, JoinPath.loginAuthority):
+                _ = try await Self.body(of: request) as AuthorityQuery
+                return try JoinTransport.json(
+                    AuthorityResponse(authority: authority.certificate.pem, caller: request.caller.host))
+            case (.post, JoinPath.login):
+                return try JoinTransport.json(await logIn(Self.body(of: request), from: request.caller))
+            case _ where acceptsJoins: return await next.answer(request)
+            default:
+                // Not final: behind a load balancer, a retry may reach the first node.
+                refusals.note(.certificateMissing, of: request.caller.address, "the request is not a login")
+                return .text(.conflict, "it does not accept join tokens: use the address that `weft mesh init` printed")
+            }
+        } catch let refusal as LoginRefusal {
+            refusals.note(.login, of: request.caller.address, refusal.description)
+            return .text(refusal.isTransient ? .serviceUnavailable : .forbidden, refusal.description)
+        } catch {
+            if !Task.isCancelled { logger.error("cannot process a login", metadata: ["reason": "\(error)"]) }
+            return .text(.internalServerError, "the node can't issue certificates: see its log")
+        }
+    }
+
+    private static func body<Value: Decodable>(of request: ServedRequest) async throws -> Value {
+        do { return try await JoinTransport.body(of: request) } catch { throw LoginRefusal(error.description) }
+    }
+
+    private func logIn(_ request: LoginRequest, from caller: Caller) async throws -> LoginResponse {
+        let grant = try await verifier.grant(for: request.token)
+        let (name, buildClass) = (grant.subject.name, grant.subject.classes[0])
+        guard let wanted = try? CertificateRequest(der: Hexadecimal.bytes(request.request) ?? []) else {
+            throw LoginRefusal("the certificate request is malformed, or not signed with its key")
+        }
+        guard !view.rows.contains(where: { $0.name.text == name }) else {
+            throw LoginRefusal("`\(name)` is the name of a node: set another `name` in the rule")
+        }
+        let issued = try authority.issue(
+            grant.subject, to: wanted.publicKey, seconds: grant.seconds, now: Clock.seconds)
+        if let reason = denied.refusal(of: issued.der) { throw LoginRefusal(reason) }
+        let builder = try settings.builders[buildClass].map { builder in
+            // Only certificates leave the node, whatever else the file has.
+            LoginBuilder(
+                address: "\(builder.address)",
+                authority: try builder.authority.map { try CertificateFiles.certificates(in: FilePath($0)) })
+        }
+        logger.notice(
+            "a job logged in",
+            metadata: [
+                "peer": "\(name)", "class": "\(buildClass)", "job": "\(grant.subject.job?.link ?? "")",
+                "from": "\(caller.host)",
+                "serial": "\(issued.peer.serial)", "until": "\(Clock.text(issued.peer.notAfter))",
+            ])
+        return LoginResponse(certificate: issued.pem, builder: builder)
+    }
+}

@@ -1,0 +1,64 @@
+// Checks a token against the configured issuers, their keys and their rules.
+
+import CommandSupport
+package import Logging
+package import Settings
+import Synchronization
+import Tasks
+
+package final class TokenVerifier: Sendable {
+    private let issuers: [(settings: IssuerSettings, endpoint: IssuerEndpoint)]
+    private let audience: String
+    private let logger: Logger
+    /// By the issuer's URL.
+    private let caches = Mutex<[String: KeyCache]>([:])
+    private let fetches = KeyedFlights<String>()
+    private let start = ContinuousClock.now
+
+    package init(_ settings: [IssuerSettings], audience: String, environment: [String: String], logger: Logger) throws {
+        issuers = try settings.map { ($0, try IssuerEndpoint($0, environment: environment)) }
+        (self.audience, self.logger) = (audience, logger)
+        guard Set(issuers.map(\.endpoint.url)).count == issuers.count else {
+            throw UsageError(
+                "an issuer in `login` has the `url` of this node's own cluster, which is also listed: keep one")
+        }
+    }
+
+    /// Throws `LoginRefusal` and `CancellationError`. Only a token with a valid signature learns anything about the rules.
+    package func grant(for text: String) async throws -> LoginGrant {
+        let token = try IDToken(text)
+        guard let issuer = issuers.first(where: { $0.endpoint.url == token.issuer }) else {
+            throw LoginRefusal("the token's \(token.claims.described("iss")), which is not in `login.issuers`")
+        }
+        try token.requireAudience(audience)
+        try token.requireCurrent(now: Clock.seconds)
+        try token.requireSignature(by: try await keys(of: issuer.endpoint, for: token.keyID))
+        return try LoginGrant(token.claims, issuer.settings, now: Clock.seconds)
+    }
+
+    private var now: Duration { start.duration(to: .now) }
+
+    private func keys(of issuer: IssuerEndpoint, for keyID: String?) async throws -> KeySet {
+        func cache() -> KeyCache { caches.withLock { $0[issuer.url] ?? KeyCache() } }
+        if cache().fetchDelay(for: keyID, now: now) != nil {
+            try await fetches.share(issuer.url) {
+                guard let delay = cache().fetchDelay(for: keyID, now: now) else { return }
+                try await Task.sleep(for: delay)
+                // Not cancelled with its caller, who could otherwise start any number of fetches by hanging up.
+                await Task { await refresh(issuer) }.value
+            }
+        }
+        return try cache().keys(for: keyID, now: now)
+    }
+
+    private func refresh(_ issuer: IssuerEndpoint) async {
+        var keys: KeySet?
+        do {
+            keys = try await Deadline.within(
+                IssuerEndpoint.timeout, otherwise: UsageError("the request timed out"), issuer.fetchKeys)
+        } catch {
+            logger.warning("cannot get an issuer's keys", metadata: ["issuer": "\(issuer.url)", "reason": "\(error)"])
+        }
+        caches.withLock { [keys] in $0[issuer.url, default: KeyCache()].record(keys, now: now) }
+    }
+}

@@ -1,0 +1,77 @@
+// One rule of an issuer: the claims that a token must have, and what its job gets.
+
+package struct LoginRule: Equatable, Sendable {
+    package struct Condition: Equatable, Sendable {
+        package let claim: String
+        /// One of them has to match.
+        package let patterns: [ClaimPattern]
+    }
+
+    /// Leaves room for the repository in a certificate's name.
+    private static let nameBytesMax = 20
+    private static let lifetimeRange: ClosedRange<Duration> = .seconds(1) ... .seconds(86_400)
+
+    package let buildClass: String
+    /// The first label of its jobs' names.
+    package let name: String
+    package private(set) var conditions: [Condition] = []
+    /// Nil: by the token.
+    package let lifetime: Duration?
+
+    init(_ section: SectionReader, _ kind: IssuerSettings.Kind, classes: [String], allowsAnyOwner: Bool)
+        throws(SettingsError)
+    {
+        buildClass = try section.buildClass(among: classes)
+        name = try section.name("name") ?? kind.rawValue
+        guard !name.contains("."), name.utf8.count <= Self.nameBytesMax else {
+            throw section.refuse(
+                "name", section.value("name") ?? section.node, "is `\(name)`.",
+                "Write up to \(Self.nameBytesMax) characters without dots; the repository's name is appended.")
+        }
+        lifetime = try section.span("lifetime", in: Self.lifetimeRange)
+        let claims = try section.required("claims", section.value("claims"))
+        guard case .mapping(let pairs) = claims.content else { throw section.wrong("claims", claims, "a mapping", nil) }
+        for pair in pairs { conditions.append(try Self.condition(pair, section)) }
+        let owners = Self.ownerClaims(kind)
+        let hint = "Add one of \(owners.joined(separator: ", ")), without `*` before its first slash."
+        guard conditions.contains(where: { !$0.patterns.contains(where: \.matchesEverything) }) else {
+            throw section.refuse("claims", claims, "has no condition.", hint)
+        }
+        guard
+            allowsAnyOwner
+                || conditions.contains(where: {
+                    owners.contains($0.claim) && $0.patterns.allSatisfy(\.fixesFirstSegment)
+                })
+        else {
+            throw section.refuse(
+                "claims", claims, "would admit the jobs of any owner.",
+                hint + " If you trust all users of a private issuer, set its `anyOwner: true`.")
+        }
+    }
+
+    private static func condition(_ pair: SettingsPair, _ section: SectionReader) throws(SettingsError) -> Condition {
+        let items = if case .list(let items) = pair.value.content { items } else { [pair.value] }
+        let key = "claims." + SettingsText.shown(pair.key)
+        guard !items.isEmpty else { throw section.refuse(key, pair.value, "is empty.", "List the allowed values.") }
+        var patterns: [ClaimPattern] = []
+        for item in items {
+            let text = try section.text(of: item, key)
+            // YAML has three spellings of each boolean, and tokens one.
+            let isBoolean =
+                if case .scalar(_, isPlain: true) = item.content {
+                    ["True", "TRUE", "False", "FALSE"].contains(text)
+                } else { false }
+            patterns.append(ClaimPattern(isBoolean ? text.lowercased() : text))
+        }
+        return Condition(claim: pair.key, patterns: patterns)
+    }
+
+    /// Claims whose values another user of the issuer can't get.
+    private static func ownerClaims(_ kind: IssuerSettings.Kind) -> [String] {
+        switch kind {
+        case .github: ["repository_id", "repository_owner_id", "enterprise_id", "repository", "repository_owner"]
+        case .gitlab: ["project_id", "namespace_id", "project_path", "namespace_path"].flatMap { [$0, "job_" + $0] }
+        case .kubernetes: ["namespace", "sub"]
+        }
+    }
+}

@@ -1,0 +1,27 @@
+// A pattern for the value of a claim: `*` stands for any text, slashes included.
+
+/// Compares bytes: `String` takes different Unicode spellings as equal, and git does not.
+package struct ClaimPattern: Equatable, Sendable {
+    /// The texts between the stars; never empty.
+    private let literals: [[UInt8]]
+
+    package init(_ text: String) {
+        literals = text.utf8.split(separator: UInt8(ascii: "*"), omittingEmptySubsequences: false).map(Array.init)
+    }
+
+    var matchesEverything: Bool { literals.count > 1 && literals.allSatisfy(\.isEmpty) }
+
+    /// Whether all matches have the same text up to their first slash.
+    var fixesFirstSegment: Bool { literals.count == 1 || literals[0].contains(UInt8(ascii: "/")) }
+
+    package func matches(_ value: String) -> Bool {
+        guard value.utf8.starts(with: literals[0]) else { return false }
+        var rest = Array(value.utf8).dropFirst(literals[0].count)
+        guard let last = literals.dropFirst().last else { return rest.isEmpty }
+        for literal in literals.dropFirst().dropLast() where !literal.isEmpty {
+            guard let found = rest.firstRange(of: literal) else { return false }
+            rest = rest[found.upperBound...]
+        }
+        return rest.suffix(last.count).elementsEqual(last)
+    }
+}
