@@ -1,4 +1,4 @@
-// The warning that werf would deploy another variant of a stage (Publishing.md#deploying-with-werf).
+// The warning that werf would deploy another variant of a stage (Werf.md#where-digests-differ).
 import Digests
 import Reports
 import Solver

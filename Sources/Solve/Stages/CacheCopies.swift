@@ -1,4 +1,4 @@
-// The copies that a host has of one cache, and the rules by which one is chosen (CacheMounts.md#writes-and-copies).
+// The copies that a host has of one cache, and the rules by which one is chosen (MeshInternals.md#writes-and-copies).
 package import Digests
 
 /// Times are Unix milliseconds.

@@ -1,4 +1,4 @@
-// What a copy of a cache mount contains, and what a step needs it to contain (CacheMounts.md#writes-and-copies).
+// What a copy of a cache mount contains, and what a step needs it to contain (MeshInternals.md#writes-and-copies).
 package import Digests
 
 /// What one step left in a cache mount.

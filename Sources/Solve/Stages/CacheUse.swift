@@ -1,4 +1,4 @@
-// A step's use of a cache mount, and how warm that cache is on a host (CacheMounts.md#placement).
+// A step's use of a cache mount, and how warm that cache is on a host (MeshInternals.md#warm-nodes).
 package import Digests
 
 /// Stays the same from commit to commit, and on every client.

@@ -1,4 +1,4 @@
-// Sees to it that a step finds in its cache mounts what the steps that it depends on wrote there (CacheMounts.md).
+// Gives a step's cache mounts what the steps that it depends on wrote there (Dockerfiles.md#cache-mounts).
 import Digests
 import Reports
 import Scheduling

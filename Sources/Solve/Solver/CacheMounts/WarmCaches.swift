@@ -1,4 +1,4 @@
-// Estimates what a node's warm cache mounts save a step (CacheMounts.md#placement).
+// Estimates what a node's warm cache mounts save a step (MeshInternals.md#warm-nodes).
 import Scheduling
 import Stages
 
