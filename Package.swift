@@ -282,7 +282,7 @@ let modules: [Target] = [
             "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "CommandSupport", "Digests", "DockerFlags",
             "DockerOutputs", "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Executor", "Fetching",
             "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images", "Includes", "Kubernetes",
-            "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState",
+            "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState", "PKI",
             "PeerConnections", "Projects", "Publishing", "RPC", "Registry", "RegistryCleanup", "RemoteCaching",
             "RemoteExecution", "Reports", "SSH", "Sandbox", "Scheduling", "Settings", "Solver", "Stages",
             "StapelFrontend", "StapelStages", "TLS", "Tasks", "TemplateRuntime", .logging, .system,
@@ -494,6 +494,7 @@ let modules: [Target] = [
             "CommandSupport", "HTTPMessages", "LedgerRPC", "MeshProtocol", "MeshSetup", "NodeState", "PKI", "Settings",
             "TLS", "Transport", .httpTypes, .logging,
         ]),
+    tests(of: "OIDC", with: ["PKI", "Settings"], inputs: true),
     tests(of: "PKI", with: ["COpenSSL", "Digests", .system], inputs: true),
 
     // Readers of strangers' bytes, and the tests that compare with them.
@@ -503,8 +504,8 @@ let modules: [Target] = [
             "BlobStore", "BuildKitServer", "BuildKitSession", "BuildRecords", "Digests", "DockerFlags", "DockerOutputs",
             "DockerfileStages", "Dockerfiles", "Etcd", "FileTrees", "GRPC", "Git", "GoCompat", "Gossip", "HTTP2",
             "HTTPMessages", "Images", "Layers", "LinkTesting", "Linux", "LockServer", "Locks", "MeshProtocol",
-            "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "RemoteCaching", "Reports", "Settings",
-            "Stages", "TLS", "Templates", .httpTypes, .system,
+            "MeshSimulation", "OIDC", "PKI", "Projects", "RPC", "Registry", "RegistryServer", "RemoteCaching",
+            "Reports", "Settings", "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),

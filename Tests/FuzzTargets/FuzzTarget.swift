@@ -4,7 +4,7 @@
 package enum FuzzTarget: String, CaseIterable, Sendable {
     case calls, challenge, control, credentials, dockerfile, etcd, expansion, files, filesync, git, gossip, http2,
         ignore
-    case layer, link, locks, manifest, message, mirrors, project, registry, template, tls
+    case layer, link, locks, manifest, message, mirrors, oidc, project, registry, template, tls
 
     /// Returns when the reader took the bytes, or refused them as it should.
     package func check(_ bytes: [UInt8]) throws(BrokenProperty) {
@@ -28,6 +28,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
         case .manifest: try checkManifest(bytes)
         case .message: try checkMessage(bytes)
         case .mirrors: try checkMirrors(bytes)
+        case .oidc: try checkOIDC(bytes)
         case .project: try checkProject(bytes)
         case .registry: try checkRegistry(bytes)
         case .template: try checkTemplate(bytes)

@@ -17,7 +17,7 @@ import Testing
         "HTTP2.HTTP2Session": 349,
         "Layers.Unpacker": 327,
         "Linux.Kernel": 367,
-        "NodeDaemon.NodeProcess": 367,
+        "NodeDaemon.NodeProcess": 364,
         "Publishing.Agreement": 465,
         "Publishing.RegistryRepo": 372,
         "RPC.FieldReader": 325,

@@ -54,6 +54,7 @@ import Testing
         "Kubernetes/Credentials/OIDCProvider.swift": "JSONDecoder, Date, writing a file",
         "Kubernetes/PodSecrets.swift": "JSONDecoder, JSONEncoder, base64",
         "Kubernetes/WorkloadList.swift": "JSONDecoder",
+        "OIDC/BoundedJSON.swift": "JSONDecoder",
         "Registry/Refusal.swift": "JSONDecoder",
         "Registry/RegistryClient+Referrers.swift": "JSONDecoder",
         "Registry/RegistryClient+Tags.swift": "JSONDecoder",

@@ -30,7 +30,10 @@ extension GoldenMessages {
         (origin.caller, origin.command, origin.target, origin.source, origin.ref) = ("a", "b", "c", "d", "e")
         (origin.commandStartedAt, origin.tags, origin.links, grouped.isByGroup) = (1, ["f"], ["g"], true)
         served.setOrigin(origin)
+        var ofJob = BuildSummary(owner: "a", buildClass: "b", nonce: "c")
+        (ofJob.job, ofJob.branch) = ("d", "e")
         return [
+            ("record.job", RecordAnswer(builds: [ofJob])),
             ("record.origin", RecordAnswer(builds: [served])),
             ("record.groups", RecordQuery.list(grouped)),
             ("record.append", RecordQuery.append(summary, [chunk], isPrimary: true)),

@@ -206,6 +206,43 @@ capacity:
 #   # Address to listen on: plain HTTP, no authentication. Default: disabled.
 #   listen: 10.0.0.1:55581
 
+# With `tls.authorityKey`: CI jobs log in here with OIDC tokens. Default: none may.
+# login:
+#   # The issuers whose tokens are accepted.
+#   issuers:
+#       # One of github, gitlab, kubernetes.
+#     - kind: gitlab
+#       # The tokens' `iss`. Default: that of github.com, or of the cluster that this node runs in.
+#       url: https://gitlab.example.com
+#       # Its key set. Default: by OIDC discovery.
+#       keysURL: https://gitlab.example.com/oauth/discovery/keys
+#       # CA of its HTTPS server. Default: the host's CAs.
+#       authority: tls/issuer.pem
+#       # A bearer token for reading its keys; sent only to the host of `keysURL`, or else of `url`.
+#       # Default: none.
+#       tokenFile: issuer-token
+#       # Allow rules that name no owner, repository or namespace.
+#       anyOwner: false
+#       # The first rule that matches a token applies.
+#       rules:
+#           # All must match. A list allows several values, and `*` is any text.
+#         - claims: {project_id: 42, ref_protected: true}
+#           # The class that the job gets.
+#           class: default
+#           # First part of the job's name. Default: `kind`.
+#           name: gitlab
+#           # Of the certificate, up to 24h. Default: 2h on GitHub, otherwise that of the token, up to
+#           # 6h.
+#           lifetime: 2h
+#   # The servers that `weft mesh login --buildx` uses. Default: none.
+#   builders:
+#       # The class that the server builds with.
+#     - class: default
+#       # Where jobs reach it.
+#       address: builder.example.com:7411
+#       # CA of its certificate. Default: the mesh's, and those of the job's host.
+#       authority: tls/builder-ca.pem
+
 # Prometheus metrics at /metrics, and a health check at /health.
 metrics:
   # Address to listen on. Default: disabled.

@@ -59,6 +59,7 @@ extension MeshBuild {
         let buildsAlone = environment.obstacle == nil && workHere != .never
         var reported = nodes.outage?.summary
         while (try? await Task.sleep(for: Self.outageInterval * slowdown)) != nil {
+            if let reason = client.loginExpiry { return environment.signals.stop(because: reason) }
             let outage = nodes.outage
             defer { reported = outage?.summary }
             guard let outage, outage.summary != reported else { continue }

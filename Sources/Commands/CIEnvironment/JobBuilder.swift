@@ -43,6 +43,7 @@ package struct JobBuilder {
         let files = [("cacert", try authorities(login)), ("cert", login.issued.pem), ("key", try login.key.pem())]
         let directory = try JobDirectory(
             in: FilePath(parent ?? environment["RUNNER_TEMP"] ?? environment["TMPDIR"] ?? "/tmp"))
+        var isCreated = false
         do {
             let options = try files.flatMap { option, text in
                 let path = directory.path.appending(option + ".pem")
@@ -52,13 +53,16 @@ package struct JobBuilder {
             }
             // With `--node`, buildx updates a builder that an earlier login has left.
             try await run(
-                ["create", "--name", name, "--node", name + "0", "--use", "--driver", "remote"] + options + [
+                ["create", "--name", name, "--node", name + "0", "--driver", "remote"] + options + [
                     "tcp://\(server)"
                 ])
+            isCreated = true
             // Unlike `inspect`, this fails when the server refuses the caller.
             try await run(
                 ["du", "--builder", name], advice: ": check that \(server) is reachable, and the CA of its certificate")
+            try await run(["use", name])
         } catch {
+            if isCreated { try? await run(["rm", name]) }
             directory.remove()
             throw error
         }

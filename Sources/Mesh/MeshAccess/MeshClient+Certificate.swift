@@ -10,9 +10,18 @@ extension MeshClient {
     /// For nodes to say whether they renew it: for this command the old one is good enough.
     private static let renewalTimeMax = Duration.seconds(2)
 
+    /// Seconds in which a stopped build can still complete its record.
+    private static let loginMargin: Int64 = 5
+
+    /// Why a job has to stop its build now: nodes are about to close its connections.
+    package var loginExpiry: String? {
+        guard own.subject.job != nil, Clock.seconds + Self.loginMargin > own.notAfter else { return nil }
+        return "the login of \(own.name) expires at \(Clock.text(own.notAfter)); " + MeshIdentity.advice(own)
+    }
+
     /// Does nothing while two thirds of its time are not over. That of a node is renewed by the node.
     func keepCertificate() async {
-        guard own.needsRenewal(Clock.seconds) else { return }
+        guard own.subject.job == nil, own.needsRenewal(Clock.seconds) else { return }
         guard !settings.isFromEnvironment else {
             return warn(
                 "the certificate of \(own.name) expires at \(Clock.text(own.notAfter)); " + MeshIdentity.advice(own))

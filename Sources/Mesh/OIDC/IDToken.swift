@@ -24,7 +24,10 @@ package struct IDToken: Sendable {
         let parts = Array(text.utf8).split(separator: UInt8(ascii: "."), maxSplits: 2, omittingEmptySubsequences: false)
         let decoded = parts.compactMap(Self.base64URL)
         guard decoded.count == 3, let header = TokenClaims(json: decoded[0]), let claims = TokenClaims(json: decoded[1])
-        else { throw LoginRefusal("the token is not a JWT") }
+        else {
+            throw LoginRefusal(
+                "the token is not a JWT, or has over \(BoundedJSON.valuesMax) values or \(BoundedJSON.depthMax) levels")
+        }
         guard let algorithm = header["alg"].flatMap(IssuerKey.Algorithm.init) else {
             let known = IssuerKey.Algorithm.allCases.map(\.rawValue).joined(separator: ", ")
             throw LoginRefusal("the token's \(header.described("alg")), and must be one of \(known)")

@@ -55,7 +55,7 @@ struct IssuerEndpoint: Sendable {
     }
 
     private func discover(_ client: APIClient) async throws -> String {
-        let document = AnyJSON(bytes: try await get(url + "/.well-known/openid-configuration", client))
+        let document = BoundedJSON.parse(try await get(url + "/.well-known/openid-configuration", client))
         guard document?["issuer"]?.string.map(IssuerSettings.normalized) == url,
             let address = document?["jwks_uri"]?.string
         else { throw UsageError("its discovery document has another `issuer`, or no `jwks_uri`: check `url`") }

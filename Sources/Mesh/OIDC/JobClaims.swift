@@ -11,7 +11,9 @@ struct JobClaims {
         "push", "create", "delete", "release", "schedule", "workflow_dispatch", "repository_dispatch", "merge_group",
         "deployment",
     ]
-    private static let gitlabRequestSources: Set = ["merge_request_event", "external_pull_request_event"]
+    private static let gitlabTrustedSources: Set = ["push", "web", "schedule", "api", "trigger"]
+    /// These hide what started the first pipeline, which may be a merge request.
+    private static let gitlabDownstreamSources: Set = ["parent_pipeline", "pipeline"]
     /// For a token that does not tell how long its job may run.
     private static let defaultSeconds: Int64 = 2 * 3_600
     private static let secondsRange: ClosedRange<Int64> = 60...(6 * 3_600)
@@ -31,9 +33,16 @@ struct JobClaims {
         switch kind {
         case .github: Self.githubTrustedEvents.contains(claims["event_name"] ?? "") ? nil : "event_name"
         case .gitlab:
-            claims["pipeline_source"].map(Self.gitlabRequestSources.contains) == false ? nil : "pipeline_source"
+            isTrustedPipeline ? nil : "pipeline_source"
         case .kubernetes: nil
         }
+    }
+
+    private var isTrustedPipeline: Bool {
+        guard let source = claims["pipeline_source"], [nil, claims["project_id"]].contains(claims["job_project_id"])
+        else { return false }
+        return Self.gitlabTrustedSources.contains(source)
+            || Self.gitlabDownstreamSources.contains(source) && claims["ref_protected"] == "true"
     }
 
     func name(prefix: String) throws(LoginRefusal) -> String {

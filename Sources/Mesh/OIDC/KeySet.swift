@@ -10,7 +10,7 @@ package struct KeySet: Sendable {
 
     /// Skips keys that are weak, symmetric or for another use. Nil unless `json` is a key set within the limit.
     package init?(json: [UInt8]) {
-        guard case .list(let items)? = AnyJSON(bytes: json)?["keys"], items.count <= Self.keysMax else { return nil }
+        guard case .list(let items)? = BoundedJSON.parse(json)?["keys"], items.count <= Self.keysMax else { return nil }
         entries = items.compactMap { item in Self.key(item).map { (item["kid"]?.string, $0) } }
     }
 

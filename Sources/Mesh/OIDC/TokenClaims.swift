@@ -1,22 +1,20 @@
 // The members of a JSON object as texts, for the header and the claims of a token.
 
-import FoundationEssentials
 import Kubernetes
 
 /// Numbers and booleans are spelled as in JSON, and nested names are joined with dots: `kubernetes.io.namespace`.
 package struct TokenClaims: Equatable, Sendable {
-    private static let depthMax = 4
     private static let nameBytesMax = 256
 
     private var members: [String: [String]]
 
     package init(_ members: [String: [String]]) { self.members = members }
 
-    /// Nil unless `json` is an object.
+    /// Nil unless `json` is an object within the limits of `BoundedJSON`.
     init?(json: [UInt8]) {
-        guard case .object(let object)? = AnyJSON(bytes: json) else { return nil }
+        guard case .object(let object)? = BoundedJSON.parse(json) else { return nil }
         members = [:]
-        for (name, value) in object { add(value, as: name, depth: 1) }
+        for (name, value) in object { add(value, as: name) }
         // `a.b` can come from two members, in any order.
         members = members.mapValues { $0.sorted() }
     }
@@ -40,23 +38,16 @@ package struct TokenClaims: Equatable, Sendable {
         "`\(name)` is " + (values(name).isEmpty ? "missing" : LoginRefusal.quoted(values(name).joined(separator: ", ")))
     }
 
-    private mutating func add(_ value: AnyJSON, as name: String, depth: Int) {
-        guard depth <= Self.depthMax, name.utf8.count <= Self.nameBytesMax else { return }
+    private mutating func add(_ value: AnyJSON, as name: String) {
+        guard name.utf8.count <= Self.nameBytesMax else { return }
         switch value {
         case .null: break
         case .text(let text): members[name, default: []].append(text)
         case .flag(let flag): members[name, default: []].append("\(flag)")
         case .integer(let number): members[name, default: []].append("\(number)")
         case .number(let number): members[name, default: []].append("\(number)")
-        case .list(let items): for item in items { add(item, as: name, depth: depth + 1) }
-        case .object(let object): for (key, item) in object { add(item, as: "\(name).\(key)", depth: depth + 1) }
+        case .list(let items): for item in items { add(item, as: name) }
+        case .object(let object): for (key, item) in object { add(item, as: "\(name).\(key)") }
         }
-    }
-}
-
-extension AnyJSON {
-    init?(bytes: [UInt8]) {
-        guard let value = try? JSONDecoder().decode(AnyJSON.self, from: Data(bytes)) else { return nil }
-        self = value
     }
 }

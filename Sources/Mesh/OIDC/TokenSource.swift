@@ -72,7 +72,7 @@ package struct TokenSource: Sendable {
                     .get, address.adding("audience", audience).text, [.authorization: "Bearer " + bearer])
             }
             // The body is not shown: it may have the token in another form.
-            guard response.status == 200, let token = AnyJSON(bytes: response.body)?["value"]?.string else {
+            guard response.status == 200, let token = BoundedJSON.parse(response.body)?["value"]?.string else {
                 throw UsageError("\(failure): it answers with HTTP \(response.status) and no token")
             }
             return token

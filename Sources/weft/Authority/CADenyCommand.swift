@@ -1,4 +1,4 @@
-// `weft ca deny`: a certificate, or all of a name, that is not believed any more; the mesh hears of it at once.
+// `weft ca deny`: revokes a certificate or a name, and tells the mesh at once.
 import ArgumentParser
 import CommandSupport
 import MeshAdmin
@@ -47,7 +47,9 @@ struct CADenyCommand: AsyncParsableCommand {
                 $0.name == subject || (try? $0.files.read().isOfLineage(subject)) == true
             })
         {
-            Failure.note("Warning: no node or client `\(subject)` found in \(files.path).")
+            Failure.note(
+                "Warning: no node or client `\(subject)` found in \(files.path). CI jobs that log in are not listed there."
+            )
         }
         defer { outcome.voters.advice.forEach(Failure.note) }
         let row = Row(

@@ -11,7 +11,7 @@ struct CacheCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cache", abstract: "Manage remote caches.", subcommands: [Prune.self])
 
-    struct Prune: AsyncParsableCommand, EnvironmentCommand {
+    struct Prune: AsyncParsableCommand, EnvironmentCommand, MeshOption {
         private struct Row: Encodable {
             let dryRun: Bool
             let deletedEntries: Int
@@ -81,6 +81,9 @@ struct CacheCommand: AsyncParsableCommand {
             )
             Output.line("Entries kept: \(row.keptEntries) (\(ReadableNumber.bytes(row.keptBytes)))")
         }
+
+        /// The repo may be in a node's registry.
+        var mesh: String? { repo == nil ? "none" : nil }
 
         private func prune(_ limits: CacheLimits) async throws -> PrunePlan {
             guard let repo else { return try CacheDirectory(FilePath(dir ?? "")).prune(limits, isDryRun: dryRun) }

@@ -31,6 +31,7 @@ enum JobLogin {
     }
 }
 
+/// Flags with `--mesh`, or a command that knows better than its flags whether it uses a mesh.
 protocol MeshOption {
     var mesh: String? { get }
 }

@@ -84,12 +84,6 @@ package struct LoginService: HTTPService {
         let issued = try authority.issue(
             grant.subject, to: wanted.publicKey, seconds: grant.seconds, now: Clock.seconds)
         if let reason = denied.refusal(of: issued.der) { throw LoginRefusal(reason) }
-        let builder = try settings.builders[buildClass].map { builder in
-            // Only certificates leave the node, whatever else the file has.
-            LoginBuilder(
-                address: "\(builder.address)",
-                authority: try builder.authority.map { try CertificateFiles.certificates(in: FilePath($0)) })
-        }
         logger.notice(
             "a job logged in",
             metadata: [
@@ -97,6 +91,15 @@ package struct LoginService: HTTPService {
                 "from": "\(caller.host)",
                 "serial": "\(issued.peer.serial)", "until": "\(Clock.text(issued.peer.notAfter))",
             ])
-        return LoginResponse(certificate: issued.pem, builder: builder)
+        return LoginResponse(certificate: issued.pem, builder: settings.builders[buildClass].map(describe))
+    }
+
+    /// A missing CA file must not fail the logins of jobs that use no builder.
+    private func describe(_ builder: LoginSettings.Builder) -> LoginBuilder {
+        var pem: String?
+        do { pem = try builder.authority.map { try CertificateFiles.certificates(in: FilePath($0)) } } catch {
+            logger.warning("cannot read the CA of a server for buildx", metadata: ["reason": "\(error)"])
+        }
+        return LoginBuilder(address: "\(builder.address)", authority: pem)
     }
 }

@@ -51,11 +51,16 @@ package struct LoginRule: Equatable, Sendable {
 
     private static func condition(_ pair: SettingsPair, _ section: SectionReader) throws(SettingsError) -> Condition {
         let items = if case .list(let items) = pair.value.content { items } else { [pair.value] }
-        let key = "claims." + SettingsText.shown(pair.key)
-        guard !items.isEmpty else { throw section.refuse(key, pair.value, "is empty.", "List the allowed values.") }
+        guard !items.isEmpty else {
+            throw section.refuse("claims", pair.value, "has a list that is empty.", "List the allowed values.")
+        }
         var patterns: [ClaimPattern] = []
         for item in items {
-            let text = try section.text(of: item, key)
+            guard let text = item.scalar else {
+                throw section.refuse(
+                    "claims", item, "has \(item.kind) for `\(SettingsText.shown(pair.key))`.",
+                    "Write a single value or a list of them, and nested claims with dots.")
+            }
             // YAML has three spellings of each boolean, and tokens one.
             let isBoolean =
                 if case .scalar(_, isPlain: true) = item.content {

@@ -1,0 +1,168 @@
+// From a node's config and a token's claims to a name, a class and a lifetime.
+import PKI
+import Settings
+import Testing
+
+@testable import OIDC
+
+@Suite struct `Login rules` {
+    private static let github = [
+        "iss": "https://token.actions.githubusercontent.com", "repository": "Acme/web_shop", "repository_id": "4711",
+        "repository_owner_id": "65", "ref": "refs/heads/main", "event_name": "push", "run_id": "9", "exp": "1300",
+    ]
+    private static let gitlab = [
+        "iss": "https://gitlab.com", "project_path": "acme/team/shop", "project_id": "20", "ref": "main",
+        "ref_protected": "true", "pipeline_source": "push", "job_id": "3", "iat": "400", "exp": "4000",
+    ]
+
+    private func read(_ issuers: String, _ more: String = "", key: String = "authorityKey: a") throws
+        -> [IssuerSettings]
+    {
+        let text = """
+            name: a
+            tls: {certificate: a, key: a, authority: a, \(key)}
+            peers: {listen: '10.0.0.1:5090'}
+            classes: [{name: ci}, {name: pr}]
+            login: {issuers: [\(issuers)]}
+            \(more)
+            """
+        let source = SettingsSource(file: "node.yaml", folder: "/", cores: 1, memory: 1 << 30) { _ in true }
+        return try #require(try NodeSettings.read(text, from: source).login).issuers
+    }
+
+    private func grant(_ issuer: String, _ claims: [String: String], _ changes: [String: String] = [:]) throws
+        -> LoginGrant
+    {
+        try LoginGrant(TokenClaims(claims.merging(changes) { $1 }.mapValues { [$0] }), read(issuer)[0], now: 1_000)
+    }
+
+    private let twoRules = """
+        {kind: github, rules: [{class: ci, claims: {repository_owner_id: 65, ref: [refs/heads/main, 'refs/tags/v*']}}, \
+        {class: pr, lifetime: 10m, claims: {repository_owner_id: 65, event_name: [push, pull_request]}}]}
+        """
+
+    @Test func `give the class of the first that matches`() throws {
+        let main = try grant(twoRules, Self.github)
+        #expect((main.subject.name, main.subject.classes, main.seconds) == ("github.acme.web-shop.4711", ["ci"], 7_200))
+        #expect(
+            main.subject.job
+                == CertifiedJob(link: "https://github.com/Acme/web_shop/actions/runs/9/attempts/1", branch: "main"))
+        #expect(try grant(twoRules, Self.github, ["ref": "refs/tags/v1/2"]).subject.classes == ["ci"])
+        let other = try grant(twoRules, Self.github, ["ref": "refs/heads/main2"])
+        #expect((other.subject.classes, other.seconds) == (["pr"], 600))
+    }
+
+    @Test(arguments: ["pull_request_target", "workflow_run", "issue_comment", "not_yet_invented"])
+    func `must list an event that an outsider can cause`(_ event: String) {
+        #expect(
+            refusal { try grant(twoRules, Self.github, ["event_name": event]) }.hasSuffix(
+                "for rule 1, `event_name` is `\(event)` (which a rule has to list); for rule 2, `event_name` is `\(event)`"
+            ))
+    }
+
+    @Test func `name the claim that failed, and not what it should be`() {
+        let text = refusal { try grant(twoRules, Self.github, ["repository_owner_id": "7\n"]) }
+        #expect(text.contains("for rule 1, `repository_owner_id` is `7 `") && !text.contains("65"))
+    }
+
+    @Test func `end a GitLab job's certificate with its token`() throws {
+        let issuer =
+            "{kind: gitlab, url: 'https://gitlab.com/', rules: [{class: ci, claims: {project_path: 'acme/*', ref_protected: True}}]}"
+        let found = try grant(issuer, Self.gitlab)
+        #expect((found.subject.name, found.seconds) == ("gitlab.acme.team.shop.20", 3_000))
+        #expect(found.subject.job?.link == "https://gitlab.com/acme/team/shop/-/jobs/3")
+        #expect(try grant(issuer, Self.gitlab, ["exp": "9999999"]).seconds == 21_600)
+        for (claim, value) in [
+            "pipeline_source": "merge_request_event", "project_path": "acme2/shop", "project_id": "x",
+        ] {
+            #expect(refusal { try grant(issuer, Self.gitlab, [claim: value]) }.contains("`\(claim)` is `\(value)`"))
+        }
+    }
+
+    @Test(arguments: [("true", "20", true), ("false", "20", false), ("true", "99", false)])
+    func `trust a child pipeline only on a protected ref of its own project`(
+        _ isProtected: String, _ project: String, _ isAccepted: Bool
+    ) {
+        let issuer =
+            "{kind: gitlab, url: 'https://gitlab.com', rules: [{class: ci, claims: {job_project_id: 20, ref: main}}]}"
+        let child = [
+            "pipeline_source": "parent_pipeline", "job_project_id": "20", "project_id": project,
+            "ref_protected": isProtected,
+        ]
+        let text = refusal { try grant(issuer, Self.gitlab, child) }
+        #expect(isAccepted ? text.isEmpty : text.contains("`pipeline_source`"), "\(text)")
+    }
+
+    @Test func `name a pod by its service account`() throws {
+        let claims = [
+            "kubernetes.io.namespace": "ci", "kubernetes.io.serviceaccount.name": "shop", "iat": "500", "exp": "1100",
+        ]
+        let issuer = "{kind: kubernetes, rules: [{class: ci, name: east, claims: {namespace: ci}}]}"
+        let found = try grant(issuer, claims, ["kubernetes.io.pod.name": "job-1"])
+        #expect((found.subject.name, found.subject.job?.link, found.seconds) == ("east.ci.shop", "ci/job-1", 600))
+        #expect(
+            refusal { try grant(issuer, claims, ["kubernetes.io.namespace": "x", "namespace": "ci"]) }.contains("`x`"))
+    }
+
+    @Test func `give different callers different valid names`() {
+        let (long, prefix) = (String(repeating: "ab-", count: 80) + "c", String(repeating: "p", count: 20))
+        let hashed = JobName.ofAccount(prefix, namespace: "ci", account: "a--b")
+        let imitation = String(hashed.dropFirst(prefix.count + ".ci.".count))
+        let accounts = [("ci", "a-b"), ("ci", "a.b"), ("ci.a", "b"), ("ci", imitation), ("ci", long), ("cd", long)]
+        let paths = ["a/b_c", "a/b-c", "_/_", "a/.github", "ä/ö", "a/\(long)", "b/\(long)"]
+        let names =
+            [hashed] + accounts.map { JobName.ofAccount(prefix, namespace: $0, account: $1) }
+            + paths.enumerated().map { JobName.ofRepository(prefix, path: $1, id: .max - UInt64($0)) }
+        #expect(Set(names).count == names.count && names.allSatisfy { MeshName.problem($0) == nil }, "\(names)")
+    }
+
+    @Test(arguments: [
+        ("a*a", "a", false), ("a*a", "aa", true), ("a*b*b", "ab", false), ("*b**c", "abbc", true), ("a", "ab", false),
+        ("K", "\u{212A}", false), ("a?", "ab", false), ("", "", true), ("*a", "ab", false),
+    ]) func `match by bytes and stars`(_ pattern: String, _ value: String, _ matches: Bool) {
+        #expect(ClaimPattern(pattern).matches(value) == matches)
+    }
+
+    @Test(arguments: [
+        ("", "needs `claims`"), ("claims: {}", "has no condition"),
+        ("claims: {repository: [a/b, '**']}", "has no condition"),
+        ("claims: {ref: main}", "any owner"), ("claims: {repository: 'acme*'}", "any owner"),
+        ("claims: {repository: [a/b, '*/shop']}", "any owner"), ("claims: {repository_id: 1, ref: []}", "is empty"),
+        ("claims: {repository_id: 1, ref: }", "a single value"), ("claims: [a]", "a mapping"),
+        ("claims: {repository_id: 1}, name: a.b", "without dots"),
+        ("claims: {repository_id: 1}, lifetime: 2d", "to 1d"),
+    ]) func `are refused when they are too wide`(_ rest: String, _ expected: String) {
+        let text = refusal { try read("{kind: github, rules: [{class: ci, \(rest)}]}") }
+        #expect(text.contains(expected) && text.contains("node.yaml:5:"), "\(text)")
+    }
+
+    @Test func `are checked against the rest of the config`() {
+        let wide = "anyOwner: true, rules: [{class: ci, claims: {ref: main}}]"
+        #expect(refusal { try read("{kind: gitlab, url: 'https://git.example', \(wide)}") } == "")
+        let mistakes = [
+            "{kind: github, \(wide)}": "every user",
+            "{kind: gitlab, url: 'https://gitlab.com/', \(wide)}": "every user",
+            "{kind: gitlab, \(wide)}": "needs `url`", "{kind: gitlab, url: 'http://git.example', \(wide)}": "HTTPS",
+            "{kind: github}": "needs `rules`", "\(twoRules), \(twoRules)": "that of an earlier issuer",
+            "\(twoRules), {kind: github, url: 'https://git.example', \(wide)}": "the same names",
+            twoRules.replacing("class: pr", with: "class: other"): "not a class",
+        ]
+        for (issuers, expected) in mistakes { #expect(refusal { try read(issuers) }.contains(expected), "\(issuers)") }
+        #expect(refusal { try read(twoRules, key: "") }.contains("tls.authorityKey"))
+        let administrator = "administrators: ['client:github.acme.shop.1']"
+        #expect(refusal { try read(twoRules, administrator) }.contains("several classes"))
+        #expect(refusal { try read(twoRules.replacing("class: pr", with: "class: pr, name: pr"), administrator) } == "")
+    }
+
+    @Test func `give a certificate that has the job and is never renewed`() throws {
+        let (subject, key) = (try grant(twoRules, Self.github, ["ref": "refs/heads/größe.1"]).subject, NodeKey())
+        let issued = try MeshAuthority.create(name: "m", now: 1_000).issue(
+            subject, to: key.publicKey, seconds: 60, now: 1_000)
+        let peer = try CertifiedPeer(der: issued.der)
+        #expect(peer.subject == subject && peer.subject.job?.branch == "größe.1")
+        let request = try CertificateRequest(subject, key: NodeKey())
+        let decision = RenewalRule.decide(
+            request, from: peer, proof: try request.proof(by: key), denied: DenyList(), isListed: true, now: 1_050)
+        #expect(decision == .refuse("`github.acme.web-shop.4711` is a CI job, which has to log in again"))
+    }
+}
