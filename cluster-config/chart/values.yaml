@@ -27,6 +27,14 @@ cache:
   # Whether it holds cache mounts too.
   mounts: true
 
+# `login` of the voters' node.yaml: CI jobs log in with their own OIDC tokens.
+# An `authority` is a path in the voters' pods, {configMap: NAME} or {secret: NAME}. Only its `key` is mounted, by default ca.crt.
+login:
+  # Such as [{kind: kubernetes, rules: [{class: default, claims: {namespace: ci}}]}].
+  issuers: []
+  # Servers for buildx that you run for other classes. Those of `buildx` are added.
+  builders: []
+
 # The identity in the Secret RELEASE-ci.
 ci:
   class: default
@@ -108,6 +116,10 @@ buildx:
   enabled: false
   # A Secret with the server's tls.crt and tls.key, from any issuer. Required.
   tlsSecret: ''
+  # For `weft mesh login --buildx`: its CA, such as {secret: NAME}; see `login`. Default: those of the job's system.
+  authority: {}
+  # HOST:PORT at which jobs reach the Service. Default: its name in the cluster.
+  address: ''
   replicas: 2
   # How long a pod that is deleted still accepts connections. It must cover the time that a load balancer takes to drop the pod.
   drainDelaySeconds: 10

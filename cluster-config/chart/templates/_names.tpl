@@ -52,6 +52,11 @@ labels:
 {{- .Values.ci.address | default (include "weft.serviceAddress" .) -}}
 {{- end }}
 
+{{- define "weft.buildxAddress" -}}
+{{- $host := printf "%s-buildx.%s.svc.%s" .Release.Name .Release.Namespace .Values.clusterDomain -}}
+{{- .Values.buildx.address | default (printf "%s:%d" $host (int .Values.buildx.service.port)) -}}
+{{- end }}
+
 {{- define "weft.monitoringMetadata" -}}
 {{- toYaml (mergeOverwrite (include "weft.metadata" (list . "") | fromYaml) (pick .Values.monitoring "labels")) -}}
 {{- end }}

@@ -3,7 +3,7 @@
 {{- define "weft.config" -}}
 {{- $root := first . }}{{ $group := last . -}}
 {{- $config := mergeOverwrite (deepCopy ($root.Values.config | default dict)) (deepCopy ($group.config | default dict)) -}}
-{{- range list "name" "store" "tls" "peers" "ledger" "cache" "metrics" "drainTimeout" -}}
+{{- range list "name" "store" "tls" "peers" "ledger" "cache" "login" "metrics" "drainTimeout" -}}
   {{- if hasKey $config . }}{{ fail (printf "config.%s is set by the chart; see values.yaml" .) }}{{ end -}}
 {{- end -}}
 {{- $capacity := $config.capacity | default dict -}}
@@ -16,6 +16,7 @@
   {{- $_ = set $config "cache" (pick $root.Values.cache "repo" "plainHTTP" "mounts") -}}
   {{- if include "weft.cacheSecret" . }}{{ $_ = set $config.cache "dockerConfig" "/etc/weft-cache" }}{{ end -}}
 {{- end -}}
+{{- with $group.login }}{{ $_ = set $config "login" . }}{{ end -}}
 {{- $administrators := dig "administrators" (list "client:admin") $config -}}
 {{- /* All possible voters: a new one adds itself before the old ones restart with a new list. */ -}}
 {{- range until 7 }}{{ $administrators = append $administrators (printf "node:%s-voter-%d" $root.Release.Name .) }}{{ end -}}

@@ -1,4 +1,5 @@
-{{- $node := list . .Values.voters -}}
+{{- $login := include "weft.login" . | fromJson -}}
+{{- $node := list . (set (deepCopy .Values.voters) "login" $login.config) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -25,6 +26,9 @@ spec:
         {{- include "weft.podAnnotations" $node | nindent 8 }}
     spec:
       {{- include "weft.pod" $node | nindent 6 }}
+        {{- with $login.sources }}
+        - {name: login-authorities, projected: {sources: {{ toJson . }}}}
+        {{- end }}
       serviceAccountName: {{ .Release.Name }}-voter
       securityContext:
         runAsNonRoot: true
@@ -66,6 +70,9 @@ spec:
             - {name: WEFT_NODE_CLIENT_CLASS, value: {{ .Values.ci.class | quote }}}
           volumeMounts:
             {{- include "weft.volumeMounts" $node | nindent 12 }}
+            {{- if $login.sources }}
+            - {name: login-authorities, mountPath: /etc/weft-login, readOnly: true}
+            {{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
