@@ -4,7 +4,7 @@ import json
 import re
 from pathlib import Path
 
-from chart_world import CHART, GROUPS, PodCluster, Release, helm, need_from_conda
+from chart_world import CHART, GROUPS, PodCluster, Release, helm, need_from_conda, parse_yaml
 from manual import FENCE, MANUAL
 from packaging import REPOSITORY, output
 from services import wait_until
@@ -237,16 +237,6 @@ def test_bad_values_are_refused(world):
     for name in ('1st', 'a.b', 'a' * 36):
         run = helm(world, 'template', name, CHART, f'--set=image={IMAGE}')
         assert run.code == 1 and "the release's name" in run.errors, f'{name}: {run}'
-
-
-def parse_yaml(world, texts):
-    """Helm is the parser: Python has none for YAML."""
-    parser = Path(world.path('parser'))
-    (parser / 'templates').mkdir(parents=True, exist_ok=True)
-    (parser / 'Chart.yaml').write_text('{apiVersion: v2, name: parser, version: 1.0.0}')
-    (parser / 'templates/all.yaml').write_text('{{ range .Values.texts }}\n---\n{{ fromYaml . | toJson }}{{ end }}')
-    parsed = helm(world, 'template', str(parser), values={'texts': texts})
-    return [json.loads(line) for line in parsed.output.splitlines() if line.startswith('{')]
 
 
 def test_voters_and_workers_get_the_remote_cache(world):

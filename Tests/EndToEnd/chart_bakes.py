@@ -39,7 +39,7 @@ class Caller:
         release.kubectl('create', 'secret', 'tls', release.values['buildx']['tlsSecret'], f'--cert={self.issuer}', f'--key={key}')
 
     def connect(self):
-        """Creates a builder with the present address and CI identity, as Chart.md says."""
+        """Creates a builder with the present address and CI identity."""
         identity = json.loads(base64.b64decode(self.release.secret('ci')['identity'].partition('.')[2]))
         certificate, key = Path(self.world.path('ci.pem')), Path(self.world.path('ci.key'))
         certificate.write_text(identity['certificate'])

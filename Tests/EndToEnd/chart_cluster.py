@@ -5,8 +5,8 @@ from pathlib import Path
 
 from chart_bakes import Caller
 from chart_images import build_images
-from chart_jobs import Command, Job
-from chart_world import CHART, HOST, Release
+from chart_jobs import Command, Job, build_with_a_projected_token
+from chart_world import CHART, HOST, Release, manual_yaml
 from images import files, sha256
 from kubelet_world import Kubernetes, eventually, is_ready, need_kubernetes
 from mesh_example import EXAMPLE
@@ -32,6 +32,8 @@ class RunningRelease(Release):
         self.values = {'image': f'{registry.host}/weft/node:test', 'config': {'capacity': {'reserve': '1MiB'}},
                        'voters': {**SMALL}, 'workers': {**SMALL, 'replicas': 0, 'drainSeconds': 15},
                        'buildx': {**SMALL, 'enabled': True, 'tlsSecret': 'buildx-tls', 'args': ['--insecure-registry']}}
+        self.values |= manual_yaml(world, 'Chart.md', '# values.yaml\nlogin:')
+        self.values['buildx']['authority'] = {'secret': 'buildx-tls', 'key': 'tls.crt'}
         relay = Relay(registry, address=HOST)
         world.services.append(relay)
         self.registry_host = relay.host
@@ -263,6 +265,7 @@ def test_builds_survive_scaling_upgrades_and_a_lost_volume(world):
     release.settle()
     job = Job(release, f'{registry.host}/weft/client:test')
     build_the_example_from_zero_workers(release, job)
+    build_with_a_projected_token(release, f'{registry.host}/weft/client:test', 'login')
     add_a_worker_and_delete_a_busy_one(release, job)
     assert_no_secret_is_logged(release)
     build_through_a_port_forward(release)
@@ -270,6 +273,7 @@ def test_builds_survive_scaling_upgrades_and_a_lost_volume(world):
     caller.connect()
     renew_the_servers_identity(release, caller)
     upgrade_during_builds(release, job, caller)
+    assert release.on_voter('sh', '-c', 'cat /etc/weft-login/*') == Path(caller.issuer).read_text()
     assert release.lasting_state() == state
     assert_no_secret_is_logged(release)
     for change in (lose_the_first_voters_volume, shrink_and_grow_the_voters, reinstall):

@@ -1,10 +1,12 @@
 """A CI job's pod that reaches only the chart's Service, and builds whose steps run until the test lets them end."""
+import json
+import re
 import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from chart_world import HOST
+from chart_world import HOST, authority_hash, manual_block, parse_yaml
 from kubelet_world import eventually, is_ready
 from packaging import COMMAND_SECONDS_MAX, output
 from world import SHELL, Run, image, werf
@@ -65,6 +67,28 @@ class Command:
         run = Run(self.process.wait(COMMAND_SECONDS_MAX), self.log.read_text(), '', 0)
         assert run.code == 0, f'{self.log.stem}: {run.output[-3000:]}'
         return run
+
+
+def build_with_a_projected_token(release, client_image, name):
+    """The pod of Chart.md, with the value that the release's notes lead to."""
+    world, cluster, pods = release.world, release.cluster, '/api/v1/namespaces/ci/pods'
+    [show] = re.findall(r'kubectl (.* weft ca show .*)', release.helm('get notes'))
+    text = manual_block('Chart.md', 'containers:').replace('CA_SHA256', authority_hash(release.kubectl(*show.split())))
+    [spec] = parse_yaml(world, [text.replace('.weft.svc.', f'.{release.namespace}.svc.')])
+    [container] = spec['containers']
+    project = [name, werf(image('app')), f'{SHELL}RUN echo {name} >/word']
+    container |= {'image': client_image, 'args': ['sh', '-ec', BUILD, 'sh', *project]}
+    container['env'] += [{'name': 'REGISTRY', 'value': release.registry_host}, {'name': 'WERF_INSECURE_REGISTRY', 'value': '1'}]
+    cluster.ask('POST', '/api/v1/namespaces', {'metadata': {'name': 'ci'}})
+    eventually(lambda: cluster.ask('GET', '/api/v1/namespaces/ci/serviceaccounts/default')[0] == 200, 'the account exists')
+    cluster.call('POST', pods, {'metadata': {'name': name}, 'spec': {**spec, 'restartPolicy': 'Never'}})
+
+    def phase():
+        return cluster.call('GET', f'{pods}/{name}')['status']['phase']
+    eventually(lambda: phase() in ('Succeeded', 'Failed'), 'the pod ends')
+    log = release.kubectl('logs', '--namespace=ci', name)
+    assert phase() == 'Succeeded' and 'Logged in as kubernetes.ci.default of class default' in log, log
+    assert f'ci/{name}' in [row.get('job') for row in json.loads(release.on_voter('weft', 'mesh', 'builds', '--json'))]
 
 
 class Job:

@@ -1,10 +1,12 @@
 """An API server that accepts the chart's pods, and a release of cluster-config/chart in it."""
 import base64
 import json
+import re
 import shutil
 from pathlib import Path
 
 from kubernetes_locks import Cluster
+from manual import FENCE, MANUAL
 from packaging import REPOSITORY, attempt, output
 from world import Skipped
 
@@ -28,6 +30,30 @@ def helm(world, *words, values=None):
         Path(world.path('values.json')).write_text(json.dumps(values))
         words = [*words, f'--values={world.path("values.json")}']
     return attempt('helm', *words, env=world.environment())
+
+
+def parse_yaml(world, texts):
+    """Helm is the parser: Python has none for YAML."""
+    parser = Path(world.path('parser'))
+    (parser / 'templates').mkdir(parents=True, exist_ok=True)
+    (parser / 'Chart.yaml').write_text('{apiVersion: v2, name: parser, version: 1.0.0}')
+    (parser / 'templates/all.yaml').write_text('{{ range .Values.texts }}\n---\n{{ fromYaml . | toJson }}{{ end }}')
+    parsed = helm(world, 'template', str(parser), values={'texts': texts})
+    return [json.loads(line) for line in parsed.output.splitlines() if line.startswith('{')]
+
+
+def manual_block(page, beginning):
+    [block] = (text for _, text in FENCE.findall((MANUAL / page).read_text()) if text.startswith(beginning))
+    return block
+
+
+def manual_yaml(world, page, beginning):
+    return parse_yaml(world, [manual_block(page, beginning)])[0]
+
+
+def authority_hash(shown):
+    """WEFT_MESH_CA, from the output of `weft ca show`."""
+    return re.search(r'^sha256 +(\w{64})$', shown, re.M)[1]
 
 
 class PodCluster(Cluster):

@@ -8,6 +8,8 @@ from two_builds import assert_equal, assert_once, project
 from world import Skipped, busybox, finish, need
 
 START_SECONDS_MAX = 120
+# Only with an https issuer does the server publish its keys.
+ISSUER = 'https://kubernetes.default.svc.cluster.local'
 NAMESPACE = 'werf-synchronization'
 MAPS = f'/api/v1/namespaces/{NAMESPACE}/configmaps'
 # Each one's token is its name. `admin` may do everything, `ci` what it is given.
@@ -32,10 +34,17 @@ class Cluster:
         self.server, self.trust = f'https://127.0.0.1:{port}', ssl.create_default_context(cafile=pem)
         self.run(need('etcd'), f'--data-dir={self.folder}/etcd', f'--listen-client-urls={etcd}', f'--advertise-client-urls={etcd}',
                  f'--listen-peer-urls=http://127.0.0.1:{free_port()}')
-        self.run('kube-apiserver', f'--etcd-servers={etcd}', '--bind-address=127.0.0.1', f'--secure-port={port}',
-                 '--advertise-address=192.0.2.1', '--service-cluster-ip-range=10.0.0.0/24', '--authorization-mode=RBAC',
-                 f'--tls-cert-file={pem}', f'--tls-private-key-file={key}', f'--client-ca-file={pem}', f'--token-auth-file={tokens}',
-                 f'--service-account-key-file={key}', f'--service-account-signing-key-file={key}', '--service-account-issuer=own')
+        self.api_flags = [
+            f'--etcd-servers={etcd}', '--bind-address=127.0.0.1', f'--secure-port={port}',
+            '--advertise-address=192.0.2.1', '--service-cluster-ip-range=10.0.0.0/24', '--authorization-mode=RBAC',
+            f'--tls-cert-file={pem}', f'--tls-private-key-file={key}', f'--client-ca-file={pem}', f'--token-auth-file={tokens}']
+        self.start_api([ISSUER], [key])
+
+    def start_api(self, issuers, keys, *flags):
+        """New tokens have the first issuer and key; those of the others are accepted."""
+        self.run('kube-apiserver', *self.api_flags, *flags, f'--service-account-signing-key-file={keys[0]}',
+                 *(f'--service-account-key-file={key}' for key in keys), *(f'--service-account-issuer={url}' for url in issuers))
+        self.api_process = self.processes[-1]
         wait_until(lambda: self.ask('GET', '/readyz')[0] == 200, 'kube-apiserver', START_SECONDS_MAX, pause=0.5)
 
     def run(self, *command):

@@ -24,6 +24,11 @@ class HubCluster(PodCluster):
         ip('-n', hub, 'addr', 'add', API_SERVICE, 'dev', 'lo')
         within(hub, lambda: PodCluster.__init__(self, world))
 
+    def restart_api(self, *arguments):
+        self.api_process.kill()
+        self.api_process.wait()
+        within(self.hub, lambda: self.start_api(*arguments))
+
     def ask(self, *request):
         return within(self.hub, lambda: PodCluster.ask(self, *request))
 
