@@ -45,9 +45,9 @@ class Registry:
     # bcrypt of the password, cost 5.
     HTPASSWD = USER + ':$2b$05$abcdefghijklmnopqrstuuZ0Fx87Pb/Aqb0E90lfvCwzXnaFKUHpS\n'
 
-    def __init__(self, folder, locked=False):
+    def __init__(self, folder, locked=False, port=None):
         self.folder, self.locked, self.process = folder, locked, None
-        self.port = free_port()
+        self.port = port or free_port()
         self.host = f'localhost:{self.port}'
         os.makedirs(folder)
         config = {

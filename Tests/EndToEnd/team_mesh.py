@@ -1,4 +1,4 @@
-"""A team's way from empty hosts to CI: one command a host, clients without privileges, a registry with tokens."""
+"""A team's way from empty hosts to a build: one command a host, clients without privileges, a registry with tokens."""
 import json
 import re
 import shutil
@@ -6,18 +6,15 @@ import subprocess
 from pathlib import Path
 
 from images import files, sha256
-from manual import FENCE, MANUAL
 from mesh_example import EXAMPLE
 from mesh_world import Mesh, built_by
 from services import wait_until
-from thin_clients import small
 from thin_world import ThinClient
 from tiers import slow
 from token_registry import TokenRegistry
-from world import RUN_SECONDS_MAX, busybox, finish, need
+from world import RUN_SECONDS_MAX, busybox, need
 
-# GitLab's name for the holder of a job's token.
-USER, PASSWORD = 'gitlab-ci-token', 'the-token-of-a-job'
+USER, PASSWORD = 'ann', 'her-password'
 
 
 class Hosts(Mesh):
@@ -90,40 +87,3 @@ def test_four_commands_form_a_mesh_in_which_user_65534_builds_the_example(world)
         for layer in registry.manifest('harbour', tag)[0]['layers']:
             assert set(uploaders[layer['digest']]) <= nodes, (layer, uploaders, run)
     assert registry.askers == {hosts.client_address}
-
-
-def gitlab_script(command):
-    """The commands of the manual's job that builds with `command`."""
-    [job] = [text for _, text in FENCE.findall((MANUAL / 'CI.md').read_text()) if 'ci-env gitlab' in text and command in text]
-    return '\n'.join(re.findall(r'^    - (.+)$', job, re.MULTILINE))
-
-
-def test_the_gitlab_job_of_the_manual(world):
-    """As the Docker executor runs it: the checkout is root's, and everybody may write to it."""
-    hosts = Hosts(world, 'a')
-    user = hosts.user
-    ours = small(world, 'RUN echo built > /word\n')
-    subprocess.run(['chmod', '-R', 'a+rwX', ours.folder], check=True)
-    hosts.set_up('a', 'mesh', 'init')
-    [join] = join_commands(hosts.as_root('a', 'mesh', 'token', 'create', 'client', '--name=ci', '--days=90'))
-    identity = user.weft(ours, *join, '--print-identity').output.strip()
-    variables = user.environment(
-        WEFT_MESH_IDENTITY=identity, CI_PROJECT_DIR=ours.folder, CI_REGISTRY_IMAGE=f'{hosts.repos.host}/shop',
-        CI_JOB_TOKEN=PASSWORD, CI_COMMIT_SHA='c0ffee', TMPDIR=user.folder)
-
-    def run_job(command):
-        return finish(subprocess.Popen(
-            [*user.prefix, 'sh', '-ec', gitlab_script(command)], cwd=ours.folder, env=variables, stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
-
-    run = run_job('weft build')
-    assert run.code == 0 and set(built_by(run)) == {'a'} and identity not in run.all, run
-    tag = json.loads(Path(ours.folder, '.werf-build-report.json').read_text())['Images']['app']['DockerTag']
-    assert 'sha256:' + files(hosts.repos, 'shop', tag)['word'][-1] == sha256(b'built\n')
-    # The job for a Dockerfile alone needs neither werf.yaml nor git's trust in the checkout.
-    Path(ours.folder, 'werf.yaml').unlink()
-    Path(user.home, '.gitconfig').unlink()
-    run = run_job('weft docker build')
-    assert run.code == 0 and identity not in run.all, run
-    assert 'sha256:' + files(hosts.repos, 'shop', 'c0ffee')['word'][-1] == sha256(b'built\n')
-    assert not Path(user.home, '.weft').exists()

@@ -1,6 +1,7 @@
 """A docker-registry with its own token authentication, and a token server that signs JWTs for it."""
 import base64
 import json
+import re
 import subprocess
 import threading
 import time
@@ -22,9 +23,9 @@ def url_safe(data):
 class TokenRegistry(HubRegistry):
     """Beside a mesh's bridge. `login` (USER:PASSWORD) gets every scope that it asks for, and nobody else a token."""
 
-    def __init__(self, mesh, login):
+    def __init__(self, mesh, login, name=f'{NET}.1', port=None):
         need('docker-registry', 'openssl')
-        super().__init__(mesh)
+        super().__init__(mesh, port=port)
         self.key, certificate = self.folder + '/token.key', self.folder + '/token.pem'
         subprocess.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', f'/CN={ISSUER}', '-keyout', self.key,
                         '-out', certificate], check=True, capture_output=True)
@@ -33,7 +34,7 @@ class TokenRegistry(HubRegistry):
         self.server = within(mesh.hub, lambda: ThreadingHTTPServer((f'{NET}.1', 0), self.handler(login)))
         threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
         path = Path(self.folder, 'config.yml')
-        realm = f'http://{NET}.1:{self.server.server_address[1]}/token'
+        realm = f'http://{name}:{self.server.server_address[1]}/token'
         token = {'realm': realm, 'service': SERVICE, 'issuer': ISSUER, 'rootcertbundle': certificate}
         path.write_text(json.dumps(json.loads(path.read_text()) | {'auth': {'token': token}, 'log': {'level': 'warn'}}))
         mesh.world.services.append(self)
@@ -68,8 +69,7 @@ class TokenRegistry(HubRegistry):
         return f'{signed}.{url_safe(signature.stdout)}'
 
     def request(self, method, path, body=None, **headers):
-        """For repositories whose names have one part."""
-        repository = urlsplit(path).path.split('/')[2]
+        repository = re.split('/(?:blobs|manifests|tags|referrers)/', urlsplit(path).path.removeprefix('/v2/'))[0]
         token = self.token([f'repository:{repository}:pull,push'] if repository else [])
         return super().request(method, path, body, **{'Authorization': f'Bearer {token}', **headers})
 

@@ -1,0 +1,183 @@
+"""The config and both pipelines of CI.md, with mocks of GitHub and GitLab. Jobs have no privileges, and share a home."""
+import hashlib
+import json
+import re
+import shutil
+import tarfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from buildx_world import Server, buildx_program
+from chart_world import authority_hash, manual_block, manual_yaml, need_from_conda
+from ci_runners import run_github_job, run_gitlab_job
+from docker_world import WebServer
+from images import files, sha256
+from mesh_join import Hosts
+from mesh_world import CLIENT, NET, built_by, within
+from oidc_world import SERIALS, GitHub, GitLab
+from packaging import attempt, output
+from services import wait_until
+from thin_clients import small
+from thin_world import ThinClient, give
+from token_registry import TokenRegistry
+from tunnels import certificate
+from world import SHELL, need
+
+PASSWORD, JOBS = 'the-token-of-a-job', ('weft', 'buildx')
+
+
+class GuideMesh(Hosts):
+    """The nodes a and b and the servers for buildx, as the page sets them up. `variables` are the jobs' values."""
+
+    def __init__(self, world):
+        super().__init__(world)
+        self.github, self.gitlab = GitHub(self.network), GitLab(self.network)
+        config = manual_yaml(world, 'CI.md', '# node.yaml')
+        for issuer, mock in zip(config['login']['issuers'], (self.github, self.gitlab), strict=True):
+            issuer |= {'url': mock.url, 'authority': mock.authority}
+        classes, login = (f'{key}: {json.dumps(config[key])}\n' for key in ('classes', 'login'))
+        self.init(extra=classes + login)
+        self.add_second_node(login)
+        pem = certificate(world, 'builder', self.github.authority, 'DNS:builder.example.com')
+        for builder in config['login']['builders']:
+            name, port = builder['class'], builder['address'].rpartition(':')[2]
+            identity = self.ok(CLIENT, *self.token('client', f'--name={name}', f'--class={name}'), '--print-identity').output
+            Server(world, '--insecure-registry', f'--tls-cert={pem}', f'--tls-key={pem}.key', listen=f'tcp://127.0.0.1:{port}',
+                   env={'WEFT_MESH': '', 'WEFT_MESH_IDENTITY': identity.strip()})
+        shown = self.ok('a', 'ca', 'show', self.directory('a') / 'authority.pem').output
+        self.variables = {'WEFT_MESH_JOIN': ','.join(f'{self.addresses[name]}:5090' for name in 'ab'),
+                          'WEFT_MESH_CA': authority_hash(shown)}
+
+    def add_second_node(self, login):
+        self.ok('b', *self.token('node'), *self.flags('b'), '--service=manual')
+        key = shutil.copy(self.directory('a') / 'ca/authority.key', self.directory('b'))
+        config = self.directory('b') / 'node.yaml'
+        config.write_text(re.sub('(?m)^tls:$', f'tls:\n  authorityKey: {key}', config.read_text()) + login)
+        self.restart('b')
+        wait_until(lambda: 'is up' in self.log('b'), 'b is up')
+
+
+def serve_archive(world, network, program):
+    """It has the portable archive's layout, but its weft is a link: the real one needs a release build."""
+    archive, link = Path(world.path('weft.tgz')), tarfile.TarInfo('weft-portable/bin/weft')
+    link.type, link.linkname = tarfile.SYMTYPE, program
+    with tarfile.open(archive, 'w:gz') as file:
+        file.addfile(link)
+    server = within(network.hub, lambda: WebServer(world, {'weft.tgz': archive.read_bytes()}, f'{NET}.1'))
+    return {'ARCHIVE_URL': f'{server.url}/weft.tgz', 'ARCHIVE_SHA256': hashlib.sha256(archive.read_bytes()).hexdigest()}
+
+
+class Pipelines:
+    def __init__(self, world):
+        need_from_conda('helm')
+        # The test has its own mounts, and a network with no way out.
+        Path(world.path('names')).write_text(f'127.0.0.1 localhost builder.example.com\n{NET}.1 ghcr.io\n')
+        output('mount', '--bind', world.path('names'), '/etc/hosts')
+        self.mesh = mesh = GuideMesh(world)
+        self.ghcr = TokenRegistry(mesh.network, f'ann:{PASSWORD}', name='ghcr.io', port=80)
+        self.registry = TokenRegistry(mesh.network, f'gitlab-ci-token:{PASSWORD}')
+        self.project, self.user = small(world, ''), ThinClient(world, mesh.network)
+        self.user.variables = {'WERF_INSECURE_REGISTRY': '1', 'SSL_CERT_FILE': mesh.github.authority,
+                               'DOCKER_HOST': f'unix://{world.path("absent")}'}
+        plugins = Path(self.user.home, '.docker/cli-plugins')
+        plugins.mkdir(parents=True)
+        shutil.copy(buildx_program(), plugins / 'docker-buildx')
+        give(self.user.home)
+        self.workflow, self.pipeline = (manual_yaml(world, 'CI.md', name) for name in ('# .github/', '# .gitlab-ci.yml'))
+        self.fill_in(**mesh.variables, **serve_archive(world, mesh.network, self.user.program))
+
+    def fill_in(self, **values):
+        for variables in self.workflow['env'], self.pipeline['variables']:
+            assert set(values) <= set(variables), variables
+            variables |= values
+
+    def commit(self, word):
+        self.project.write({'Dockerfile': f'{SHELL}RUN echo {word} >/word\n'})
+        self.project.commit()
+        self.head = self.project.git('rev-parse', 'HEAD').strip()
+
+    def directories(self):
+        """A job's temporary directory, and its checkout, which is root's."""
+        temporary = Path(self.user.path(f'job-{next(SERIALS)}'))
+        temporary.mkdir()
+        give(temporary)
+        output('git', 'clone', '--depth=1', f'file://{self.project.folder}', f'{temporary}-checkout')
+        return str(temporary), f'{temporary}-checkout'
+
+    def on_github(self, job, is_request):
+        (temporary, checkout), claims = self.directories(), GitHub.CLAIMS | (GitHub.PULL_REQUEST if is_request else {})
+        give(checkout)
+        variables = {'RUNNER_TEMP': temporary, 'TMPDIR': temporary, 'GITHUB_EVENT_NAME': claims['event_name'],
+                     'GITHUB_REPOSITORY': 'Acme/Shop', 'GITHUB_SHA': self.head, 'GITHUB_ACTOR': 'ann'}
+        return run_github_job(self.user, checkout, self.workflow, job, self.mesh.github.job(variables, **claims), PASSWORD)
+
+    def on_gitlab(self, job, is_request, owns_checkout=True, **more):
+        (temporary, checkout), claims = self.directories(), GitLab.CLAIMS | (GitLab.MERGE_REQUEST if is_request else {})
+        output('chmod', '-R', 'a+rwX', checkout)
+        if owns_checkout:
+            give(checkout)
+        variables = {'TMPDIR': temporary, 'CI_PROJECT_DIR': checkout, 'CI_REGISTRY_IMAGE': f'{self.registry.host}/acme/shop',
+                     'CI_JOB_TOKEN': PASSWORD, 'CI_COMMIT_SHA': self.head, 'CI_PIPELINE_SOURCE': claims['pipeline_source'],
+                     'CI_COMMIT_REF_PROTECTED': claims['ref_protected'], **more}
+        return run_gitlab_job(self.user, checkout, self.pipeline, job, variables,
+                              lambda audience: self.mesh.gitlab.token(audience, **claims))
+
+    def run_all_at_once(self, is_request):
+        systems = {'github.acme.shop.4711': self.on_github, 'gitlab.acme.shop.20': self.on_gitlab}
+        with ThreadPoolExecutor() as pool:
+            started = [(name, pool.submit(system, job, is_request)) for name, system in systems.items() for job in JOBS]
+        for name, job in started:
+            run = job.result()
+            assert run.code == 0 and f'Logged in as {name} of class {"review" if is_request else "ci"},' in run.all, run
+            assert not any(secret in run.all for secret in (PASSWORD, *self.mesh.github.tokens, *self.mesh.gitlab.tokens))
+
+    def images(self):
+        """The hash of /word in each image of both registries."""
+        found = []
+        for registry, repository in (self.ghcr, 'acme/shop'), (self.ghcr, 'acme/shop/shop'), (self.registry, 'acme/shop'):
+            for tag in filter(re.compile('[0-9a-f]{40}').match, registry.tags(repository)):
+                document, digest = registry.manifest(repository, tag)
+                image = document['manifests'][0]['digest'] if 'manifests' in document else digest
+                found.append('sha256:' + files(registry, repository, image)['word'][-1])
+        return found
+
+
+def test_protected_branches_publish_and_requests_only_build(world):
+    ci = Pipelines(world)
+    ci.commit('merged')
+    ci.run_all_at_once(is_request=False)
+    assert ci.images() == [sha256(b'merged\n')] * 4, ci.images()
+
+    ci.commit('proposed')
+    ci.run_all_at_once(is_request=True)
+    ci.pipeline['edited'] = {'extends': '.setup', 'script': ['weft build --repo "$CI_REGISTRY_IMAGE"']}
+    run = ci.on_gitlab('edited', is_request=True)
+    assert run.code == 1 and 'may not publish' in run.all, run
+    assert ci.images() == [sha256(b'merged\n')] * 4, ci.images()
+    assert not Path(ci.user.home, '.docker/buildx').exists() and not Path(ci.user.store).exists()
+
+    ci.commit('without-oidc')
+    identity = ci.mesh.ok(CLIENT, *ci.mesh.token('client', '--name=jobs', '--class=ci'), '--print-identity').output.strip()
+    ci.pipeline['plain'] = {'extends': '.setup', 'id_tokens': {}, 'script': [
+        'weft docker build -t "$CI_REGISTRY_IMAGE:$CI_COMMIT_SHA" --push="$PUBLISH" .',
+        'git config --global --add safe.directory "$CI_PROJECT_DIR"', 'weft build']}
+    run = ci.on_gitlab('plain', is_request=False, owns_checkout=False, WEFT_MESH_IDENTITY=identity)
+    assert run.code == 0 and identity not in run.all and ci.images().count(sha256(b'without-oidc\n')) == 2, run
+
+    ci.mesh.end('a')
+    ci.commit('without-a')
+    run = ci.on_github('weft', is_request=True)
+    assert run.code == 0 and set(built_by(run)) == {'b'}, run
+
+    ci.fill_in(ARCHIVE_SHA256='0' * 64)
+    for system in ci.on_github, ci.on_gitlab:
+        run = system('weft', is_request=True)
+        assert run.code == 1 and 'weft.tgz: FAILED' in run.all and 'Logged in' not in run.all, run
+
+
+def test_actionlint_passes_the_workflow(world):
+    need_from_conda('actionlint')
+    file = Path(world.path('build.yml'))
+    file.write_text(manual_block('CI.md', '# .github/'))
+    run = attempt('actionlint', f'-shellcheck={need("shellcheck")}', file)
+    assert run.code == 0, run
