@@ -6,15 +6,18 @@ import shutil
 import sys
 
 from images import HandMade, entry, shell_layer, tar
-from mesh_world import Mesh
+from mesh_world import CLIENT, Mesh, built_by
 from tiers import long, quick
 from traces import assert_clean
 from virtual_machine import VirtualMachine
-from world import SHELL, busybox, image, werf
+from world import RUN_SECONDS_MAX, SHELL, busybox, image, werf
 
 # The same on every architecture.
 CALLS = {'fsopen': 430, 'close_range': 436, 'openat2': 437, 'mount_setattr': 442}
-# Arguments: numbers of system calls, and a command for which these fail with ENOSYS.
+# Linux 5.10 ends with process_madvise(2), 440. From 512 on, the numbers are those of x32.
+CALLS_AFTER_5_10 = range(441, 512)
+# Arguments: numbers of system calls, and a command for which these fail with ENOSYS. As before Linux 5.11, close_range(2)
+# also answers EINVAL to CLOSE_RANGE_CLOEXEC.
 FILTER = '''
 import ctypes, errno, os, sys
 class Instruction(ctypes.Structure):
@@ -22,8 +25,11 @@ class Instruction(ctypes.Structure):
 class Program(ctypes.Structure):
     _fields_ = [('count', ctypes.c_ushort), ('instructions', ctypes.POINTER(Instruction))]
 LOAD_NUMBER, JUMP_IF_EQUAL, RETURN, ALLOW, FAIL, PR_SET_SECCOMP, MODE_FILTER = 0x20, 0x15, 6, 0x7fff << 16, 5 << 16, 22, 2
+JUMP_IF_SET, THIRD_ARGUMENT, CLOSE_RANGE, CLOEXEC = 0x45, 32, 436, 4
 numbers = [int(word) for word in sys.argv[1].split(',')]
-code = [(LOAD_NUMBER, 0, 0, 0), *[(JUMP_IF_EQUAL, len(numbers) - at, 0, number) for at, number in enumerate(numbers)],
+code = [(LOAD_NUMBER, 0, 0, 0), *[(JUMP_IF_EQUAL, len(numbers) - at + 4, 0, number) for at, number in enumerate(numbers)],
+        (JUMP_IF_EQUAL, 0, 3, CLOSE_RANGE), (LOAD_NUMBER, 0, 0, THIRD_ARGUMENT), (JUMP_IF_SET, 0, 1, CLOEXEC),
+        (RETURN, 0, 0, FAIL | errno.EINVAL),
         (RETURN, 0, 0, ALLOW), (RETURN, 0, 0, FAIL | errno.ENOSYS)]
 program = Program(len(code), (Instruction * len(code))(*code))
 if ctypes.CDLL(None).prctl(PR_SET_SECCOMP, ctypes.c_ulong(MODE_FILTER), ctypes.byref(program)):
@@ -119,6 +125,19 @@ def test_a_node_with_user_namespaces_names_mount_setattr(world):
     assert mesh['a'].process.wait(120) == 1
     for text in ('mount_setattr', 'Linux 5.19', 'users: auto'):
         assert text in mesh['a'].log, mesh['a'].log
+
+
+def test_a_voter_builds_and_keeps_the_ledger_with_the_calls_of_linux_5_10(world):
+    mesh = Mesh(world, 'a', start=False, voters='a', classes=[{'name': 'default', 'users': 'auto', 'publish': ['**']}])
+    repo, inside = f'{mesh.registry().host}/shop', mesh.inside
+    mesh.inside = lambda name: [*inside(name), sys.executable, '-c', FILTER, ','.join(map(str, CALLS_AFTER_5_10))]
+    world.prefix = mesh.inside(CLIENT)
+    mesh.start()
+    made = mesh.weft('mesh', 'ledger', 'init', timeout=RUN_SECONDS_MAX)
+    assert made.code == 0, f'{made}\n{mesh["a"].log[-2000:]}'
+    run = mesh.build(ordinary_project(world), f'--repo={repo}', '--insecure-registry', mesh=mesh.flags(work={'here': 'never'}))
+    assert set(built_by(run)) == {'a'}, run
+    assert repo in mesh.weft('mesh', 'ledger', 'show').output
 
 
 def test_without_openat2_only_cache_hits_work(world):

@@ -136,6 +136,17 @@ import Testing
         #expect(!Cgroup(id: id).exists)
         #expect(try Runtime.reap(stateRoot: step.stateRoot) == [])
     }
+
+    @Test(.timeLimit(.minutes(5)), arguments: Ground.runtimes)
+    func `comes without cgroup.kill and without the runtime`(_ name: String) async throws {
+        let step = try StepWorld(name)
+        var request = RunRequest(
+            rootfs: step.world.path + "/merged", workDirectory: step.world.path + "/run", stateRoot: step.stateRoot,
+            id: "listed-\(step.world.path.suffix(6))", arguments: ["/bin/sh", "-c", "echo up; sleep 60"])
+        request.network = .none
+        let group = Cgroup(id: request.group)
+        #expect(try await step.runtime.run(request) { _, _ in group.killListed() }.exitCode == 128 + SIGKILL)
+    }
 }
 
 @Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `A runtime that is warm` {

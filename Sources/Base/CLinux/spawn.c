@@ -54,7 +54,12 @@ void linux_become(const char *const arguments[], const char *const environment[]
         int stream = streams[i] >= 0 ? streams[i] : open("/dev/null", (i ? O_WRONLY : O_RDONLY) | O_CLOEXEC);
         if (stream < 0 || dup2(stream, i) < 0) code = errno;
     }
-    if (!code && close_range(3, ~0U, CLOSE_RANGE_CLOEXEC)) code = errno;
+    // CLOSE_RANGE_CLOEXEC would need Linux 5.11. closefrom(3) also does without close_range(2).
+    if (!code && failure != 3 && dup3(failure, 3, O_CLOEXEC) < 0) code = errno;
+    if (!code) {
+        failure = 3;
+        closefrom(4);
+    }
     sigset_t all;
     sigemptyset(&all);
     sigprocmask(SIG_SETMASK, &all, NULL);

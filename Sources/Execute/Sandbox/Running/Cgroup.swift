@@ -53,6 +53,15 @@ struct Cgroup {
         return (try? Kernel.writeAll([UInt8(ascii: "1")], to: file)) != nil
     }
 
+    /// Kills the processes that the group and its container's group have now, for kernels without `cgroup.kill`.
+    func killListed() {
+        for path in [folder + "/step", folder] {
+            let listed = Self.text(path + "/cgroup.procs")?.split(separator: "\n").compactMap { Int32($0) } ?? []
+            // A process outside this PID namespace is listed as 0, which kill(2) takes for the caller's group.
+            for process in listed where process > 0 { Glibc.kill(process, SIGKILL) }
+        }
+    }
+
     /// A group above the container's own, which the runtime removes: its counters outlive the container.
     func prepareWatch() throws { for folder in folders { try Kernel.ensureDirectory(folder, mode: 0o755) } }
 

@@ -71,7 +71,7 @@ extension Runtime {
         let clock = ContinuousClock()
         let deadline = clock.now.advanced(by: reapLimit)
         while group.exists {
-            group.kill()
+            if !group.kill() { group.killListed() }
             group.remove()
             if !group.exists { return }
             guard clock.now < deadline else {
