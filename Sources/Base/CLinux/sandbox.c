@@ -19,7 +19,7 @@
 
 static int result(long code) { return code < 0 ? -errno : (int)code; }
 
-// glibc wraps the mount API from 2.36 on, and the binary has to start with 2.35 (Ubuntu 22.04).
+// glibc wraps the mount API from 2.36 on, and the binary has to start with 2.34.
 static int sys_open_tree(int directory, const char *path, unsigned flags) {
     return (int)syscall(SYS_open_tree, directory, path, flags);
 }
