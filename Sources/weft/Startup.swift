@@ -3,6 +3,7 @@ import ArgumentParser
 import BuildDriver
 import CommandSupport
 import Glibc
+import Linux
 import NodeDaemon
 import Sandbox
 import TLS
@@ -17,7 +18,9 @@ package enum Startup {
             Output.line(Weft.version)
             exit(0)
         }
+        OwnProgram.prepare()
         OpenSSLLibrary.staysUntilTheEnd()
+        if OwnProgram.isPortable { OpenSSLLibrary.ignoreHostConfig() }
         if written.count == 2, written[0] == StepWatchdog.argument {
             exit((try? StepWatchdog.run(stateRoot: written[1])) == nil ? 1 : 0)
         }

@@ -11,15 +11,15 @@ from tiers import host_network, long, quick
 from world import Skipped, finish, need
 
 REPOSITORY = os.path.abspath(os.path.join(os.path.dirname(__file__), '../..'))
-# Those of Ubuntu 22.04: glibc 2.35, and libstdc++ and libgcc of GCC 12.
-SYMBOL_VERSIONS_MAX = {'GLIBC': (2, 35), 'GLIBCXX': (3, 4, 30), 'CXXABI': (1, 3, 13), 'GCC': (12, 0, 0), 'OPENSSL': (3, 0, 0)}
+# Those of RHEL 9: glibc 2.34, and libstdc++ and libgcc of GCC 11.
+SYMBOL_VERSIONS_MAX = {'GLIBC': (2, 34), 'GLIBCXX': (3, 4, 29), 'CXXABI': (1, 3, 13), 'GCC': (11, 0), 'OPENSSL': (3, 0, 0)}
 # Libraries of Ubuntu 22.04 with its updates.
 UBUNTU_VERSIONS = {
     'libarchive13': '3.6.0', 'libgcc-s1': '12.3.0', 'libisal2': '2.30.0', 'libnghttp2-14': '1.43.0-1ubuntu0.2',
     'libssl3': '3.0.2', 'libstdc++6': '12.3.0', 'libyaml-0-2': '0.2.2', 'zlib1g': '1:1.2.11'}
 COMMAND_SECONDS_MAX = 600
 # The script would install them, but most tests have no network.
-TOOLS = ('dpkg-shlibdeps', 'objdump')
+TOOLS = ('dpkg-shlibdeps', 'objdump', 'gcc')
 # $1 becomes the root. Not chroot: runtimes need a root that is a mount point, and user namespaces are refused in a chroot.
 ENTER = '''
 mount --bind "$1" "$1"; cd "$1"; shift
@@ -55,11 +55,15 @@ def inside(root, script):
         env={'PATH': '/usr/sbin:/usr/bin:/sbin:/bin', 'HOME': '/root', 'LANG': 'C.UTF-8'})
 
 
-def package(world, repository, name):
-    """Paths of the Debian package and of the archive."""
+def need_release_build(world):
     need(*TOOLS)
     if 'libswiftCore' in output('objdump', '-p', world.program):
         raise Skipped('only a release build can be packaged')
+
+
+def package(world, repository, name):
+    """Paths of the Debian package, the archive and the portable archive."""
+    need_release_build(world)
     return output(f'{repository}/cluster-config/package', '--binary', world.program, '--output', world.path(name)).splitlines()
 
 
@@ -99,7 +103,7 @@ def test_the_package_installs_and_builds_the_example(world):
     need('mmdebstrap', 'git')
     if not os.path.exists(f'{REPOSITORY}/.git'):
         raise Skipped('these sources are no git checkout, so they cannot be cloned')
-    deb, _ = package(world, REPOSITORY, 'from-checkout')
+    deb, *_ = package(world, REPOSITORY, 'from-checkout')
     root = debian_with(world, deb)
     assert not inside(root, 'find / -xdev -name "libswift*" -o -name swift -o -name Package.swift')
     assert_works(world, root)
@@ -107,13 +111,13 @@ def test_the_package_installs_and_builds_the_example(world):
     assert not inside(root, 'find /usr /etc -name "*weft*"'), 'files are left after dpkg --purge'
 
     output('git', 'clone', '-q', '--depth=1', f'file://{REPOSITORY}', world.path('clone'))
-    deb, _ = package(world, world.path('clone'), 'root/root/from-clone')
+    deb, *_ = package(world, world.path('clone'), 'root/root/from-clone')
     inside(root, f'dpkg --install {deb.removeprefix(root)}')
     assert_works(world, root)
 
 
 def test_the_package_and_the_archive_have_the_unit_man_pages_and_completions(world):
-    deb, archive = package(world, REPOSITORY, 'made')
+    deb, archive, _ = package(world, REPOSITORY, 'made')
     for group in output('dpkg-deb', '--field', deb, 'Depends').strip().split(', '):
         bounds = re.findall(r'(\S+) \((\S+) (\S+)\)', group)
         # The test of the binary's symbols covers glibc.
@@ -144,12 +148,12 @@ def test_the_package_and_the_archive_have_the_unit_man_pages_and_completions(wor
 
 
 @quick
-def test_the_binary_needs_no_symbol_that_ubuntu_22_04_lacks(world):
+def test_the_binary_needs_no_symbol_that_rhel_9_lacks(world):
     symbols = re.findall(r'\*UND\*.*\b([A-Z]+)_(\d[\d.]*)\)? +(\S+)$', output(need('objdump'), '-T', world.program), re.MULTILINE)
     assert any(library == 'GLIBC' for library, _, _ in symbols), 'objdump -T shows no symbol of glibc'
     newer = [f'{name}@{library}_{version}' for library, version, name in symbols
              if library in SYMBOL_VERSIONS_MAX and tuple(map(int, version.split('.'))) > SYMBOL_VERSIONS_MAX[library]]
-    assert not newer, f'symbols newer than Ubuntu 22.04: {sorted(newer)}'
+    assert not newer, f'symbols newer than RHEL 9: {sorted(newer)}'
 
 
 @quick

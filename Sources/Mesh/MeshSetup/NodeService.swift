@@ -1,6 +1,5 @@
 // Starts a node so that it outlives the command: as a systemd unit, or as a detached process with a log file.
 import CommandSupport
-import FoundationEssentials
 import Glibc
 import Linux
 import PKI
@@ -55,8 +54,7 @@ package struct NodeService: Sendable {
     }
 
     mutating func start() async throws {
-        let program = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
-        let command = [program, "node", "--config", config.string]
+        let command = [try OwnProgram.path(), "node", "--config", config.string]
         switch kind {
         case .systemd: try await SystemdUnit.install(command)
         case .process:

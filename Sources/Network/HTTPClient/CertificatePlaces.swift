@@ -1,4 +1,5 @@
 // Which CAs this host trusts for registries, lock servers, clusters and proxies (Registries.md#tls-and-proxies).
+import Linux
 package import Logging
 package import SystemPackage
 package import TLS
@@ -10,11 +11,12 @@ package struct CertificatePlaces: Sendable {
     /// Has a folder for each registry, `HOST` or `HOST:PORT`.
     package var dockerFolder = FilePath("/etc/docker/certs.d")
 
-    /// Where Go's crypto/x509 looks on Linux. The first that can be read counts.
-    package static let systemBundles = [
+    /// Where Go's crypto/x509 looks on Linux, then the portable archive's own. The first that can be read counts.
+    package static let systemBundles: [String] = [
         "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
         "/etc/pki/tls/cacert.pem", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/cert.pem",
-    ]
+        OwnProgram.certificateBundle,
+    ].compactMap(\.self)
     private static let systemFolders: [FilePath] = ["/etc/ssl/certs", "/etc/pki/tls/certs"]
 
     /// Largest file read, in bytes, and most names of one folder.

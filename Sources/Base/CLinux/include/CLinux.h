@@ -21,6 +21,12 @@ int linux_heap_limits(int arenas, int mapped, int kept);
 /// malloc_trim(3): 1 when memory was returned to the kernel.
 int linux_heap_trim(void);
 
+/// Sets the name that ps(1) shows, if called on the main thread.
+int linux_name_process(const char *name);
+
+/// Looks up hosts, users and groups without an NSS module, whatever /etc/nsswitch.conf says.
+void linux_use_builtin_name_services(void);
+
 /// mknod(2) relative to a directory, with the device number given in parts.
 int linux_mknodat(int directory, const char *path, uint32_t mode, uint32_t major, uint32_t minor);
 

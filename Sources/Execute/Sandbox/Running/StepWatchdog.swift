@@ -28,7 +28,8 @@ package final class StepWatchdog: Sendable {
             guard running == nil else { return }
             let (read, write) = try Kernel.pipe()
             let command = Command(
-                ["/proc/self/exe", Self.argument, stateRoot], environment: Command.inheritedEnvironment(), .ownGroup)
+                [OwnProgram.pathForChild, Self.argument, stateRoot], environment: Command.inheritedEnvironment(),
+                .ownGroup)
             running = (try ChildProcess(command, input: read, output: .null, errors: .null), write)
         }
     }
