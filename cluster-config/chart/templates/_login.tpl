@@ -23,7 +23,7 @@ names. Empty without issuers. With --reuse-values, a release of an earlier chart
     {{- /* Only this key: the Secret may also hold a server's private key. */ -}}
     {{- $items := list (dict "key" (.authority.key | default "ca.crt") "path" $file) -}}
     {{- range $kind, $name := omit .authority "key" -}}
-      {{- /* The ledger must not wait for a server's certificate. */ -}}
+      {{- /* Optional: a voter then names the missing file in its log, and starts once it is there. */ -}}
       {{- $sources = append $sources (dict $kind (dict "name" $name "items" $items "optional" (eq $section "builders"))) -}}
     {{- end -}}
     {{- $_ := set $entry "authority" (print "/etc/weft-login/" $file) -}}
