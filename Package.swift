@@ -494,7 +494,7 @@ let modules: [Target] = [
             "CommandSupport", "HTTPMessages", "LedgerRPC", "MeshProtocol", "MeshSetup", "NodeState", "PKI", "Settings",
             "TLS", "Transport", .httpTypes, .logging,
         ]),
-    tests(of: "OIDC", with: ["PKI", "Settings"], inputs: true),
+    tests(of: "OIDC", with: ["PKI", "Settings", .logging], inputs: true),
     tests(of: "PKI", with: ["COpenSSL", "Digests", .system], inputs: true),
 
     // Readers of strangers' bytes, and the tests that compare with them.

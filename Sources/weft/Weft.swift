@@ -51,12 +51,13 @@ struct Weft: AsyncParsableCommand {
     /// Parses and runs; errors go to standard error, with the exit code that scripts expect.
     static func run(_ arguments: [String]) async {
         do {
-            let read = try CommandLineReader(environment: ProcessInfo.processInfo.environment).read(arguments)
+            let environment = ProcessInfo.processInfo.environment
+            let read = try CommandLineReader(environment: environment).read(arguments)
             for warning in read.warnings { Failure.note("Warning: " + warning) }
             let operands = DigestOperands(read.arguments)
             var command = operands.completed(try parseAsRoot(operands.arguments))
             try RootlessStart.prepare(command)
-            try await JobLogin.prepare(command)
+            try await JobLogin.prepare(command, environment)
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {

@@ -9,15 +9,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, urlsplit
 
 from mesh_world import NET, PORT, within
-from token_registry import url_safe
+from token_registry import signed_token, url_safe
 from tunnels import certificate
 from world import need
 
 SERIALS = itertools.count(1)
 
 
-def openssl(*words, data=None):
-    return subprocess.run([need('openssl'), *words], input=data, check=True, capture_output=True).stdout
+def openssl(*words):
+    return subprocess.run([need('openssl'), *words], check=True, capture_output=True).stdout
 
 
 def login_variables(mesh, nodes):
@@ -76,8 +76,7 @@ class Issuer:
         parts = [{'alg': 'RS256', 'typ': 'JWT', 'kid': self.public['kid'], **(header or {})},
                  {'iss': self.url, 'aud': audience, 'iat': now, 'nbf': now - 5, 'exp': now + self.SECONDS,
                   'jti': f'id-{next(SERIALS)}', **self.CLAIMS, **claims}]
-        signed = '.'.join(url_safe(json.dumps(part).encode()) for part in parts)
-        token = f'{signed}.{url_safe(openssl("dgst", "-sha256", "-sign", self.key, data=signed.encode()))}'
+        token = signed_token(*parts, self.key)
         self.tokens.append(token)
         return token
 

@@ -20,6 +20,14 @@ def url_safe(data):
     return base64.urlsafe_b64encode(data).rstrip(b'=').decode()
 
 
+def signed_token(header, claims, key):
+    """A JWT, signed with the RSA key in the file `key`."""
+    signed = '.'.join(url_safe(json.dumps(part).encode()) for part in (header, claims))
+    signature = subprocess.run(
+        ['openssl', 'dgst', '-sha256', '-sign', key], input=signed.encode(), check=True, capture_output=True)
+    return f'{signed}.{url_safe(signature.stdout)}'
+
+
 class TokenRegistry(HubRegistry):
     """Beside a mesh's bridge. `login` (USER:PASSWORD) gets every scope that it asks for, and nobody else a token."""
 
@@ -63,10 +71,7 @@ class TokenRegistry(HubRegistry):
         now = int(time.time())
         claims = {'iss': ISSUER, 'sub': 'user', 'aud': SERVICE, 'iat': now, 'nbf': now, 'exp': now + TOKEN_SECONDS,
                   'access': access}
-        signed = '.'.join(url_safe(json.dumps(part).encode()) for part in ({'alg': 'RS256', 'x5c': [self.certificate]}, claims))
-        signature = subprocess.run(
-            ['openssl', 'dgst', '-sha256', '-sign', self.key], input=signed.encode(), check=True, capture_output=True)
-        return f'{signed}.{url_safe(signature.stdout)}'
+        return signed_token({'alg': 'RS256', 'x5c': [self.certificate]}, claims, self.key)
 
     def request(self, method, path, body=None, **headers):
         repository = re.split('/(?:blobs|manifests|tags|referrers)/', urlsplit(path).path.removeprefix('/v2/'))[0]

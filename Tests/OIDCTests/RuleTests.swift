@@ -1,4 +1,6 @@
 // From a node's config and a token's claims to a name, a class and a lifetime.
+import Foundation
+import Logging
 import PKI
 import Settings
 import Testing
@@ -91,6 +93,16 @@ import Testing
         ]
         let text = refusal { try grant(issuer, Self.gitlab, child) }
         #expect(isAccepted ? text.isEmpty : text.contains("`pipeline_source`"), "\(text)")
+    }
+
+    @Test func `are not reached by a token for another mesh`() async throws {
+        let issuers = try read(
+            "{kind: gitlab, url: 'https://127.0.0.1:1', rules: [{class: ci, claims: {project_id: 20}}]}")
+        let verifier = try TokenVerifier(issuers, audience: "ours", environment: [:], logger: Logger(label: "test"))
+        let parts = [#"{"alg":"RS256"}"#, #"{"iss":"https://127.0.0.1:1","aud":"theirs"}"#, ""]
+        let token = parts.map { Data($0.utf8).base64EncodedString() }.joined(separator: ".")
+        let error = await #expect(throws: LoginRefusal.self) { try await verifier.grant(for: token) }
+        #expect(error?.description.hasPrefix("the token's `aud` is `theirs`") == true)
     }
 
     @Test func `name a pod by its service account`() throws {

@@ -36,9 +36,7 @@ package struct JoinClient {
         (self.node, self.token) = (node, token)
         let found: AuthorityResponse = try await Self.post(
             AuthorityQuery(fingerprint: token.fingerprint), to: node, JoinPath.authority, trusting: nil)
-        guard let authority = try? AuthorityCertificate(pem: found.authority),
-            authority.fingerprint == token.fingerprint
-        else {
+        guard let authority = found.certificate(pinnedBy: token.fingerprint) else {
             throw UsageError("cannot join \(node): its CA is not the one that the token pins. The token was not sent")
         }
         (self.authority, ownAddress, canProbe) = (authority, found.caller, found.probes == true)

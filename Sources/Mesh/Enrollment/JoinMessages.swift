@@ -1,4 +1,5 @@
 // What a joining host and the first node say to each other, as JSON over `TLSSettings.joinProtocol`.
+import PKI
 package import TLS
 
 enum JoinPath {
@@ -24,6 +25,11 @@ struct AuthorityResponse: Codable {
     let caller: String
     /// Whether the node has `JoinPath.probe`; nil from older ones.
     var probes: Bool?
+
+    /// Nil unless the certificate has this fingerprint: the connection that brought it was not verified.
+    func certificate(pinnedBy fingerprint: String) -> AuthorityCertificate? {
+        (try? AuthorityCertificate(pem: authority)).flatMap { $0.fingerprint == fingerprint ? $0 : nil }
+    }
 }
 
 /// Asks the first node to connect to the joining one. It needs the token of a node or voter, and does not use it up.

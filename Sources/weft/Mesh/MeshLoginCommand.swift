@@ -49,7 +49,7 @@ struct MeshLoginCommand: AsyncParsableCommand {
             buildx
             ? try JobBuilder(name: name, address: buildxAddress, authorityFile: buildxCa, environment: environment)
             : nil
-        let login = try await JobLogin.run()
+        let login = try await JobLogin.run(environment)
         guard let address = try await job?.create(with: login, in: tmpDir) else { return }
         Failure.note("buildx now uses the builder \(name), at \(address).")
     }

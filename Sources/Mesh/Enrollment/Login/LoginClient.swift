@@ -88,8 +88,7 @@ package struct LoginClient: Sendable {
     private func authority(at node: PeerAddress) async throws -> AuthorityCertificate {
         let found: AuthorityResponse = try await Self.post(
             AuthorityQuery(fingerprint: fingerprint), to: node, JoinPath.loginAuthority, trusting: nil)
-        guard let authority = try? AuthorityCertificate(pem: found.authority), authority.fingerprint == fingerprint
-        else {
+        guard let authority = found.certificate(pinnedBy: fingerprint) else {
             throw UsageError(
                 "\(node): its CA is not that of $\(MeshIdentity.authorityVariable). The token was not sent")
         }
