@@ -82,7 +82,7 @@ def stored_stages_and_steps_are_parents_of_new_ones(world, release):
         assert after['files']['seen'].split()[-1] == before['files']['data/random'].split()[-1], after['files']
 
 
-@for_each(RELEASES)
+@for_each(RELEASES, slow_for=['30c0890b', '917a0f25'])
 @quick
 def a_saved_ledger_is_restored_with_the_same_records(world, release):
     mesh = Mesh(world, 'a', voters='a')
@@ -134,7 +134,7 @@ def start_etcd(mesh):
             stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=mesh.environment())
 
 
-@for_each(RELEASES)
+@for_each(RELEASES, slow_for=['30c0890b', '917a0f25'])
 @quick
 def a_node_and_clients_run_on_released_configs_certificates_and_token(world, release):
     mesh, clock = issued_mesh(world, release)

@@ -71,7 +71,7 @@ class JoinedHosts(Hosts):
         return released.exported(self.world, project, 'unstaged', self.client, f'--repo={self.registry}/shop', env=self.variables)
 
 
-@for_each(LATER_RELEASES)
+@for_each(LATER_RELEASES, slow_for=['917a0f25'])
 def joined_nodes_keep_their_ledger_registry_steps_and_tokens(world, release):
     project, recorded = release.project(world, 'joined.tar.gz'), release.expected('joined')
     hosts = JoinedHosts(world, HOUR)

@@ -55,7 +55,7 @@ class PoolHosts(JoinedHosts, Containers):
         return {path: json.loads(body) for path, (_, body) in answers.items()}
 
 
-@for_each(DOCKER_RELEASES)
+@for_each(DOCKER_RELEASES, slow_for=['917a0f25'])
 def nodes_of_a_pool_keep_their_setup_tokens_records_and_cache_mounts(world, release):
     context, recorded = release.project(world, 'pool.tar.gz', 'service'), release.expected('pool')
     # Within the hour after which an absent worker is forgotten.

@@ -14,6 +14,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from images import merge
 from services import Registry
+from tiers import slow
 from world import Project, Skipped, finish, need
 
 # When the fixture's certificates are issued, by a shifted clock. They have all expired, so no test depends on today's date.
@@ -46,18 +47,23 @@ class Release:
 
 
 # Oldest first. The first has no Stapel, platforms, zstd or `weft mesh join`.
-RELEASES = [Release('0ea29c2'), Release('30c0890b'), Release('917a0f25')]
+RELEASES = [Release('0ea29c2'), Release('30c0890b'), Release('917a0f25'), Release('fc9609ff')]
 LATER_RELEASES = RELEASES[1:]
 # These also have `weft docker`, build records, the dashboard and `weft node --from-env`.
 DOCKER_RELEASES = RELEASES[2:]
+# These also have remote caches, delta layers, context mirrors, stored downloads, fingerprints and logins.
+CACHE_RELEASES = RELEASES[3:]
 
 
-def for_each(releases):
-    """Makes a test `test_NAME_COMMIT(world)` of the function `NAME(world, release)` for each release. Goes above a tier."""
+def for_each(releases, slow_for=()):
+    """Makes a test `test_NAME_COMMIT(world)` of the function `NAME(world, release)` for each release. Goes above a tier.
+
+    The tests of the commits in `slow_for` are slow. Name a commit only if tests that always run open the same format versions.
+    """
     def add(check):
         for release in releases:
             test = functools.wraps(check)(functools.partial(check, release=release))
-            check.__globals__[f'test_{check.__name__}_{release.commit}'] = test
+            check.__globals__[f'test_{check.__name__}_{release.commit}'] = slow(test) if release.commit in slow_for else test
         return check
     return add
 
@@ -126,7 +132,7 @@ class ExistingProject(Project):
 
 
 class FixtureRegistry(Registry):
-    """A running docker-registry on the data of store.tar.gz. Its port is fixed, as the store and image names have it."""
+    """A running docker-registry on the data of a fixture. Its port is fixed, as the store and image names have it."""
 
     DATA = 'registry-data'
 

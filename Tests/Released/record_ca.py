@@ -1,11 +1,13 @@
 """mesh.tar.gz: a CA directory, a registry token, and configs that have every key."""
 import os
 import re
+import shutil
 import subprocess
 
 import released_world as released
 from mesh_world import Mesh
 from recording import pack, source
+from released_remote_cache import ISSUER_URL
 from world import need
 
 NODE = '''name: a
@@ -92,9 +94,30 @@ ledger:
     - name: registry.example.com
       aliases: [registry.example.org]
 '''
+LOGIN = f'''login:
+  issuers:
+    - kind: gitlab
+      url: {ISSUER_URL}
+      keysURL: {ISSUER_URL}/oauth/discovery/keys
+      authority: issuer.pem
+      tokenFile: issuer-token
+      anyOwner: false
+      rules:
+        - claims: {{namespace_id: 72, ref_protected: true}}
+          class: release
+          name: main
+          lifetime: 2h
+        - claims: {{namespace_id: [71, 72], project_path: 'acme/*', pipeline_source: merge_request_event}}
+          class: default
+  builders:
+    - class: default
+      address: 127.0.0.1:7411
+      authority: ca/authority.pem
+'''
 # `ledger.voters` and `ledger.etcd` exclude each other.
 CONFIGS = {
     'node-docker/config.json': '{}\n',
+    'issuer-token': 'token\n',
     'node-voter.yaml': NODE + '''  voters: [a]
   bootstrap: false
   listen: 127.0.0.1:5095
@@ -106,7 +129,12 @@ locks:
 platforms:
   emulate: false
   native: linux/amd64
-''',
+cache:
+  repo: 127.0.0.1:5001/cache
+  dockerConfig: node-docker
+  plainHTTP: true
+  mounts: true
+''' + LOGIN,
     'node-etcd.yaml': NODE + '''  etcd: [https://127.0.0.1:2379]
   prefix: shop/
 ''',
@@ -157,6 +185,7 @@ def record_ca(world, out, commit):
     subprocess.run([need('openssl'), 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj',
                     '/CN=weft.example.com', '-out', 'dashboard.pem', '-keyout', 'dashboard.key'],
                    cwd=place, env=world.environment(**clock), check=True, capture_output=True)
+    shutil.copy(f'{place}/dashboard.pem', f'{place}/issuer.pem')
     assert_all_keys(commit, 'node', CONFIGS['node-voter.yaml'] + CONFIGS['node-etcd.yaml'])
     assert_all_keys(commit, 'client', CONFIGS['client.yaml'])
     for name, text in CONFIGS.items():

@@ -1,5 +1,6 @@
 """docker.tar.gz: a context without git, and the store in which `weft docker build` left its results and cache mounts."""
 import os
+from pathlib import Path
 
 from docker_world import Directory
 from recording import pack, program
@@ -42,5 +43,7 @@ def make_context(world):
 
 def record_docker(world, out, _):
     recorded = pushed(world, make_context(world), world.registry())
+    records = [path for path in Path(world.store).rglob('*') if path.is_file() and b'cache-copies 1' in path.read_bytes()]
+    assert len(records) == 2, f'each cache mount must have a record of its writes: {records}'
     pack(f'{out}/docker.tar.gz', world.folder, 'service', 'store')
     return {'docker': recorded}

@@ -5,6 +5,7 @@ import subprocess
 from pathlib import Path
 
 import released_world as released
+from mesh_world import Mesh
 
 ROOT = os.path.abspath(f'{__file__}/../../..')
 # Without libc a program takes under 1 KiB, and the fixtures hold no code of others.
@@ -30,6 +31,13 @@ def program(world, code):
          '-Wl,--build-id=none,-z,noseparate-code', '-x', 'c', '-o', world.path('program'), '-'],
         input=SYSTEM_CALL + code, text=True, check=True)
     return Path(world.path('program')).read_bytes()
+
+
+def past_clock(world):
+    """The environment of a build without a mesh, whose records must not be in the future of any host."""
+    clock = released.clock_after_issue(Mesh(world, '', start=False), 0)
+    world.prefix = []
+    return clock
 
 
 def pack(archive, directory, *names, without=()):
