@@ -137,7 +137,7 @@ def assert_streamed(site, run, says, repo='shop'):
     assert_not_stored(site.world.store)
 
 
-def build_at_once(site, count):
+def build_at_once(site, count, *flags):
     """Clients build one project; no upload proceeds until each has asked for the lock of each layer. The layers, and the runs."""
     world, project, asked, others = site.world, site.project(), threading.Event(), site.handle
 
@@ -150,7 +150,7 @@ def build_at_once(site, count):
         return sum(node.log.count('upload lock requested') for node in site.mesh.nodes.values())
     site.handle, before = hold, requests()
     repo = f'shop-{site.count}'
-    processes = [world.start(project, 'build', *site.flags(repo), store=world.path(f'store-{n}')) for n in range(count)]
+    processes = [world.start(project, 'build', *site.flags(repo), *flags, store=world.path(f'store-{n}')) for n in range(count)]
     wait_until(lambda: requests() - before >= LAYERS * count, 'all clients want all layers', RUN_SECONDS_MAX)
     asked.set()
     runs = [finish(process) for process in processes]
@@ -165,9 +165,10 @@ def build_at_once(site, count):
 def test_a_layer_streams_through_one_of_many_clients(world):
     site = Site(world, 'ab')
     site.start()
-    uploaders, runs = build_at_once(site, 3)
+    uploaders, runs = build_at_once(site, 3, '--log-verbose')
     assert uploaders == [[CLIENT]] * LAYERS, uploaders
-    assert max(len(hints(run)) for run in runs) == 1, runs
+    # Streaming is the default, so only the verbose log mentions it.
+    assert max(run.output.count(HINT) for run in runs) == 1 and not any(map(hints, runs)), runs
     assert any('list the registry under `uploads`' in run.all for run in runs), runs
     assert not site.sent_by('a') + site.sent_by('b')
     assert not any(site.mesh[name].refused()['rights'] for name in 'ab')

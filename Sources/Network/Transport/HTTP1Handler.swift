@@ -52,7 +52,12 @@ final class HTTP1Handler: ChannelDuplexHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        if error is HTTPParserError { serving.refusals.note(.nonsense, of: caller.address, "HTTP/1.1: \(error)") }
+        if scheme == "http", watch.beganWithTLS {
+            // Registry clients try HTTPS first and then fall back to HTTP, so this is no refusal.
+            serving.logger.debug("TLS handshake on a plain HTTP port", metadata: ["peer": "\(caller.address)"])
+        } else if error is HTTPParserError {
+            serving.refusals.note(.nonsense, of: caller.address, "HTTP/1.1: \(error)")
+        }
         end("\(error)")
         context.close(promise: nil)
     }

@@ -12,16 +12,21 @@ final class WireWatch: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
 
+    /// The content type of a handshake record (RFC 8446, section 5.1).
+    private static let tlsHandshake: UInt8 = 22
+
     private let counters: [TrafficCounters]
     private let limits: LinkLimits
     private let brokeOff: (String) -> Void
     private let startedAt = NIODeadline.now()
     private var ticks: Scheduled<Void>?
-    /// Over in whatever way: it is told of once.
+    /// The handshake has succeeded, failed or timed out. A failure is reported only once.
     private(set) var isHandshakeOver = false
     weak var watched: (any Watched)?
-    /// Of this connection.
+    /// The bytes that this connection has received.
     private(set) var bytesIn = 0
+    /// Whether the first of them began a TLS handshake.
+    private(set) var beganWithTLS = false
 
     init(counters: [TrafficCounters], limits: LinkLimits, brokeOff: @escaping (String) -> Void) {
         self.counters = counters
@@ -61,7 +66,9 @@ final class WireWatch: ChannelDuplexHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let count = unwrapInboundIn(data).readableBytes
+        let buffer = unwrapInboundIn(data)
+        let count = buffer.readableBytes
+        if bytesIn == 0 { beganWithTLS = buffer.readableBytesView.first == Self.tlsHandshake }
         bytesIn += count
         for counter in counters { counter.bytesIn.add(count, ordering: .relaxed) }
         context.fireChannelRead(data)

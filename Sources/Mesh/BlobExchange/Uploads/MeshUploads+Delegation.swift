@@ -12,16 +12,19 @@ extension MeshUploads {
     /// Tokens for one upload: one for each of its requests, and for their retries.
     private static let tokensMax = 32
 
-    private struct Obstacle: Error {
+    /// The reason why a node did not upload a layer.
+    struct Obstacle: Error {
         let reason: String
-        /// It holds for other layers, too.
+        /// The reason holds for other layers, too.
         var isLasting = true
+        /// The node has no `uploads` in its config. That is the default, so it is no cause for a warning.
+        var isDefault = false
     }
 
     /// Nil when the repository has the blob afterwards; otherwise why not, and what to do about it.
     func delegate(
         _ request: UploadRequest, to holder: NodePlace, _ client: RegistryClient, _ progress: (Int64) -> Void
-    ) async throws -> String? {
+    ) async throws -> Obstacle? {
         let route = Route(node: holder.name, repository: request.repository)
         if let known = obstacles.withLock({ $0[route] }) { return known }
         var obstacle: Obstacle?
@@ -34,8 +37,8 @@ extension MeshUploads {
         // Neither answer is taken on trust: the last line may be what was lost, and a name may be another registry there.
         if obstacle?.isLasting != true, try await client.blobExists(request.blob, of: request.repository) { return nil }
         let found = obstacle ?? Obstacle(reason: "this host does not see what \(holder.name) uploaded there")
-        if found.isLasting { obstacles.withLock { $0[route] = found.reason } }
-        return found.reason
+        if found.isLasting { obstacles.withLock { $0[route] = found } }
+        return found
     }
 
     private func ask(
@@ -69,7 +72,7 @@ extension MeshUploads {
             case .unconfigured:
                 throw Obstacle(
                     reason: "to have nodes upload them directly, list the registry under `uploads` in the config of "
-                        + "\(name) and the other nodes")
+                        + "\(name) and the other nodes", isDefault: true)
             case .refused(let reason): throw Obstacle(reason: "\(name) does not upload them: \(reason)")
             case .failed(let reason): throw NodeTrouble(reason)
             case .locked, nil: break

@@ -25,8 +25,9 @@ package final class MeshUploads: LayerUploads {
     /// The registries whose tokens may go to nodes.
     let tokenRegistries: [String]
     /// Why a node does not upload to a repository; it is not asked again in this build.
-    let obstacles = Mutex<[Route: String]>([:])
+    let obstacles = Mutex<[Route: Obstacle]>([:])
     private let isHinted = Atomic(false)
+    private let isWarned = Atomic(false)
     private let isCompressionHinted = Atomic(false)
 
     package init(_ layers: PeerLayers, buildClass: String, tokenRegistries: [String]) {
@@ -128,8 +129,11 @@ package final class MeshUploads: LayerUploads {
                         report(.detail("\(holder.name) uploaded the layer \(layer.diffID) to \(layer.repository)"))
                         return true
                     }
-                    if !isHinted.exchange(true, ordering: .relaxed) {
-                        report(.warning("layers reach \(layer.repository.registry) through this host: \(obstacle)"))
+                    let text = "layers reach \(layer.repository.registry) through this host: \(obstacle.reason)"
+                    if obstacle.isDefault {
+                        if !isHinted.exchange(true, ordering: .relaxed) { report(.detail(text)) }
+                    } else if !isWarned.exchange(true, ordering: .relaxed) {
+                        report(.warning(text))
                     }
                     return false
                 }, source: source(of: blob, at: holder))

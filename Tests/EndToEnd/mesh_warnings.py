@@ -1,0 +1,31 @@
+"""A healthy mesh with default settings prints no warning, on its clients or on its nodes."""
+import re
+import subprocess
+
+from images import push_shell
+from mesh_hostile import refused
+from mesh_ledger import project, reports_of, start_both, with_ledger
+from world import RUN_SECONDS_MAX, busybox, need
+
+
+def test_clients_and_nodes_of_a_healthy_mesh_print_none(world):
+    mesh = with_ledger(world, 'ab', voters='a')
+    registry, node = mesh.registry(), mesh['a']
+    # Until the ledger is initialized, a voter has a reason to warn.
+    starts = {each: len(each.log) for each in mesh.nodes.values()}
+    _, runs = reports_of(start_both(mesh, project(world, push_shell(registry, busybox()), pause=0), f'{registry.host}/shop'))
+    assert not any('WARNING' in run.all for run in runs), runs
+
+    def ask_registry(scheme, *flags):
+        subprocess.run([*mesh.inside('a'), need('curl'), *flags, f'{scheme}://127.0.0.1:5080/v2/'], capture_output=True,
+                       timeout=RUN_SECONDS_MAX)
+
+    def warnings():
+        return [line for each, start in starts.items() for line in re.findall(r'^\S+ (?:warning|error) .*', each.log[start:], re.M)]
+
+    # Docker, skopeo and weft try HTTPS before plain HTTP.
+    ask_registry('https')
+    assert not any(node.refused('registry').values()) and not warnings(), warnings()
+    with refused(node, 'nonsense', what='a request that is no HTTP', listener='registry'):
+        ask_registry('http', '--request', '?')
+    assert len(warnings()) == 1, warnings()
