@@ -24,7 +24,8 @@ HOST_REGISTRY_CONFIG = ('/etc/docker', '/etc/containers/registries.conf', '/etc/
 PODMAN_RUNROOT = '/run/containers/storage'
 
 # `result` is passed, failed, skipped, or timeout; `retried` is the reason of a first try that timed out.
-Outcome = collections.namedtuple('Outcome', 'result reason seconds retried', defaults=(0.0, ''))
+# `cpu_seconds` counts the test's process and those that it waited for.
+Outcome = collections.namedtuple('Outcome', 'result reason seconds cpu_seconds retried', defaults=(0.0, 0.0, ''))
 
 
 def unshare(namespace):
@@ -105,7 +106,7 @@ def work(title, test, options, pipe):
         signal.alarm(0)
         world.close(keeps=keeps)
     reason = outcome.reason + (f'\nkept: {world.folder}' if keeps else '')
-    pipe.send(Outcome(outcome.result, reason, time.monotonic() - started))
+    pipe.send(Outcome(outcome.result, reason, time.monotonic() - started, sum(os.times()[:4])))
 
 
 class Worker:
