@@ -595,10 +595,14 @@ let targets = selected(
     recompiled((stories.isEmpty ? modules : withoutStories(modules) + stories) + fuzzing + benchmarks))
 
 // The unit tests link the modules of the release build, so that Sources is compiled once and its loops run optimized.
-// Optimizing the tests themselves would take longer than running them.
+// Optimizing the tests and their helpers would take longer than running them. Simulations and the fuzzer need the speed.
+let testHelpers = ["EtcdTesting", "FuzzTargets", "LedgerProposers", "LinkTesting", "TestSupport"]
 for target in targets where target.swiftSettings != nil {
     let testFlags = ["-Onone", "-no-emit-module-separately-wmo", "-index-ignore-system-modules"]
     target.swiftSettings?.append(.unsafeFlags(target.isTest ? testFlags : ["-enable-testing"], .release))
+    if fuzzing.isEmpty, testHelpers.contains(target.name) {
+        target.swiftSettings?.append(.unsafeFlags(["-Onone"], .release))
+    }
 }
 
 let package = Package(
