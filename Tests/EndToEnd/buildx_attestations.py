@@ -11,6 +11,7 @@ from buildx_world import Buildx, both_ways
 from docker_world import STAMP
 from images import HandMade, entry, sha256, shell_layer, tar
 from mesh_world import Mesh
+from tiers import slow
 from world import RUN_SECONDS_MAX, busybox, need
 
 # syft needs no library, but it names the loader.
@@ -48,6 +49,7 @@ def documents(registry, tag):
     return found
 
 
+@slow
 def test_syft_scans_each_platform_once_for_all_jobs_of_a_mesh(world):
     syft, mesh = need('syft'), Mesh(world, 'ab')
     registry, programs = mesh.registry(), {'bin/syft': syft, LOADER[1:]: LOADER}
@@ -102,6 +104,7 @@ def test_a_scanner_gets_stages_the_context_and_parameters(world):
         assert inspect(buildx, 'empty', 'SBOM')['SPDX']['name'] == ''
 
 
+@slow
 def test_a_scanner_that_fails_leaves_no_image(world):
     for builder in both_ways(world):
         directory = builder.directory('FROM scratch\nCOPY Dockerfile /\n')

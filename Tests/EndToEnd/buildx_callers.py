@@ -67,6 +67,7 @@ def prune(buildx, *flags):
     return run.output
 
 
+@slow
 def test_a_bake_is_one_entry_that_its_caller_can_cancel(world):
     mesh = Mesh(world, 'abc', clients=CLIENTS)
     server = NetworkServer(world, mesh, client='server')
@@ -130,6 +131,7 @@ def test_an_older_node_and_an_older_client_work_with_the_records_of_a_bake(world
         assert [(row['owner'], row['outcome']) for row in builds(mesh)] == [('server', 'cancelled')] * 2
 
 
+@slow
 def test_one_caller_takes_neither_all_slots_nor_all_builds(world):
     mesh = Mesh(world, 'a', clients=CLIENTS)
     server = NetworkServer(world, mesh, '--max-builds=12', f'--metrics-listen={METRICS}', client='server')
@@ -183,6 +185,7 @@ def test_the_owner_of_a_server_without_a_mesh_prunes_its_build_cache(world):
     assert buildx.image(directory)['/stamp'] != stamp
 
 
+@slow
 def test_sigterm_lets_a_bake_finish_until_the_timeout(world):
     mesh = Mesh(world, 'a', clients=CLIENTS)
     server = NetworkServer(world, mesh, f'--metrics-listen={METRICS}', '--log-json', client='server')

@@ -9,6 +9,7 @@ from buildx_world import Buildx, assert_refused, both_ways, served
 from docker_mesh import commands_run
 from docker_world import STAMP
 from mesh_world import Mesh
+from tiers import slow
 
 FLAWED = 'FROM scratch AS unused\nENV OLD form\nFROM scratch as app\nENV DB_PASSWORD=plain\nCOPY Dockerfile *.log /\n'
 DESCRIBED = '''# VERSION of the release
@@ -68,6 +69,7 @@ def reasons(plan):
     return [step.get('reason', step['action']) for platform in plan['platforms'] for step in platform['steps']]
 
 
+@slow
 def test_a_plan_tells_what_the_build_then_runs(world):
     steps = (f'FROM BASE AS build\nCOPY lock /\n{STAMP}COPY src /src\nRUN cp /src/main /app\n'
              'FROM scratch\nCOPY --from=build /app /\n')
@@ -112,6 +114,7 @@ def monorepo(buildx, **changes):
     return directory
 
 
+@slow
 def test_fresh_jobs_learn_from_the_mesh_which_targets_a_commit_affects(world):
     mesh = Mesh(world, 'ab')
     registry = mesh.registry()
@@ -132,6 +135,7 @@ def test_fresh_jobs_learn_from_the_mesh_which_targets_a_commit_affects(world):
     assert len(commands_run(mesh)) == 3
 
 
+@slow
 def test_linked_targets_are_checked_with_their_variables_and_never_built_on_an_answer(world):
     _, buildx = served(world)
     directory = monorepo(buildx)

@@ -131,6 +131,7 @@ def new_repository(buildx, backend):
     return backend.url(git_servers.repository(buildx.world, f'source-{next(SERIALS)}.git', files)), files['data']
 
 
+@slow
 def test_builds_write_three_times_the_disk(world):
     check_builds_pass(world, 16)
 
@@ -160,6 +161,7 @@ def check_cleanup_after_builds(world, server, buildx, backend, *kinds):
         assert_all_is_freed(world, server, *kinds, *copies)
 
 
+@slow
 def test_cleanup_frees_what_an_ended_build_used(world):
     check_cleanup_after_builds(world, *served(world), git_servers.Backend(world), 'layer', 'blob')
 

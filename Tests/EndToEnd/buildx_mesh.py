@@ -13,6 +13,7 @@ from mesh_builds import builds
 from mesh_operations import node_of, sleepers
 from mesh_world import CLIENT, NET, Mesh, within
 from services import wait_until
+from tiers import slow
 from world import RUN_SECONDS_MAX, need
 
 # Target → the seconds for which its step sleeps, until the test ends that. They are more than one node has slots for.
@@ -91,6 +92,7 @@ def test_bake_outlives_a_node_and_a_second_caller_runs_no_step(world):
     assert {name: second.read(name) for name in targets} == images
 
 
+@slow
 def test_the_caller_of_another_server_runs_no_step(world):
     mesh = Mesh(world, 'ab', clients={CLIENT: 'default', 'other': 'default'})
     registry, images = mesh.registry(), []

@@ -11,13 +11,14 @@ from docker_world import Builder, build_at_once
 from images import HandMade, entry, tar
 from mesh_world import Mesh
 from released_world import older_binary, running
-from tiers import long
+from tiers import long, slow
 
 CROSS = ('FROM --platform=$BUILDPLATFORM {} AS build\nARG TARGETOS\nRUN echo $TARGETOS > /tool\n'
          'FROM scratch\nCOPY --from=build /tool /\n')
 LIMITS = 'USER 7\nRUN touch /dev/shm/a && echo $(($(stat -fc "%b * %S" /dev/shm) >> 20)) $(ulimit -Sn; ulimit -Hn) > /tmp/seen\n'
 
 
+@slow
 def test_other_systems_and_limits_on_a_mesh(world):
     mesh = Mesh(world, 'ab')
     registry = mesh.registry()

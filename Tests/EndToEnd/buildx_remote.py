@@ -7,6 +7,7 @@ from pathlib import Path
 import git_servers
 from buildx_world import assert_refused, both_ways, served
 from docker_world import Directory, WebServer, contents
+from tiers import slow
 
 COPY = 'FROM scratch\nCOPY . /got/\n'
 MONOREPO = {
@@ -28,6 +29,7 @@ def bake(buildx, *words, target='default', files=None, env=None):
     return run, {path.name: path.read_text() for path in Path(directory.path('out')).glob('*')}
 
 
+@slow
 def test_bake_reads_a_private_repository_and_its_directories(world):
     _, buildx = served(world)
     repository = git_servers.repository(world, 'r.git', MONOREPO)
@@ -136,6 +138,7 @@ def test_git_logins_need_no_challenge_and_follow_no_redirect(world):
         assert set(public.authorizations) == {None}, public.authorizations
 
 
+@slow
 def test_a_repository_with_sha256(world):
     commit = bare_repository(world, 'sha256')
     for builder in both_ways(world):

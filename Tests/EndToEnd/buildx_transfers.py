@@ -13,7 +13,7 @@ from mesh_uploads import BIG_BYTES, Site, assert_not_stored
 from mesh_world import Mesh
 from registry_proxy import error, start_proxy
 from services import wait_until
-from tiers import long, quick
+from tiers import long, quick, slow
 
 BIG = f'RUN head -c {BIG_BYTES} /dev/urandom > /big\n'
 
@@ -57,6 +57,7 @@ def test_a_base_keeps_its_blobs_beside_a_copy_in_another_compression(world):
     assert digests['first'] == digests['second'] and lowest('first') != lowest('other') == lowest('zstd')
 
 
+@slow
 def test_jobs_with_empty_stores_and_a_server_receive_no_layer(world):
     site = Site(world, 'ab')
     site.start({}, registry=pulling_from(site.registry))
@@ -93,6 +94,7 @@ def test_a_shared_layer_is_uploaded_once_unless_the_registry_denies_the_mount(wo
     assert uploads(proxy, layers[-1])[1:] == ['stranger'], proxy.requests
 
 
+@slow
 def test_the_layers_of_a_linked_target_get_the_source_date(world):
     registry, digests = world.registry(), []
     for _ in range(2):

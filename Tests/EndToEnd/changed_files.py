@@ -16,7 +16,7 @@ from released_world import older_binary, running
 from remote_cache_world import RegistryCache, build, corrupt, job, step
 from rootless import become_user
 from step_keys import only_on
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import image, werf
 
 PLAIN = COPY.format('src /app')
@@ -90,6 +90,7 @@ def test_a_removed_file_uncovers_that_of_a_lower_layer(world):
     assert sources.check(builder)['/app/below'].data == b'of the base'
 
 
+@slow
 def test_without_root(world):
     builder = Builder(world)
     sources = Sources(builder, COPY.format('--chown=7 src /app') + MOUNTS, world.random)
@@ -100,6 +101,7 @@ def test_without_root(world):
     assert '/app/a' not in sources.check(builder) and len(deltas(world.store)) == len(mirrors(world.store)) == 1
 
 
+@slow
 def test_a_delta_can_be_built_on_its_own_base(world):
     builder = Builder(world)
     sources = Sources(builder, 'COPY --link src /app\n', world.random)
@@ -110,6 +112,7 @@ def test_a_delta_can_be_built_on_its_own_base(world):
     assert glob.glob(f'{world.store}/layers/*/delta')
 
 
+@slow
 def test_a_fresh_checkout_changes_only_the_times_of_a_mirror(world):
     builder, sources = started(world)
     [mirror] = mirrors(world.store)
@@ -132,6 +135,7 @@ def test_a_mirror_does_not_change_under_a_running_step(world):
         assert [found['/seen'].data.decode() for _, found in built] == texts and len(mirrors(world.store)) == 2
 
 
+@slow
 def test_damaged_and_missing_parts_of_the_store_cost_only_time(world):
     builder, sources = started(world)
     for pattern in 'contexts/*/manifest', 'contexts/*/summary', 'layers/*/chunks', 'layers/*/context-*', 'blobs/sha256/{}':
@@ -172,6 +176,7 @@ def test_a_damaged_mirror_of_an_unchanged_context_is_replaced(world):
     assert builder.image(sources.directory, '--build-arg=N=2')['/seen'].data == b'first' and not os.path.exists(mirror)
 
 
+@slow
 def test_other_compressions_give_the_blob_of_a_clean_build(world):
     builder, sources = started(world, PLAIN)
     for level in 6, 6, 3:
@@ -179,6 +184,7 @@ def test_other_compressions_give_the_blob_of_a_clean_build(world):
         sources.check(builder, flags=[f'--output=type=image,compression-level={level}'])
 
 
+@slow
 def test_a_commit_with_added_files(world):
     builder = Builder(world)
     sources = Sources(builder, PLAIN + MOUNTS, world.random)
@@ -216,6 +222,7 @@ def test_a_mount_of_unchanged_files_of_a_rebuilt_stage_is_a_cache_hit(world):
     builder.fails(builder.directory(mounting('true', '/missing')), says=['Dockerfile:5', 'missing'])
 
 
+@slow
 def test_no_edit_of_a_stage_gets_the_mount_of_another(world):
     builder = Builder(world)
     clean = builder.with_empty_store()
@@ -250,6 +257,7 @@ def test_clients_with_empty_stores_share_mirrors_deltas_and_mount_keys(world):
         job(builder, builder.directory(mounting(edit)), runs=runs)
 
 
+@slow
 def test_a_mount_key_is_found_on_another_node(world):
     mesh = Mesh(world, 'ab')
     builder = on_nodes(world, mesh, mesh.registry())
@@ -278,6 +286,7 @@ def bytes_for_edits(world, mesh):
     return received
 
 
+@slow
 def test_only_the_difference_travels_between_nodes(world):
     mesh = Mesh(world, 'ab')
     first, second = bytes_for_edits(world, mesh)

@@ -8,6 +8,7 @@ from chart_world import CHART, GROUPS, PodCluster, Release, helm, need_from_cond
 from manual import FENCE, MANUAL
 from packaging import REPOSITORY, output
 from services import wait_until
+from tiers import slow
 from world import need
 
 IMAGE = 'localhost:1/weft/node:1'
@@ -184,6 +185,7 @@ def check_autoscalers(release):
     assert release.get('deployments/weft-worker-amd64')['spec']['replicas'] == 7, "an upgrade undid the autoscaler's work"
 
 
+@slow
 def test_a_release_from_install_to_reinstall(world):
     need_from_conda('helm')
     need('promtool')
@@ -218,6 +220,7 @@ def test_a_release_from_install_to_reinstall(world):
     assert release.secret('ca') == {'key': 'ca'}
 
 
+@slow
 def test_bad_values_are_refused(world):
     need_from_conda('helm')
     scaled = 'workers.autoscaling.enabled=true,monitoring.podMonitor=true'

@@ -9,6 +9,7 @@ from kubernetes_locks import ISSUER
 from mesh_world import built_by, within
 from packaging import output
 from thin_clients import small
+from tiers import slow
 from voter_secrets import NAMES, Voters
 from world import finish
 
@@ -116,6 +117,7 @@ def algorithm(token):
     return json.loads(base64.urlsafe_b64decode(token.partition('.')[0] + '=='))['alg']
 
 
+@slow
 def test_service_accounts_log_in_at_any_voter(world):
     need_from_conda('helm')
     voters = LoginVoters(world)

@@ -19,6 +19,7 @@ from packaging import attempt, output
 from services import wait_until
 from thin_clients import small
 from thin_world import ThinClient, give
+from tiers import slow
 from token_registry import TokenRegistry
 from tunnels import certificate
 from world import SHELL, need
@@ -142,6 +143,7 @@ class Pipelines:
         return found
 
 
+@slow
 def test_protected_branches_publish_and_requests_only_build(world):
     ci = Pipelines(world)
     ci.commit('merged')

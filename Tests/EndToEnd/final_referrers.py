@@ -142,6 +142,7 @@ def test_tags_of_cosign_are_merged(world):
     assert not final.writes()
 
 
+@slow
 def test_what_cannot_be_copied_is_a_warning(world):
     project, source, final = small(world), Repo(world, 'shop'), Repo(world, 'final')
     chain = [build(world, project, source, final).digest]

@@ -7,6 +7,7 @@ from images import HandMade, entry, files, folder, shell_layer, tar
 from odd_names import ATTRIBUTE, published, text
 from stapel_images import stapel, started, tag
 from stapel_mounts import KEPT, MOUNTS_ALLOWED, TEMPORARY
+from tiers import slow
 from world import busybox, image, werf
 
 ACCESS, DEFAULT = 'system.posix_acl_access', 'system.posix_acl_default'
@@ -20,6 +21,7 @@ def share(directory):
     os.setxattr(directory, DEFAULT, ACL)
 
 
+@slow
 def test_images_are_the_same_wherever_the_store_is(world):
     registry, base, repo = started(world)
     script = ('for top in /. /etc /out /kept /scratch; do mkdir -p $top/new; touch $top/new/file; '

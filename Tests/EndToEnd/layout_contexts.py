@@ -59,6 +59,7 @@ def push(builder, directory, tag, *flags):
     return builder.build(directory, '--provenance=false', '--push', '-t', builder.name(tag), *flags)
 
 
+@slow
 def test_a_base_keeps_its_blobs_and_is_cached_until_the_layout_changes(world):
     layout = Layout(world)
     layout.add('other', b'other')
@@ -111,6 +112,7 @@ def test_a_broken_layout_is_named_and_leaves_nothing_in_the_cache(world):
         assert builder.image(directory, layout.flag())['/copied'].data == b'one'
 
 
+@slow
 def test_nodes_get_a_layout_from_thin_clients_and_a_server_at_once(world):
     mesh, first = thin(world, 'ab')
     clients, registry, layout = [first, ThinClient(world, mesh, 'second').configure(mesh)], mesh.registry(), Layout(world)

@@ -48,6 +48,7 @@ def follow(mesh, build):
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=mesh.environment())
 
 
+@slow
 def test_the_log_outlives_the_client_and_a_node(world):
     mesh = Mesh(world)
     process, build = start_blocked(mesh, project(world, BLOCKING))

@@ -49,7 +49,7 @@ FAULTS = {
     'none_has_the_right_time': {'before': wrong_clocks},
 }
 # Tried whenever tests are; with five nodes all are long.
-SHORT = {'one_is_killed', 'one_has_a_full_disk'}
+SHORT = {'one_is_killed'}
 
 
 def builders(mesh):

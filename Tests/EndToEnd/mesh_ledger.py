@@ -358,6 +358,7 @@ def foreign_etcd(mesh, name):
     return own
 
 
+@slow
 def test_the_ledger_is_in_an_etcd_of_the_user(world):
     """One node speaks to it for all: the other's config says nothing of a ledger."""
     mesh = Mesh(world, 'ab', start=False, **CLASSES)

@@ -318,6 +318,7 @@ def test_numbers(world):
     assert fetched(mesh, 'a', '/nothing')[0] == 404
 
 
+@slow
 def test_a_log_for_programs(world):
     """Each line is JSON, whatever a peer's words are."""
     mesh = Mesh(world, 'a', log={'level': 'debug', 'format': 'json'})

@@ -12,7 +12,7 @@ from mesh_world import Mesh, built_by
 from released import Upgrade
 from released_world import answer, older_binary
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from world import SHELL, busybox, finish, image, werf
 
 NEVER = {'here': 'never'}
@@ -74,6 +74,7 @@ class BlockedBuild:
         return run
 
 
+@slow
 def test_a_stopped_node_hands_over_the_step_that_it_finished(world):
     build = BlockedBuild(world, 'ab')
     build.stop_during_short_step()
@@ -94,6 +95,7 @@ def test_results_follow_a_rolling_restart(world):
         assert f'node {giver.name} handed its results over to {taker.name}' in run.all, run
 
 
+@slow
 def test_steps_die_with_a_killed_node(world):
     mesh = Mesh(world, 'a')
     node = mesh['a']

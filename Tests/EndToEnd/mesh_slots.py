@@ -135,6 +135,7 @@ def test_a_shared_step_that_moves_runs_once(world):
     assert_none_started_twice(mesh)
 
 
+@slow
 def test_a_build_fills_a_large_node_unless_it_sets_a_limit(world):
     mesh = Mesh(world, 'a', capacity=capacity(12), metrics=OPEN)
     job = start_job(mesh, 'limited', BLOCKED, '--parallel-tasks-limit=5', count=7)
@@ -177,6 +178,7 @@ def test_a_second_empty_client_starts_the_longest_step_first(world):
     finish_jobs(world, job)
 
 
+@slow
 def test_the_builds_of_a_server_share_connections_and_stop_separately(world):
     mesh = Mesh(world, 'a', metrics=OPEN)
     buildx = Buildx(world, on_nodes(world, mesh).create)

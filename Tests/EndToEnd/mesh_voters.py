@@ -84,6 +84,7 @@ def test_one_is_added_and_another_removed(world):
     refuse(mesh, 'remove', 'c', says='would lose quorum')
 
 
+@slow
 def test_one_whose_data_is_gone_is_replaced(world):
     mesh = with_ledger(world)
     registry = mesh.registry()

@@ -14,7 +14,7 @@ from images import HandMade, entry, files, folder, link, push_shell, shell_layer
 from mesh_world import Mesh
 from never_stale import seeds
 from stapel_images import stapel, tag
-from tiers import long
+from tiers import long, slow
 from world import busybox, image, werf
 
 ATTRIBUTE = 'SCHILY.xattr.'
@@ -158,6 +158,7 @@ def check_written_paths(world, registry, build):
     assert found == dict(zip('123456', [b'1', b'2'] * 3, strict=True)), found
 
 
+@slow
 def test_trees_come_back_from_a_registry(world):
     def build_without_locales(*arguments):
         subprocess.run(['mount', '-t', 'tmpfs', 'tmpfs', '/usr/lib/locale'], check=True)

@@ -7,7 +7,7 @@ import sys
 
 from images import HandMade, entry, shell_layer, tar
 from mesh_world import CLIENT, Mesh, built_by
-from tiers import long, quick
+from tiers import long, quick, slow
 from traces import assert_clean
 from virtual_machine import VirtualMachine
 from world import RUN_SECONDS_MAX, SHELL, busybox, image, werf
@@ -127,6 +127,7 @@ def test_a_node_with_user_namespaces_names_mount_setattr(world):
         assert text in mesh['a'].log, mesh['a'].log
 
 
+@slow
 def test_a_voter_builds_and_keeps_the_ledger_with_the_calls_of_linux_5_10(world):
     mesh = Mesh(world, 'a', start=False, voters='a', classes=[{'name': 'default', 'users': 'auto', 'publish': ['**']}])
     repo, inside = f'{mesh.registry().host}/shop', mesh.inside
@@ -140,6 +141,7 @@ def test_a_voter_builds_and_keeps_the_ledger_with_the_calls_of_linux_5_10(world)
     assert repo in mesh.weft('mesh', 'ledger', 'show').output
 
 
+@slow
 def test_without_openat2_only_cache_hits_work(world):
     registry = world.registry()
     base = HandMade([shell_layer(busybox()), tar([entry('deep/file', b'x')])]).push(registry, 'base', '1')

@@ -21,6 +21,7 @@ def lose_layers(registry, repository, tag):
         registry.lose_blob(layer['digest'])
 
 
+@slow
 def test_a_cache_repo_gives_the_layers(world):
     registry, near, project, repo = two_registries(world)
     cache = f'--cache-repo={near.host}/near'

@@ -2,7 +2,7 @@
 import json, os, shutil, subprocess, time
 from images import HandMade, shell_layer
 from services import free_port, wait_until
-from tiers import quick
+from tiers import quick, slow
 from world import SHELL, Missing, busybox, image, need, werf
 
 GREETING = 'good morning from weft'
@@ -66,6 +66,7 @@ def test_an_image_on_a_base_in_the_other_form(world):
     checked(need('skopeo'), 'copy', '--insecure-policy', '--src-tls-verify=false', f'docker://{name}', f'oci:{world.path("layout")}:x')
 
 
+@slow
 def test_buildah_runs_the_image(world):
     buildah = need('buildah')
     _, names = published(world)

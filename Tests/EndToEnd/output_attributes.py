@@ -13,6 +13,7 @@ from layer_compression import skopeo_copy
 from layout_contexts import READS, Layout, both_builders
 from multiarch import FOREIGN, HOST
 from other_tools import checked
+from tiers import slow
 from world import image, need, werf
 
 # Above gRPC's limit for one message.
@@ -59,6 +60,7 @@ def test_a_cached_build_is_pushed_by_digest_with_a_source_date(world):
     assert registry.tags('app') == []
 
 
+@slow
 def test_the_server_adds_images_to_a_layout_of_the_client(world):
     (_, buildx), layout = served(world), Layout(world)
     directory = buildx.directory('FROM scratch\nCOPY big /\nARG TARGETPLATFORM\nCOPY $TARGETPLATFORM /mark\n',

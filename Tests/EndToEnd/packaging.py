@@ -7,7 +7,7 @@ import tarfile
 from pathlib import Path
 
 from manual import MANUAL, broken_links
-from tiers import host_network, long, quick
+from tiers import host_network, long, quick, slow
 from world import Skipped, finish, need
 
 REPOSITORY = os.path.abspath(os.path.join(os.path.dirname(__file__), '../..'))
@@ -116,6 +116,7 @@ def test_the_package_installs_and_builds_the_example(world):
     assert_works(world, root)
 
 
+@slow
 def test_the_package_and_the_archive_have_the_unit_man_pages_and_completions(world):
     deb, archive, _ = package(world, REPOSITORY, 'made')
     for group in output('dpkg-deb', '--field', deb, 'Depends').strip().split(', '):

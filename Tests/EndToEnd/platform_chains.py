@@ -5,7 +5,7 @@ import os
 from images import files
 from multiarch import FOREIGN, HOST, MACHINE, PLATFORMS, base_image, index_entries, platform_of, push_base, push_index
 from stapel_images import sha, stapel, tag
-from tiers import quick
+from tiers import quick, slow
 from world import image, werf
 
 BOTH = f'--platform={HOST},{FOREIGN}'
@@ -138,6 +138,7 @@ def test_a_base_without_the_platform_is_refused(world):
     world.fails(project, 'build', 'index', flag, says=[FOREIGN, HOST])
 
 
+@slow
 def test_a_missing_emulator_is_reported_before_anything_is_built(world):
     registry = world.registry()
     base = push_base(registry)

@@ -57,6 +57,7 @@ def assert_complete(prefix):
     assert len(ssl.create_default_context(cafile=prefix / 'lib/weft/ca-certificates.crt').get_ca_certs()) > 100
 
 
+@slow
 def test_clients_with_only_busybox_and_git_build_on_a_mesh_and_push_over_tls(world):
     archive = Path(package(world, REPOSITORY, 'made')[2])
     first, *others = roots = [BareRoot(world, name) for name in ('dns', 'hosts', 'foreign')]

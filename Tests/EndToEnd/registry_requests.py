@@ -5,7 +5,7 @@ import threading
 
 from registry_proxy import error, respond, start_proxy
 from registry_pushes import is_put, oci_only
-from tiers import quick
+from tiers import quick, slow
 from world import image, werf
 
 IMAGES = 12
@@ -117,6 +117,7 @@ def test_service_tags_where_annotations_or_dockers_form_are_rejected(world):
         assert_service_tags(proxy.registry, 3 * (number + 2))
 
 
+@slow
 def test_service_tags_whose_config_the_registry_forgot(world):
     proxy, project = start_proxy(world), monorepo(world, count=3)
     repo = f'--repo={proxy.host}/shop'

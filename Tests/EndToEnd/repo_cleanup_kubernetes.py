@@ -9,6 +9,7 @@ from kubernetes_locks import Cluster
 from repo_cleanup_world import Shop, built_tag, check_whole, config, items
 from services import free_port, wait_until
 from stapel_imports import document, take
+from tiers import slow
 from vendor_apis import Server, old_stage, project_without_history, reply
 from world import busybox
 
@@ -132,6 +133,7 @@ def test_what_a_cluster_uses_stays(world):
         assert registry.config('shop', tags[name])['config']['Labels']['name'] == name
 
 
+@slow
 def test_a_deployed_image_keeps_its_stages_and_import_sources(world):
     cluster, registry = Cluster(world), world.registry()
     base = push_shell(registry, busybox())

@@ -77,6 +77,7 @@ def test_default_policies_dry_run_and_report(world):
     check_whole(shop.registry, 'shop')
 
 
+@slow
 def test_limits_of_references_and_images(world):
     shop = Shop(world, {'werf.yaml': config(cleanup={'keepPolicies': ['POLICY']}).replace('"POLICY"', '{{ env "POLICY" }}'),
                         'werf-giterminism.yaml': 'giterminismConfigVersion: 1\n'
@@ -132,6 +133,7 @@ def test_metadata_follows_origin(world):
     assert shop.stages() == {stage} and len(shop.tags('meta-')) == 1, shop.registry.tags('shop')
 
 
+@slow
 def test_stapel_branches_keep_what_their_next_build_needs(world):
     registry = world.registry()
     base = push_shell(registry, busybox())
@@ -319,6 +321,7 @@ def test_bad_input_stops_before_the_first_request(world):
     assert proxy.requests == []
 
 
+@slow
 def test_doubts_about_the_repo_and_rejected_deletions(world):
     proxy = start_proxy(world)
     shop = Shop(world, {'Dockerfile': STAGED, 'base': '1', 'werf.yaml': config(image('app', staged=True))},

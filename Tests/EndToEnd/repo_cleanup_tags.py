@@ -8,7 +8,7 @@ from images import HandMade, entry, sha256, tar
 from registry_proxy import error, respond, start_proxy
 from repo_cleanup_policy import abandoned, alias, last_of_each_branch, push_foreign
 from repo_cleanup_world import Shop, built_tag, items
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import finish
 
 
@@ -70,6 +70,7 @@ def test_parents_by_image_id_and_the_keep_list(world):
     assert 'keep list match no tag: v2\n' in shop.run.errors, shop.run
 
 
+@slow
 def test_dangling_and_unreadable_tags(world):
     shop = Shop(world)
     registry = shop.registry

@@ -43,6 +43,7 @@ def check(world, number):
     assert_clean(world, states=states, seconds=1)
 
 
+@slow
 def test_interrupted(world):
     check(world, signal.SIGINT)
 

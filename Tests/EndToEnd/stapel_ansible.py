@@ -160,6 +160,7 @@ def test_downloads_archives_and_users_need_no_programs_in_the_image(world):
     assert not [path for path in found if 'ansible' in path or 'werf' in path or path.startswith('root/')], found
 
 
+@slow
 def test_forms_of_ansible_2_7_run(world):
     need_ansible()
     registry = world.registry()
@@ -196,6 +197,7 @@ def test_a_failed_task_is_named_and_ends_the_stage(world):
     assert 'afterwards' not in run.all, run
 
 
+@slow
 def test_what_is_missing_is_named(world):
     need_ansible()
     registry = world.registry()

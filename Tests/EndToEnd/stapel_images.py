@@ -4,7 +4,7 @@ import json
 
 from images import HandMade, diff_ids, files, push_shell, shell_layer
 from registries import renamed
-from tiers import quick
+from tiers import quick, slow
 from world import SHELL, busybox, image, werf
 
 USER_STAGES = ['beforeInstall', 'install', 'beforeSetup', 'setup']
@@ -94,6 +94,7 @@ def test_bash_runs_where_there_is_no_shell(world):
     assert found.keys() == {'numbers'} | KERNEL_DIRECTORIES and found['numbers'][-1] == sha('1 2 3\n'), found
 
 
+@slow
 def test_each_cache_version_runs_its_stages_again(world):
     registry, base, repo = started(world)
     shell = {stage: [f'head -c 16 /dev/urandom > /{stage}'] for stage in USER_STAGES}

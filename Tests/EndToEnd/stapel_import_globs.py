@@ -7,7 +7,7 @@ import subprocess
 from images import HandMade, entry, files, folder, link, tar
 from never_stale import seeds
 from stapel_images import stapel, tag
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import need, werf
 
 NAMES = ['a', 'b', 'out', 'a.key', 'b.txt', '.c', 'a b', '7', 'é', '*']
@@ -95,6 +95,7 @@ def compare(world, imports):
     assert not wrong, '\n'.join(wrong)
 
 
+@slow
 def test_random_globs_select_what_rsync_selects(world):
     compare(world, random_imports(40))
 

@@ -9,7 +9,7 @@ from mesh_world import Mesh, built_by
 from never_stale import seeds
 from stapel_git import Executable, Link, put
 from stapel_images import rebuilt, stapel, tag
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import busybox, werf
 
 PATCH = ['gitLatestPatch']
@@ -67,6 +67,7 @@ def test_an_edit_keeps_what_commands_set(world):
     assert app.after({'more.txt': '', 'docs/page.txt': '', 'notes.txt': Executable('1')}) == PATCH
 
 
+@slow
 def test_new_files_and_modes_rebuild_the_stage_whose_script_treats_them(world):
     scripts = {'tools/install': 'chmod +x /app/bin/*', 'tools/setup': 'chown -R 7 /app/data; rm /app/tmp/x; echo made > /app/out'}
     app = Patched(world, scripts | {'bin/a': Executable(''), 'data/a': '', 'tmp/x': '', 'lib/a': '', 'out': ''},
@@ -166,6 +167,7 @@ def as_built_by_0_1_0(registry, name):
         registry.push_manifest(name, stage, json.dumps(manifest).encode(), manifest['mediaType'])
 
 
+@slow
 def test_doubtful_patches_of_0_1_0_are_built_again_once(world):
     registry = world.registry()
     mapping = SOURCES | {'stageDependencies': {'install': ['i'], 'setup': ['s']}}

@@ -64,6 +64,7 @@ def dependent_project(world):
     return world.project({**files, 'werf.yaml': werf(*documents)})
 
 
+@slow
 def test_a_second_client_runs_no_step_of_a_dependent_image(world):
     mesh, project = Mesh(world, 'a'), dependent_project(world)
     assert ran(mesh.build(project)) == [*both('base'), 'child', 'child']
@@ -141,6 +142,7 @@ def test_a_new_cache_version_runs_the_steps_again(world):
     check_cache_versions(world, lambda _: [])
 
 
+@slow
 def test_a_new_cache_version_runs_the_steps_again_on_nodes(world):
     mesh = Mesh(world, 'a')
     check_cache_versions(world, lambda _: mesh.flags(work={'here': 'never'}))

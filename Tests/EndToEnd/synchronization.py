@@ -191,6 +191,7 @@ def test_a_repo_of_others_locks_is_warned_of(world):
     assert 'WARNING' in run.all and '--synchronization' in run.all, run
 
 
+@slow
 def test_a_repo_elsewhere_is_warned_of(world):
     """Who publishes there without a ledger, and was told of no locks; not who only uses what is there."""
     mesh = Mesh(world, 'a')

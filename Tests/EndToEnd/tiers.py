@@ -5,7 +5,7 @@ import os
 
 TIERS = ('quick', 'standard', 'slow', 'long')
 # CI runs one share of each of these tiers, chosen by its seed.
-SHARES = {'slow': 4, 'long': 16}
+SHARES = {'slow': 8, 'long': 32}
 
 
 def quick(test):

@@ -9,6 +9,7 @@ from mesh_join import NOBODY, as_nobody, shop
 from mesh_world import built_by, ip, within
 from node_environment import SECONDS_MAX, Containers
 from services import wait_until
+from tiers import slow
 
 # More memory than the voters have.
 CLASSES = "classes: [{name: default, publish: ['**'], memory: 512MiB}]\n"
@@ -85,6 +86,7 @@ class Voters(Containers):
         self.wait_alive('w', 'w')
 
 
+@slow
 def test_no_loss_makes_a_second_ca_or_ledger(world):
     voters = Voters(world)
     secret, registry, ours = voters.release.secret, voters.network.registry(), shop(world)
