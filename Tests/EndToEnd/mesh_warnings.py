@@ -21,7 +21,8 @@ def test_clients_and_nodes_of_a_healthy_mesh_print_none(world):
                        timeout=RUN_SECONDS_MAX)
 
     def warnings():
-        return [line for each, start in starts.items() for line in re.findall(r'^\S+ (?:warning|error) .*', each.log[start:], re.M)]
+        logs = ''.join(each.log[start:] for each, start in starts.items())
+        return re.findall(r'^\S+ (?:warning|error) .*', logs, re.M)
 
     # Docker, skopeo and weft try HTTPS before plain HTTP.
     ask_registry('https')

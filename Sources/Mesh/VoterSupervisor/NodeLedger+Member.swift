@@ -143,7 +143,7 @@ extension NodeLedger {
 
     private func makesRoom(_ member: MemberStatus, _ voter: NodeVoter, _ client: EtcdClient) async -> Bool {
         do { return try await makeRoom(member, voter, client) } catch {
-            logger.warning("etcd defragmentation freed no space", metadata: ["reason": "\(error)"])
+            if !Task.isCancelled { logger.warning("etcd defragmentation failed", metadata: ["reason": "\(error)"]) }
             return true
         }
     }
