@@ -2,10 +2,10 @@
 import re
 import subprocess
 
-from images import push_shell
+from mesh_faults import waits
 from mesh_hostile import refused
-from mesh_ledger import project, reports_of, start_both, with_ledger
-from world import RUN_SECONDS_MAX, busybox, need
+from mesh_ledger import with_ledger
+from world import RUN_SECONDS_MAX, finish, need
 
 
 def test_clients_and_nodes_of_a_healthy_mesh_print_none(world):
@@ -13,8 +13,11 @@ def test_clients_and_nodes_of_a_healthy_mesh_print_none(world):
     registry, node = mesh.registry(), mesh['a']
     # Until the ledger is initialized, a voter has a reason to warn.
     starts = {each: len(each.log) for each in mesh.nodes.values()}
-    _, runs = reports_of(start_both(mesh, project(world, push_shell(registry, busybox()), pause=0), f'{registry.host}/shop'))
-    assert not any('WARNING' in run.all for run in runs), runs
+    ours = waits(world, 3, 0)
+    builds = [mesh.start_build(ours, f'--repo={registry.host}/{name}', '--insecure-registry', store=world.path(f'store-{name}'))
+              for name in ('one', 'two')]
+    for run in map(finish, builds):
+        assert run.code == 0 and 'WARNING' not in run.all, run
 
     def ask_registry(scheme, *flags):
         subprocess.run([*mesh.inside('a'), need('curl'), *flags, f'{scheme}://127.0.0.1:5080/v2/'], capture_output=True,
