@@ -76,6 +76,18 @@ def ip(*words, check=True):
     return network('ip', *words, check=check)
 
 
+def shifted_clock(world, seconds, name=None):
+    """An environment whose programs believe that it is so much later. With a name it is set for those that run, too."""
+    os.makedirs(world.path('clocks'), exist_ok=True)
+    offset = world.path(f'clocks/{name or seconds}')
+    with open(os.open(offset, os.O_WRONLY | os.O_CREAT), 'wb') as file:
+        file.write(seconds.to_bytes(8, sys.byteorder, signed=True))
+    library = world.path('clocks/clock.so')
+    if not os.path.exists(library):
+        subprocess.run([need('cc'), '-shared', '-fPIC', '-O1', '-x', 'c', '-o', library, '-'], input=CLOCK, text=True, check=True)
+    return {'LD_PRELOAD': library, 'CLOCK_OFFSET': offset}
+
+
 class Node:
     """A member of the mesh, or what could become one."""
 
@@ -254,14 +266,7 @@ class Mesh:
         return answer.stdout
 
     def clock(self, seconds, name=None):
-        """An environment whose programs believe that it is so much later. With a name it is set for those that run, too."""
-        offset = self.world.path(f'mesh/clock-{name or seconds}')
-        with open(os.open(offset, os.O_WRONLY | os.O_CREAT), 'wb') as file:
-            file.write(seconds.to_bytes(8, sys.byteorder, signed=True))
-        library = self.world.path('mesh/clock.so')
-        if not os.path.exists(library):
-            subprocess.run([need('cc'), '-shared', '-fPIC', '-O1', '-x', 'c', '-o', library, '-'], input=CLOCK, text=True, check=True)
-        return {'LD_PRELOAD': library, 'CLOCK_OFFSET': offset}
+        return shifted_clock(self.world, seconds, name)
 
     def traffic(self, name=CLIENT):
         """Bytes that came in, and bytes that went out."""

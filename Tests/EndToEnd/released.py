@@ -98,7 +98,7 @@ def issued_mesh(world, release):
     # The certificates are for 127.0.0.1.
     world.prefix = mesh.inside('a')
     release.unpack(world, 'mesh.tar.gz')
-    return mesh, released.clock_after_issue(mesh, HOUR)
+    return mesh, released.clock_after_issue(world, HOUR)
 
 
 @for_each(RELEASES)

@@ -2,8 +2,6 @@
 import contextlib
 import os
 import subprocess
-import threading
-from http.server import ThreadingHTTPServer
 from pathlib import Path
 
 from docker_world import contents
@@ -20,14 +18,9 @@ BOOT_ID = '/proc/sys/kernel/random/boot_id'
 class Download(Files):
     """A file with an ETag. The port is fixed, because the store finds a download by its URL."""
 
-    PORT = 5002
-
     def __init__(self, world):
-        super().__init__(world)
-        self.stop()
-        self.server = ThreadingHTTPServer(('127.0.0.1', self.PORT), self.server.RequestHandlerClass)
-        self.url, self.body, self.headers = f'http://127.0.0.1:{self.PORT}/file', b'downloaded\n', {'ETag': '"1"'}
-        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
+        super().__init__(world, port=5002)
+        self.body, self.headers = b'downloaded\n', {'ETag': '"1"'}
 
 
 @contextlib.contextmanager

@@ -40,7 +40,7 @@ class JoinedHosts(Hosts):
         etcd.parent.mkdir()
         etcd.write_text(ETCD.replace('PROGRAM', need('etcd')))
         etcd.chmod(0o755)
-        self.variables = {**released.clock_after_issue(self.network, seconds), 'PATH': f'{etcd.parent}:{os.environ["PATH"]}'}
+        self.variables = {**released.clock_after_issue(world, seconds), 'PATH': f'{etcd.parent}:{os.environ["PATH"]}'}
 
     def start(self, host, *words, **options):
         return super().start(host, *words, **self.variables, **options)

@@ -37,7 +37,7 @@ class CachingMesh:
 
     def __init__(self, world, seconds):
         self.world, self.mesh, self.now = world, Mesh(world, 'a', start=False), released.ISSUED + seconds
-        self.node, self.clock = self.mesh['a'], released.clock_after_issue(self.mesh, seconds)
+        self.node, self.clock = self.mesh['a'], released.clock_after_issue(world, seconds)
         self.mesh.tls = world.path('ca')
         self.registry = self.mesh.registry(port=self.REGISTRY_PORT)
         os.makedirs(world.path(FixtureRegistry.DATA), exist_ok=True)

@@ -13,6 +13,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from images import merge
+from mesh_world import shifted_clock
 from services import Registry
 from tiers import slow
 from world import Project, Skipped, finish, need
@@ -121,9 +122,9 @@ def answer(world, *words, **options):
     return run.output
 
 
-def clock_after_issue(mesh, seconds):
+def clock_after_issue(world, seconds):
     """The environment of programs for which it is so long after ISSUED."""
-    return mesh.clock(ISSUED + seconds - int(time.time()))
+    return shifted_clock(world, ISSUED + seconds - int(time.time()))
 
 
 class ExistingProject(Project):

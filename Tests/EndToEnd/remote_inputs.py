@@ -15,7 +15,7 @@ DATE, EARLIER, FUTURE = (f'Tue, 04 Feb {year} 05:06:07 GMT' for year in (2020, 2
 class Files(WebServer):
     """/file redirects to `target`, which has `body` and `headers`. `sent` counts the bodies."""
 
-    def __init__(self, world):
+    def __init__(self, world, port=0):
         self.target, self.body, self.headers, self.status, self.sent = '/one', b'', {}, 200, 0
         files = self
 
@@ -39,7 +39,7 @@ class Files(WebServer):
             def log_message(self, *arguments):
                 pass
 
-        self.server = ThreadingHTTPServer(('127.0.0.1', 0), Handler)
+        self.server = ThreadingHTTPServer(('127.0.0.1', port), Handler)
         self.url = f'http://127.0.0.1:{self.server.server_port}/file'
         threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
         world.services.append(self)

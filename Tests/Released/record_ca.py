@@ -5,7 +5,6 @@ import shutil
 import subprocess
 
 import released_world as released
-from mesh_world import Mesh
 from recording import pack, source
 from released_remote_cache import ISSUER_URL
 from world import need
@@ -169,7 +168,7 @@ def assert_all_keys(commit, table, text):
 
 
 def record_ca(world, out, commit):
-    clock = released.clock_after_issue(Mesh(world, 'a', start=False), 0)
+    clock = released.clock_after_issue(world, 0)
     place = world.path('made')
     os.makedirs(f'{place}/node-docker')
 

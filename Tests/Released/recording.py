@@ -5,7 +5,6 @@ import subprocess
 from pathlib import Path
 
 import released_world as released
-from mesh_world import Mesh
 
 ROOT = os.path.abspath(f'{__file__}/../../..')
 # Without libc a program takes under 1 KiB, and the fixtures hold no code of others.
@@ -34,10 +33,8 @@ def program(world, code):
 
 
 def past_clock(world):
-    """The environment of a build without a mesh, whose records must not be in the future of any host."""
-    clock = released.clock_after_issue(Mesh(world, '', start=False), 0)
-    world.prefix = []
-    return clock
+    """The environment of a build whose records must not be in the future of any host."""
+    return released.clock_after_issue(world, 0)
 
 
 def pack(archive, directory, *names, without=()):
