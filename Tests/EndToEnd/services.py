@@ -8,6 +8,17 @@ MANIFEST_TYPES = ', '.join([
     'application/vnd.docker.distribution.manifest.list.v2+json', 'application/vnd.oci.image.index.v1+json'])
 
 
+def collect_garbage_rarely():
+    """For the Go programs of a test run. By default docker-registry spends a third of its time collecting a heap of a few megabytes.
+    Benchmarks do not call this: their peers keep the defaults."""
+    os.environ.setdefault('GOGC', '800')
+    os.environ.setdefault('GOMEMLIMIT', '1GiB')
+
+
+def go_variables():
+    return {name: os.environ[name] for name in ('GOGC', 'GOMEMLIMIT') if name in os.environ}
+
+
 class Deadline(Exception):
     """Something did not happen in time: the only failure after which a test is tried once more."""
 

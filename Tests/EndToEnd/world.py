@@ -1,6 +1,6 @@
 """The world of one test: a folder with projects, stores and services, and weft's runs in it."""
 import json, os, random, re, shutil, signal, subprocess, tempfile, time
-from services import Deadline, Registry, free_port
+from services import Deadline, Registry, free_port, go_variables
 
 RUN_SECONDS_MAX = 120  # longer than any build here on a slow host
 BUSYBOX = '/bin/busybox'
@@ -74,7 +74,7 @@ class World:
 
     def environment(self, **extra):
         environment = {'PATH': os.environ['PATH'], 'HOME': self.path('user'), 'LANG': 'C.UTF-8',
-                       'WEFT_MESH': 'none', **self.variables}
+                       'WEFT_MESH': 'none', **go_variables(), **self.variables}
         environment.update(extra)
         return environment
 
