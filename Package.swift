@@ -296,6 +296,8 @@ let modules: [Target] = [
             "Registry", "RemoteCaching", "Reports", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport",
             .httpTypes, .logging, .system,
         ]),
+    module("WerfFlags", in: .commands, uses: ["BuildDriver", "CommandSupport", "GoCompat"]),
+    module("DigestListing", in: .commands, uses: ["Digests", "FileTrees", "GoCompat"]),
     module(
         "HostChecks", in: .commands,
         uses: [
@@ -308,12 +310,12 @@ let modules: [Target] = [
         name: "weft",
         dependencies: [
             "BlobStore", "BuildDriver", "BuildKitServer", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit",
-            "Dashboard", "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor", "Fetching", "FileTrees",
-            "GoCompat", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "Kubernetes", "LedgerRPC",
-            "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol", "MeshSetup", "NodeDaemon",
-            "NodeState", "PKI", "PeerConnections", "Projects", "Registry", "RegistryCleanup", "RemoteCaching",
-            "Reports", "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS", "Tasks", "Templates",
-            "Transport", "VoterSupervisor", .arguments, .logging, .system,
+            "Dashboard", "DigestListing", "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor",
+            "Fetching", "FileTrees", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images",
+            "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol",
+            "MeshSetup", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Registry", "RegistryCleanup",
+            "RemoteCaching", "Reports", "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS",
+            "Tasks", "Templates", "Transport", "VoterSupervisor", "WerfFlags", .arguments, .logging, .system,
         ],
         swiftSettings: .house
     ),
@@ -352,10 +354,10 @@ let modules: [Target] = [
     .testTarget(
         name: "WeftTests",
         dependencies: [
-            "BuildDriver", "CommandSupport", "DockerFlags", "DockerOutputs", "Fetching", "FileTrees", "Git", "Images",
-            "Ledgers", "MeshAccess", "MeshAdmin", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Projects",
-            "RPC", "Registry", "Reports", "Settings", "Stages", "TLS", "TestSupport", "weft", .arguments, .logging,
-            .system,
+            "BuildDriver", "CommandSupport", "DigestListing", "DockerFlags", "DockerOutputs", "Fetching", "FileTrees",
+            "Git", "Images", "Ledgers", "MeshAccess", "MeshAdmin", "MeshProtocol", "NodeState", "PKI",
+            "PeerConnections", "Projects", "RPC", "Registry", "Reports", "Settings", "Stages", "TLS", "TestSupport",
+            "WerfFlags", "weft", .arguments, .logging, .system,
         ],
         swiftSettings: .house),
     tests(of: "Tasks", with: ["MeshSimulation"]),
@@ -597,10 +599,13 @@ let targets = selected(
 // The unit tests link the modules of the release build, so that Sources is compiled once and its loops run optimized.
 // Optimizing the tests and their helpers would take longer than running them. Simulations and the fuzzer need the speed.
 let testHelpers = ["EtcdTesting", "FuzzTargets", "LedgerProposers", "LinkTesting", "TestSupport"]
+// These read flags, print, and set up or inspect a host. Unoptimized, they compile in a third of the time.
+// Code that runs for every file, byte or request does not belong in them.
+let coldModules = ["CIEnvironment", "Enrollment", "HelmValues", "HostChecks", "MeshAdmin", "MeshSetup", "weft"]
 for target in targets where target.swiftSettings != nil {
     let testFlags = ["-Onone", "-no-emit-module-separately-wmo", "-index-ignore-system-modules"]
     target.swiftSettings?.append(.unsafeFlags(target.isTest ? testFlags : ["-enable-testing"], .release))
-    if fuzzing.isEmpty, testHelpers.contains(target.name) {
+    if fuzzing.isEmpty, (testHelpers + coldModules).contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(["-Onone"], .release))
     }
 }

@@ -7,6 +7,7 @@ import Linux
 import NodeDaemon
 import Sandbox
 import TLS
+import WerfFlags
 
 package enum Startup {
     @MainActor package static func run() async {
@@ -24,7 +25,7 @@ package enum Startup {
         if written.count == 2, written[0] == StepWatchdog.argument {
             exit((try? StepWatchdog.run(stateRoot: written[1])) == nil ? 1 : 0)
         }
-        let arguments = CommandLineReader.commandFirst(written)
+        let arguments = FlagResolver.commandFirst(written)
         // Commands that run stages take a mount namespace of their own, so that no mount outlives them.
         // For a user other than root, `RootlessStart` does that once the flags are known.
         if Self.isCommand(arguments, oneOf: ["node"]) {

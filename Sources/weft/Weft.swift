@@ -5,6 +5,7 @@ import Commit
 import DockerFlags
 import FoundationEssentials
 import Glibc
+import WerfFlags
 
 struct Weft: AsyncParsableCommand {
     static let version = Program.version + (SourceCommit.id().map { " (commit \($0))" } ?? "")

@@ -2,6 +2,7 @@
 import ArgumentParser
 import Testing
 
+@testable import WerfFlags
 @testable import weft
 
 @Suite struct `Command lines` {
@@ -65,7 +66,7 @@ import Testing
     ])
     func `flags may come before the command`(written: String, meant: String) {
         let words = written.split(separator: " ").map(String.init)
-        #expect(CommandLineReader.commandFirst(words).joined(separator: " ") == meant)
+        #expect(FlagResolver.commandFirst(words).joined(separator: " ") == meant)
     }
 
     @Test func `the separator of labels is no label`() throws {

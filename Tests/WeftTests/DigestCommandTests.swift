@@ -3,6 +3,7 @@ import ArgumentParser
 import FileTrees
 import Testing
 
+@testable import DigestListing
 @testable import weft
 
 @Suite struct `weft digest` {

@@ -8,11 +8,12 @@ import Git
 import TestSupport
 import Testing
 
+@testable import WerfFlags
 @testable import weft
 
 @Suite struct `The command docker build` {
     private func parse(_ line: String, _ environment: [String: String] = [:]) throws -> DockerBuildCommand {
-        let words = CommandLineReader.commandFirst(line.split(separator: " ").map(String.init))
+        let words = FlagResolver.commandFirst(line.split(separator: " ").map(String.init))
         let read = try CommandLineReader(environment: environment).read(words)
         return try #require(try Weft.parseAsRoot(read.arguments) as? DockerBuildCommand)
     }

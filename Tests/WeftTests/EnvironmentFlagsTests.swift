@@ -1,6 +1,7 @@
 // Flags from the environment, by werf's rules (Commands.md#environment-variables).
 import Testing
 
+@testable import WerfFlags
 @testable import weft
 
 @Suite struct `Flags of the environment` {

@@ -2,6 +2,7 @@
 import ArgumentParser
 import Testing
 
+@testable import WerfFlags
 @testable import weft
 
 @Suite struct `The table of werf's flags` {

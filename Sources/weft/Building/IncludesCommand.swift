@@ -3,6 +3,7 @@ import ArgumentParser
 import BuildDriver
 import Projects
 import Reports
+import WerfFlags
 
 struct IncludesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

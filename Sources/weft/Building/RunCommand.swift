@@ -13,6 +13,7 @@ import Sandbox
 import Solver
 import Stages
 import SystemPackage
+import WerfFlags
 
 struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -6,6 +6,7 @@ import RegistryCleanup
 import RemoteCaching
 import Reports
 import SystemPackage
+import WerfFlags
 
 struct CacheCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

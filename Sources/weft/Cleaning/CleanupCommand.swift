@@ -4,6 +4,7 @@ import BuildDriver
 import CommandSupport
 import RegistryCleanup
 import SystemPackage
+import WerfFlags
 
 struct CleanupCommand: AsyncParsableCommand, EnvironmentCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,7 @@
 // The flags of commands that delete from a repo; names and defaults are werf's.
 import ArgumentParser
 import BuildDriver
+import WerfFlags
 
 struct DeletingFlags: ParsableArguments {
     @Flag(help: "Show what would be deleted, and change nothing.")

@@ -1,6 +1,7 @@
 // Which clusters a cleanup scans for images in use; names and environment forms are werf's.
 import ArgumentParser
 import Kubernetes
+import WerfFlags
 
 struct KubeScanFlags: ParsableArguments {
     @Flag(help: "Do not scan Kubernetes for images in use.")

@@ -1,6 +1,7 @@
 // How the registries of --repo and --final-repo delete; the flags are werf's, but for -api-url and --rate-limit-timeout.
 import ArgumentParser
 import RegistryCleanup
+import WerfFlags
 
 struct RepoVendorFlags: ParsableArguments {
     @Option(

@@ -2,6 +2,7 @@
 import ArgumentParser
 import BuildDriver
 import Reports
+import WerfFlags
 
 struct BuildFlags: ParsableArguments {
     @Flag(name: [.long, .customShort("p")], inversion: .prefixedNo, help: "Build independent stages in parallel.")

@@ -2,6 +2,7 @@
 import ArgumentParser
 import CommandSupport
 import Templates
+import WerfFlags
 
 /// A command whose flags have forms in the environment.
 protocol EnvironmentCommand {
@@ -33,25 +34,6 @@ struct CommandLineReader {
         var outcome = try resolver.resolve(Array(arguments.dropFirst(depth)))
         outcome.arguments.insert(contentsOf: path, at: 0)
         return outcome
-    }
-
-    /// werf takes flags before a command's name and between its words: `--dir app build` is `build --dir app`.
-    static func commandFirst(_ arguments: [String]) -> [String] {
-        var (path, flags, rest): ([String], [String], ArraySlice<String>) = ([], [], arguments[...])
-        while path.count < 2, let word = rest.popFirst() {
-            guard word.hasPrefix("-") else {
-                path.append(word)
-                if WerfCommands.paths.contains(path.joined(separator: " ")) { return path + flags + rest }
-                continue
-            }
-            let (name, value) = WrittenFlags.split(word)
-            guard let flag = WerfFlagTable.rows.first(where: { $0.isNamed(name) }) else {
-                break
-            }
-            flags.append(word)
-            if flag.kind.takesValue, value == nil, let next = rest.popFirst() { flags.append(next) }
-        }
-        return arguments
     }
 
     /// What stands behind `--` is a container's.

@@ -1,5 +1,6 @@
 // Where final images go beside --repo, and which tags they get; names and environment forms are werf's.
 import ArgumentParser
+import WerfFlags
 
 /// Of every command that builds.
 struct FinalRepoFlags: ParsableArguments {

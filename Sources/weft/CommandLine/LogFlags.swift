@@ -1,5 +1,6 @@
 // The flags that control the log; names, defaults and variables are werf's.
 import ArgumentParser
+import WerfFlags
 
 struct LogFlags: ParsableArguments {
     @Flag(help: "Print only errors.")

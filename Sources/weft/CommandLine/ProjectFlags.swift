@@ -2,6 +2,7 @@
 import ArgumentParser
 import BuildDriver
 import Projects
+import WerfFlags
 
 struct ProjectFlags: ParsableArguments {
     @Option(

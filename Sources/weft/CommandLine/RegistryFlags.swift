@@ -4,6 +4,7 @@ import BuildDriver
 import CommandSupport
 import FoundationEssentials
 import Registry
+import WerfFlags
 
 struct DockerConfigFlags: ParsableArguments {
     @Option(

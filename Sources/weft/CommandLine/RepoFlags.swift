@@ -1,6 +1,7 @@
 // The flags that say where stages are stored, locked and built; names, defaults and variables are werf's.
 import ArgumentParser
 import BuildDriver
+import WerfFlags
 
 struct RepoFlags: ParsableArguments, MeshOption {
     @Option(help: ArgumentHelp("Repo to publish stages to: a registry repository, or :local.", valueName: "repo"))

@@ -8,6 +8,7 @@ import Images
 import Projects
 import Registry
 import SystemPackage
+import WerfFlags
 
 struct CIEnvCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -9,6 +9,7 @@ import Registry
 import Reports
 import Synchronization
 import SystemPackage
+import WerfFlags
 
 struct HelmCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

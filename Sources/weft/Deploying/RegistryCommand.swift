@@ -4,6 +4,7 @@ import CommandSupport
 import Registry
 import SSH
 import SystemPackage
+import WerfFlags
 
 struct RegistryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

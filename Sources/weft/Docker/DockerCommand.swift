@@ -1,6 +1,7 @@
 // `weft docker`: the commands that stand in for docker's, and how their command lines are read.
 import ArgumentParser
 import DockerFlags
+import WerfFlags
 
 struct DockerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

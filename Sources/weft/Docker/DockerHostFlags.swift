@@ -2,6 +2,7 @@
 import ArgumentParser
 import BuildDriver
 import DockerFlags
+import WerfFlags
 
 struct DockerHostFlags: ParsableArguments, MeshOption {
     @Option(

@@ -1,6 +1,7 @@
 // `weft digest`: hashes of files and folders on disk.
 import ArgumentParser
 import CommandSupport
+import DigestListing
 import FileTrees
 import FoundationEssentials
 import SystemPackage
@@ -55,13 +56,13 @@ struct DigestCommand: ParsableCommand {
         let hasher = TreeHasher(
             threadCount: threads ?? ProcessInfo.processInfo.activeProcessorCount, index: noIndex ? nil : Self.index(),
             progress: progress)
-        var report = DigestReport(isListing: files, isJSON: json)
+        var report = DigestReport(isListing: files, isJSON: json) { Output.print(bytes: $0) }
         var isFailed = false
         let named = RawArguments.bytes(of: paths)
         for (path, result) in zip(named, hasher.files(named)) {
             do {
                 switch try result.get() {
-                case .file(let digest, let byteCount): try report.add(path, digest, byteCount)
+                case .file(let digest, let byteCount): report.add(path, digest, byteCount)
                 case .folder:
                     let tree = try hasher.tree(Self.filePath(path))
                     try meter.whileHidden { try report.add(path, tree) }
@@ -72,7 +73,8 @@ struct DigestCommand: ParsableCommand {
             }
         }
         meter.end()
-        try report.finish()
+        report.flush()
+        if json { Output.line(try JSONText.of(report.entries)) }
         if isFailed { throw ExitCode(1) }
     }
 

@@ -4,6 +4,7 @@ import BuildDriver
 import CommandSupport
 import Projects
 import Reports
+import WerfFlags
 
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

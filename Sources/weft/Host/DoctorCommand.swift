@@ -7,6 +7,7 @@ import HostChecks
 import MeshAccess
 import Registry
 import Reports
+import WerfFlags
 
 struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
     static let configuration = CommandConfiguration(

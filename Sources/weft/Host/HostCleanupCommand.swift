@@ -7,6 +7,7 @@ import NodeDaemon
 import Reports
 import Settings
 import SystemPackage
+import WerfFlags
 
 struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
     static let configuration = CommandConfiguration(

@@ -9,6 +9,7 @@ import NodeDaemon
 import Settings
 import SystemPackage
 import Transport
+import WerfFlags
 
 struct SynchronizationCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

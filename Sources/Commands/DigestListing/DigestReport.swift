@@ -1,23 +1,24 @@
-// What `weft digest` prints: lines as sha256sum has them, or JSON.
-import ArgumentParser
+// The output of `weft digest`: lines in sha256sum's format, or the entries of a JSON list.
+// This code runs for every file, so it is not in the module `weft`, which is not optimized.
 import Digests
-import FileTrees
+package import FileTrees
 import GoCompat
-import SystemPackage
 
-struct DigestReport {
+package struct DigestReport {
     private let isListing: Bool
     private let isJSON: Bool
-    private var output = BufferedOutput()
-    private var entries: [Entry] = []
+    private var output: BufferedOutput
+    /// With `isJSON`, results are collected here and no line is written.
+    package private(set) var entries: [Entry] = []
 
-    init(isListing: Bool, isJSON: Bool) {
+    package init(isListing: Bool, isJSON: Bool, write: @escaping ([UInt8]) -> Void) {
         self.isListing = isListing
         self.isJSON = isJSON
+        output = BufferedOutput(write: write)
     }
 
-    /// A file or folder in JSON.
-    private struct Entry: Encodable {
+    /// A file or directory in JSON.
+    package struct Entry: Encodable {
         let path: String
         /// Base64, where the path is not UTF-8.
         let pathBytes: String?
@@ -34,15 +35,15 @@ struct DigestReport {
         }
     }
 
-    mutating func add(_ path: PathBytes, _ digest: ContentDigest, _ byteCount: Int64) throws {
+    package mutating func add(_ path: PathBytes, _ digest: ContentDigest, _ byteCount: Int64) {
         if isJSON {
             entries.append(Entry(path, digest.blob.description, byteCount: Int(byteCount)))
         } else {
-            try output.add(Self.line(digest, path))
+            output.add(Self.line(digest, path))
         }
     }
 
-    mutating func add(_ path: PathBytes, _ tree: HashedTree) throws {
+    package mutating func add(_ path: PathBytes, _ tree: HashedTree) throws {
         let below = path.last == UInt8(ascii: "/") ? path : path + [UInt8(ascii: "/")]
         if isJSON {
             var entry = Entry(path, try tree.directoryHash(), byteCount: tree.byteCount)
@@ -58,22 +59,19 @@ struct DigestReport {
             entries.append(entry)
         } else if isListing {
             var line: [UInt8] = []
-            try tree.forEachDigest(prefix: below) { digest, path in
+            tree.forEachDigest(prefix: below) { digest, path in
                 line.removeAll(keepingCapacity: true)
                 digest.appendHex(to: &line)
                 Self.finish(&line, with: path)
-                try output.add(line)
+                output.add(line)
             }
         } else {
-            try output.add(Self.line(Array(try tree.directoryHash().utf8), path))
+            output.add(Self.line(Array(try tree.directoryHash().utf8), path))
         }
-        try output.flush()
+        output.flush()
     }
 
-    mutating func finish() throws {
-        if isJSON { try output.add(Array((try JSONText.of(entries) + "\n").utf8)) }
-        try output.flush()
-    }
+    package mutating func flush() { output.flush() }
 
     static func line(_ digest: ContentDigest, _ path: PathBytes) -> [UInt8] {
         var text: [UInt8] = []
@@ -82,7 +80,7 @@ struct DigestReport {
         return line(text, path)
     }
 
-    static func line(_ digest: [UInt8], _ path: PathBytes) -> [UInt8] {
+    private static func line(_ digest: [UInt8], _ path: PathBytes) -> [UInt8] {
         var line = digest
         finish(&line, with: path)
         return line
@@ -110,20 +108,23 @@ struct DigestReport {
     }
 }
 
-/// Standard output in large pieces; throws when it cannot be written.
-struct BufferedOutput {
-    private var bytes: [UInt8] = []
+/// Collects bytes, so that a listing does not cost a system call for each line.
+private struct BufferedOutput {
     private static let bytesMax = 1 << 16
 
-    mutating func add(_ more: [UInt8]) throws {
+    private let write: ([UInt8]) -> Void
+    private var bytes: [UInt8] = []
+
+    init(write: @escaping ([UInt8]) -> Void) { self.write = write }
+
+    mutating func add(_ more: [UInt8]) {
         bytes += more
-        if bytes.count >= Self.bytesMax { try flush() }
+        if bytes.count >= Self.bytesMax { flush() }
     }
 
-    mutating func flush() throws {
+    mutating func flush() {
         if bytes.isEmpty { return }
-        // Who closed the pipe has what was wanted.
-        do { _ = try FileDescriptor.standardOutput.writeAll(bytes) } catch Errno.brokenPipe { throw ExitCode(1) }
+        write(bytes)
         bytes.removeAll(keepingCapacity: true)
     }
 }

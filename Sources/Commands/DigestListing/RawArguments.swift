@@ -1,10 +1,10 @@
-// Paths of the command line as the bytes that they are: text would lose what is not UTF-8.
-import FileTrees
+// The paths of `weft digest` as bytes, because a String replaces the bytes that are not UTF-8.
+package import FileTrees
 import Glibc
 
-enum RawArguments {
+package enum RawArguments {
     /// The bytes of `arguments`, which are some of the command line's, in its order.
-    static func bytes(of arguments: [String]) -> [PathBytes] { bytes(of: arguments, in: all) }
+    package static func bytes(of arguments: [String]) -> [PathBytes] { bytes(of: arguments, in: all) }
 
     static func bytes(of arguments: [String], in raw: [PathBytes]) -> [PathBytes] {
         var rest = raw[...]

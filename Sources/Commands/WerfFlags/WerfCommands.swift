@@ -1,7 +1,9 @@
 // The commands that weft shares with werf 2.77 and that have flags.
 
-struct WerfCommands: OptionSet, Sendable {
-    let rawValue: UInt32
+package struct WerfCommands: OptionSet, Sendable {
+    package let rawValue: UInt32
+
+    package init(rawValue: UInt32) { self.rawValue = rawValue }
 
     /// A command's bit is its index here.
     static let paths: [String] = [
@@ -12,7 +14,7 @@ struct WerfCommands: OptionSet, Sendable {
     ]
 
     /// The command `path`, or its subcommands; empty for one that only weft has.
-    static func named(_ path: String) -> Self {
+    package static func named(_ path: String) -> Self {
         let matches = paths.indices.filter { paths[$0] == path || paths[$0].utf8.starts(with: (path + " ").utf8) }
         return Self(rawValue: matches.reduce(0) { $0 | 1 << UInt32($1) })
     }

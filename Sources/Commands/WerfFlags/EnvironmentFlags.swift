@@ -1,8 +1,8 @@
 // Every flag has a form in the environment, as in werf: `WERF_` and the flag's name in capitals (Commands.md).
 
 /// One flag's form in the environment.
-struct EnvironmentFlag: Sendable {
-    enum Kind: Sendable {
+package struct EnvironmentFlag: Sendable {
+    package enum Kind: Sendable {
         case text
         /// True only for `1`, `true`, `yes`.
         case isSet
@@ -14,15 +14,15 @@ struct EnvironmentFlag: Sendable {
         var takesValue: Bool { self == .text || self == .list }
     }
 
-    let flag: String
+    package let flag: String
     let kind: Kind
     let names: [String]
 
-    init(_ flag: String, _ kind: Kind, _ names: String...) {
+    package init(_ flag: String, _ kind: Kind, _ names: String...) {
         self.init(flag, kind, names: names.isEmpty ? [Self.variable(of: flag)] : names)
     }
 
-    init(_ flag: String, _ kind: Kind, names: [String]) {
+    package init(_ flag: String, _ kind: Kind, names: [String]) {
         self.flag = flag
         self.kind = kind
         self.names = names
@@ -51,10 +51,10 @@ struct EnvironmentFlag: Sendable {
     }
 }
 
-enum EnvironmentFlags {
+package enum EnvironmentFlags {
     /// Arguments that the environment stands for, to be read before those of the command line.
     /// - Parameter given: the flags of the command line. They replace their variables, except that lists are joined.
-    static func arguments(
+    package static func arguments(
         of flags: [EnvironmentFlag], in environment: [String: String], given: Set<String>
     ) -> [String] {
         flags.flatMap { flag -> [String] in
@@ -71,7 +71,7 @@ enum EnvironmentFlags {
     }
 
     /// What sets a flag that is off by default; nothing else does, in whatever case.
-    static func isTrue(_ value: String) -> Bool { ["1", "true", "yes"].contains(value) }
+    package static func isTrue(_ value: String) -> Bool { ["1", "true", "yes"].contains(value) }
 
     /// What clears a flag that is on by default.
     static func isFalse(_ value: String) -> Bool { ["0", "false", "no"].contains(value) }

@@ -1,11 +1,13 @@
 // Applies the table of werf's flags to one command's arguments and environment.
 import CommandSupport
 
-struct FlagResolver {
-    struct Outcome {
+package struct FlagResolver {
+    package struct Outcome {
         /// For the parser.
-        var arguments: [String]
-        var warnings: [String] = []
+        package var arguments: [String]
+        package var warnings: [String] = []
+
+        package init(arguments: [String]) { self.arguments = arguments }
     }
 
     private let command: WerfCommands
@@ -16,14 +18,35 @@ struct FlagResolver {
     private static let booleans: Set<String> = ["--json", "--final-images-only", "--shell", "--bash"]
 
     /// - Parameter declared: the command's flags that have variables.
-    init(_ command: WerfCommands, declared: [EnvironmentFlag], environment: [String: String]) {
+    package init(_ command: WerfCommands, declared: [EnvironmentFlag], environment: [String: String]) {
         self.command = command
         self.declared = declared
         self.environment = environment
     }
 
+    /// werf takes flags before a command's name and between its words: `--dir app build` is `build --dir app`.
+    package static func commandFirst(_ arguments: [String]) -> [String] {
+        var path: [String] = []
+        var flags: [String] = []
+        var rest = arguments[...]
+        while path.count < 2, let word = rest.popFirst() {
+            guard word.hasPrefix("-") else {
+                path.append(word)
+                if WerfCommands.paths.contains(path.joined(separator: " ")) { return path + flags + rest }
+                continue
+            }
+            let (name, value) = WrittenFlags.split(word)
+            guard let flag = WerfFlagTable.rows.first(where: { $0.isNamed(name) }) else {
+                break
+            }
+            flags.append(word)
+            if flag.kind.takesValue, value == nil, let next = rest.popFirst() { flags.append(next) }
+        }
+        return arguments
+    }
+
     /// The flags of the environment, then those of `arguments` that work. Throws for one that is refused.
-    func resolve(_ arguments: [String]) throws -> Outcome {
+    package func resolve(_ arguments: [String]) throws -> Outcome {
         let items = try WrittenFlags(arguments, lookUp: flag(named:)).items
         let given = Set(items.filter { $0.value != "" }.compactMap(\.flag?.name))
         var outcome = Outcome(arguments: EnvironmentFlags.arguments(of: declared, in: environment, given: given))
