@@ -6,7 +6,7 @@ from docker_world import STAMP, Builder, Directory, WebServer, below, build_at_o
 from mesh_world import NET, Mesh, within
 from released_world import older_binary, running
 from thin_clients import assert_nothing_unpacked, thin
-from tiers import long
+from tiers import long, slow
 
 NEVER = {'here': 'never'}
 STEPS = 'COPY tree /copied\nRUN --mount=source=tree,target=/in cp -a /in /mounted\n'
@@ -90,6 +90,7 @@ def test_only_changed_files_travel(world):
     assert contents(builder.image(directory), '/data') == {path.removeprefix('data/'): data for path, data in files.items()}
 
 
+@slow
 def test_people_who_build_the_same_step_run_it_once(world):
     """Two at the same time and one later, each with a store, a directory, file owners and times of their own."""
     mesh = Mesh(world, 'ab')

@@ -3,7 +3,7 @@ import json
 import os
 
 from mesh_world import Mesh
-from tiers import quick
+from tiers import quick, slow
 from world import SHELL, busybox, image, werf
 
 ON_BASE = [{'image': 'base', 'imports': [{'type': 'ImageName', 'targetBuildArg': 'BASE'}]}]
@@ -43,6 +43,7 @@ def fates(entry):
     return [stage['fate'] for stage in entry['stages'] if stage['number'] > 0 and stage['work'] != 'base']
 
 
+@slow
 def test_a_missing_source_is_reported_exactly_where_a_build_fails(world):
     files = {'busybox': busybox(), 'file': 'a', 'ignored': 'b', 'dir/inner': 'c', 'links/plain': 'd',
              '.dockerignore': 'ignored\n'}

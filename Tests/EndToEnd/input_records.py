@@ -6,7 +6,7 @@ import subprocess
 
 from images import HandMade, files, push_shell, sha256, shell_layer
 from services import Relay
-from tiers import quick
+from tiers import quick, slow
 from world import Project, busybox, image, werf
 
 RECORD = 'weft.input-record'
@@ -258,6 +258,7 @@ def test_no_cache_runs_the_steps_concerned_again(world):
     check_no_cache(world)
 
 
+@slow
 def test_no_cache_runs_the_stages_concerned_again_in_a_staged_image(world):
     check_no_cache(world, staged=True)
 

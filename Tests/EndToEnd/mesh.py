@@ -228,6 +228,7 @@ def test_a_failing_stage_is_explained(world):
     mesh.build(ours)
 
 
+@slow
 def test_a_build_into_a_registry(world):
     mesh = Mesh(world)
     registry = mesh.registry()

@@ -237,6 +237,7 @@ def assert_stages_end(mesh, seconds):
     wait_until(lambda: all(row['running'] == 0 for row in mesh.status().values()), 'slots are free', 10)
 
 
+@slow
 def test_interrupted(world):
     mesh, ours, run = stopped(world, signal.SIGINT)
     assert run.code == 1 and 'stopped' in run.errors, run

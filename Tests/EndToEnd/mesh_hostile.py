@@ -449,6 +449,7 @@ def test_calls_without_the_right(world):
     assert_good(mesh)
 
 
+@slow
 def test_floods_of_frames(world):
     mesh = Mesh(world, 'ab')
     assert flood(mesh, [frame(HEADERS, 5, 1, REQUEST)]), 'an ordinary request is answered'

@@ -136,6 +136,7 @@ def test_the_leader_is_killed_meanwhile(world):
     wait_until(lambda: mesh.status().get(killed, {}).get('ledger') in ('voter', 'leader'), f'{killed} votes again', 30)
 
 
+@slow
 def test_without_a_majority_publishing_waits(world):
     mesh = with_ledger(world, names='abcd')
     registry = mesh.registry()

@@ -121,6 +121,7 @@ def test_a_renewed_certificate_is_shown(world):
     assert mesh['a'].is_running and mesh.status()['a']['state'] == 'alive'
 
 
+@slow
 def test_a_node_drains_and_works_again(world):
     """As an administrator says, and nobody else; all nodes hear of it."""
     mesh = listening(Mesh(world, 'ab', start=False, clients={CLIENT: 'default', 'you': 'default'}))
@@ -158,6 +159,7 @@ def test_a_node_drains_and_works_again(world):
     assert set(built_by(run)) == {'a', 'b'}, built_by(run)
 
 
+@slow
 def test_the_own_zone_comes_first(world):
     """Whoever is asked for a layer stands in the asker's zone, if one there has it."""
     mesh = Mesh(world, 'abcd', start=False)

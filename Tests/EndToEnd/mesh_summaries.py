@@ -4,6 +4,7 @@ import json
 import os
 
 from mesh_ledger import STAGE_TAG, with_ledger
+from tiers import slow
 from world import image, werf
 
 IMAGES = 10
@@ -20,6 +21,7 @@ def rebuilt(run):
     return {name for name, value in run.report['Images'].items() if value['Rebuilt']}
 
 
+@slow
 def test_an_empty_store_reads_stages_from_the_ledger(world):
     mesh = with_ledger(world, 'a', 'a')
     registry = mesh.registry()

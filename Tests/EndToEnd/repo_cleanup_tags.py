@@ -104,6 +104,7 @@ def test_foreign_manifests_that_no_build_could_read(world):
     shop.refuses(says=['bundle', 'cannot be read'])
 
 
+@slow
 def test_many_immutable_tags(world):
     proxy = start_proxy(world)
     shop = Shop(world, registry=proxy.registry, host=proxy.host)

@@ -7,7 +7,7 @@ from images import HandMade, diff_ids, entry, files, folder, link, push_shell, s
 from mesh_world import CLIENT, Mesh
 from registry_proxy import error, start_proxy
 from stapel_images import rebuilt, sha, tag
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import SHELL, busybox, image, werf
 
 PREFIX = 'import-metadata-'
@@ -228,6 +228,7 @@ def test_dependencies_set_variables(world):
     assert rebuilt(world.build(ours, f'--repo={repo}')) == [STAGE, 'setup']
 
 
+@slow
 def test_a_node_computes_the_checksum(world):
     mesh = Mesh(world, 'a', clients={CLIENT: 'default', 'guest': 'unknown'})
     registry = mesh.registry()
