@@ -9,7 +9,7 @@ MANIFEST_TYPES = ', '.join([
 
 
 def collect_garbage_rarely():
-    """For the Go programs of a test run. By default docker-registry spends a third of its time collecting a heap of a few megabytes.
+    """For the Go programs of a test run. By default docker-registry spends a quarter of its user time in the collector.
     Benchmarks do not call this: their peers keep the defaults."""
     os.environ.setdefault('GOGC', '800')
     os.environ.setdefault('GOMEMLIMIT', '1GiB')
