@@ -93,7 +93,6 @@ class Cluster:
         return f'--synchronization=kubernetes://{NAMESPACE}:{context}@{place}'
 
 
-@slow
 def test_two_hosts_publish_each_stage_once(world):
     """One is known by its certificate, the other by a token; neither finds the namespace or the ConfigMap."""
     cluster, registry = Cluster(world), world.registry()

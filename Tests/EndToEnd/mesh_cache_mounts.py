@@ -7,7 +7,7 @@ from services import wait_until
 from stapel_images import stapel
 from stapel_mesh import ALLOWED, served
 from stapel_mounts import KEPT
-from tiers import long, slow
+from tiers import long
 from world import image, werf
 
 COMMITS = 10
@@ -27,7 +27,6 @@ def builds(world, name):
     return found
 
 
-@slow
 def test_ten_commits_run_cold_only_once(world):
     """Each build has an empty store, and two clients take turns. The nodes have more slots than a build has steps."""
     capacity = {'slots': 8, 'memory': '1GiB', 'reserve': '1MiB'}

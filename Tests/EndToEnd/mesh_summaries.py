@@ -4,7 +4,6 @@ import json
 import os
 
 from mesh_ledger import STAGE_TAG, with_ledger
-from tiers import slow
 from world import image, werf
 
 IMAGES = 10
@@ -21,7 +20,6 @@ def rebuilt(run):
     return {name for name, value in run.report['Images'].items() if value['Rebuilt']}
 
 
-@slow
 def test_an_empty_store_reads_stages_from_the_ledger(world):
     mesh = with_ledger(world, 'a', 'a')
     registry = mesh.registry()
