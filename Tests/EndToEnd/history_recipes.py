@@ -1,0 +1,120 @@
+"""The images of the history test's monorepo: their base, their Dockerfiles, and werf.yaml.
+
+Every step is deterministic and records no time, so two builds of the same inputs must give the same files.
+"""
+import collections
+import json
+
+from copy_shortcuts import EDITS, TREE
+from images import HandMade, entry, folder, hard_link, link, shell_layer, tar
+from random_dockerfiles import ARCHITECTURE
+from stapel_images import allowing, stapel
+from world import busybox, image, werf
+
+# `parent` is a linked target in bake, a dependency in werf.yaml, and otherwise a named context.
+Image = collections.namedtuple('Image', 'context parent')
+IMAGES = {'lib': Image('lib', None), 'a': Image('services/a/app', 'lib'), 'b': Image('services/b/app', 'lib'),
+          'c': Image('services/c/app', 'a'), 'site': Image('site', 'lib')}
+SERVICES, BULK_IMAGES, STAPEL_IMAGE = ['a', 'b', 'c'], ['a', 'b'], 'site'
+DOCKERFILE_IMAGES = ['lib', *SERVICES]
+
+# What a step sees of some directories. An image's layers alone do not show a wrong mount, or a wrong unpacked layer.
+LIST = b'''#!/bin/sh
+busybox find "$@" -exec busybox stat -c '%N %f %u:%g' {} + 2>/dev/null | sort
+busybox find "$@" -type f -exec busybox md5sum {} + 2>/dev/null | sort
+busybox find "$@" -type f -links +1 2>/dev/null | sort
+'''
+# Version 2 of the attribute, with CAP_NET_BIND_SERVICE.
+CAPABILITY = '\x01\0\0\x02\0\x04' + '\0' * 14
+# The cache's file is named by its content and appears at once, so a mount of any build may serve.
+DOWNLOAD = ('key=/cache/$(sha256sum < {0} | head -c 64); [ -e $key ] || '
+            '{{ part=$(busybox mktemp -p /cache) && cat {0} > $part && mv $part $key; }}; cat $key > /out/download')
+
+# Name → instructions. Any of them can follow any other.
+STEPS = {
+    'copy': 'COPY src /app/',
+    'copy_owned': 'COPY --chown=7:8 --chmod=750 src/ /opt/owned/',
+    'copy_linked': 'COPY --link ./src /opt/linked',
+    'copy_excluding': 'COPY --exclude=**/skip src /opt/most',
+    'copy_context': 'COPY . /opt/new/context/',
+    'mount': 'RUN --mount=target=/in list /in > /out/mounted',
+    'mount_writable': 'RUN --mount=source=src,target=/in,rw list /in > /out/writable && rm -rf /in/a /in/bulk/1 && echo >/in/x',
+    'download': f'COPY deps.txt /opt/\nRUN --mount=type=cache,target=/cache {DOWNLOAD.format("/opt/deps.txt")}',
+    'copy_stage': 'COPY --from=build /app/out /app/file /opt/built/',
+    'mount_stage': 'RUN --mount=from=build,source=/app/out,target=/in list /in > /out/stage',
+    'setuid': 'RUN cd /opt/base && echo 2 >> setuid && cp setgid copied && cp -p setgid patched && echo 3 >> patched',
+    'links': 'RUN cd /opt/base && ln one three && ln -s one soft && busybox chown -h 7:8 soft two && mkfifo fifo',
+    'remade': 'RUN rm -r /opt/base/dir /opt/base/gone && mkdir -m 700 /opt/base/dir && echo new > /opt/base/dir/new',
+    'moved': 'RUN mv /opt/base/tree /opt/base/moved && echo file > /opt/base/tree',
+    'archive': 'ADD bundle.tar /opt/bundle/\nRUN cd /opt/bundle && busybox chmod 750 capable dir && echo more >> noted',
+    'user': 'USER 7:8\nRUN mkdir /tmp/own && echo 1 > /tmp/own/file && busybox chmod 2750 /tmp/own/file\nUSER 0',
+}
+# The last command of the stage `build`. Many leave what is taken from that stage as it is.
+SCRIPTS = [*EDITS, 'chmod 700 .', 'chmod 4755 a', 'touch /unrelated']
+# Files of unpacked layers, and of mirrors of contexts.
+STORED_PATHS = ['app/a0', 'app/bulk/3', 'app/out/dir/x', 'app/file', 'opt/lib/a0', 'opt/base/one', 'out/lib', 'etc/config',
+                'src/bulk/3', 'bulk/3']
+
+
+def with_attributes(member, **attributes):
+    member[0].pax_headers = {f'SCHILY.xattr.{name.replace("_", ".")}': value for name, value in attributes.items()}
+    return member
+
+
+def push_base(registry):
+    """The image has /app/below, which `COPY src /app/` covers until an edit removes that file."""
+    directories = ['app', 'out', 'opt', 'opt/base', 'opt/base/dir', 'opt/base/dir/sub', 'opt/base/tree']
+    files = ['app/below', 'opt/base/one', 'opt/base/gone', 'opt/base/dir/old', 'opt/base/dir/sub/old', 'opt/base/tree/leaf']
+    base = HandMade([shell_layer(busybox()), tar([
+        *map(folder, directories), *(entry(path, b'of the base') for path in files), entry('bin/list', LIST, 0o755),
+        with_attributes(entry('opt/base/two', b'2'), user_note='base'),
+        entry('opt/base/setuid', b'1', 0o4755), entry('opt/base/setgid', b'1', 0o2755)])])
+    base.config['architecture'] = ARCHITECTURE
+    return base.push(registry, 'base', '1')
+
+
+def bundle():
+    owned = entry('dir/owned', b'owned', 0o640)
+    owned[0].uid, owned[0].gid = 70000, 8
+    return tar([with_attributes(folder('dir'), user_note='directory'), owned, hard_link('dir/again', 'dir/owned'),
+                with_attributes(entry('capable', b'program', 0o755), security_capability=CAPABILITY),
+                with_attributes(entry('noted', b'text'), user_note='file'), link('soft', 'dir/owned')])
+
+
+def dockerfile(name, recipe, base):
+    steps = [STEPS[step] for step in recipe['steps']]
+    if name == 'lib':
+        return '\n'.join([f'FROM {base}', 'COPY src /opt/lib/', 'ARG VERSION', 'RUN list /opt/lib > /out/lib', ''])
+    # A named context replaces the stage `parent`, and werf.yaml sets PARENT. So no name can mean an image of docker.io.
+    lines = [f'ARG PARENT={base}', 'FROM $PARENT AS parent']
+    if any('from=build' in step for step in steps):
+        lines += [f'FROM {base} AS build', 'COPY deps.txt /', f'RUN {TREE}', f'RUN cd /app/out && {recipe["script"]}; true']
+    lines += ['FROM parent'] if IMAGES[name].parent == 'lib' else [f'FROM {base}', 'COPY --from=parent /out /opt/parent']
+    return '\n'.join([*lines, *steps, 'COPY config /etc/', 'ARG VERSION',
+                      'RUN (echo $VERSION; list /app /opt /out /tmp /etc/config) > /seen', ''])
+
+
+def generated_files(recipes, base):
+    """Path → bytes. A Stapel command reads only what its `stageDependencies` name."""
+    def described(name, recipe):
+        parent = IMAGES[name].parent
+        imports = [{'image': parent, 'imports': [{'type': 'ImageName', 'targetBuildArg': 'PARENT'}]}] if parent else []
+        return image(name, context=IMAGES[name].context, staged=recipe['staged'], args={'VERSION': str(recipe['version'])},
+                     dependencies=imports)
+
+    site = stapel(STAPEL_IMAGE, base, **{
+        'git': [{'add': '/site', 'to': '/srv', 'stageDependencies': {'install': ['deps.txt'], 'setup': ['config']}}],
+        'mount': [{'from': 'build_dir', 'to': '/cache'}],
+        'import': [{'image': 'lib', 'add': '/opt/lib', 'to': '/opt/imported', 'before': 'setup'}],
+        'shell': {'install': DOWNLOAD.format('/srv/deps.txt'), 'setup': 'list /opt /out /srv/config > /seen'}})
+    return {'werf.yaml': werf(*(described(name, recipe) for name, recipe in recipes.items()), site).encode(),
+            'werf-giterminism.yaml': allowing(stapel={'mount': {'allowBuildDir': True}}).encode(),
+            **{f'{IMAGES[name].context}/bundle.tar': bundle() for name in SERVICES}}
+
+
+def bake_file(targets, recipes):
+    """`targets`: image → its further attributes. The other images are built only where a target links to them."""
+    return json.dumps({'target': {name: {
+        'context': IMAGES[name].context, 'args': {'VERSION': str(recipe['version'])}, 'network': 'none',
+        'contexts': {'parent': f'target:{IMAGES[name].parent}'} if IMAGES[name].parent else {},
+        **targets.get(name, {})} for name, recipe in recipes.items()}})
