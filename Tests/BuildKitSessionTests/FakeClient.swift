@@ -64,7 +64,7 @@ final class FakeClient: Sendable {
 
 extension ClientSession {
     func context(_ sources: [String] = ["."], ignore: [String] = []) async throws -> any DirectoryListing {
-        try await context("context", sources: sources, ignore: IgnorePatterns(ignore), sharedKey: nil) { _ in }
+        try await context("context", sources: sources, ignore: IgnorePatterns(ignore)) { _ in }
     }
 }
 

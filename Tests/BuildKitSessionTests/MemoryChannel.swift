@@ -91,17 +91,10 @@ final class Scratch: Sendable {
 
     var storage: Storage { Storage(makePath: newPath) }
 
-    func removeAll() throws {
-        try Kernel.removeTree(FileName(path.string))
-        try Kernel.ensureDirectory(path.string)
-    }
-
-    func session(cache: ContextCache? = nil, owner: String = "ann", _ handler: @escaping MemoryChannel.Handler)
-        -> ClientSession
-    {
+    func session(_ handler: @escaping MemoryChannel.Handler) -> ClientSession {
         ClientSession(
             MemoryChannel(handler: handler),
             metadata: GRPCMetadata(Self.methods.map { ("x-docker-expose-session-grpc-method", $0) }),
-            cache: cache ?? ContextCache(storage: storage), owner: owner, threads: Self.threads)
+            storage: storage, owner: "ann", threads: Self.threads)
     }
 }

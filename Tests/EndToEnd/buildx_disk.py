@@ -154,11 +154,10 @@ def test_200_builds_of_a_mesh_on_a_disk_for_five_images(world):
 def check_cleanup_after_builds(world, server, buildx, backend, *kinds):
     (url, cloned), sent = new_repository(buildx, backend), os.urandom(DATA_BYTES)
     directory = buildx.directory(f'ADD {url} /git\n{COPY}', {'data': sent})
-    for context, files, copies in [('.', {'/data': sent, '/git/data': cloned}, ['context', 'clone'])] * 2 + [
-            (url, {'/data': cloned}, ['clone'])]:
+    for context, files in [('.', {'/data': sent, '/git/data': cloned})] * 2 + [(url, {'/data': cloned})]:
         image = buildx.image(directory, context=context)
         assert all(image[path].data == data for path, data in files.items()), context
-        assert_all_is_freed(world, server, *kinds, *copies)
+        assert_all_is_freed(world, server, *kinds, 'clone')
 
 
 @slow

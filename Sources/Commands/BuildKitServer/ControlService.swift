@@ -15,7 +15,6 @@ final class ControlService: GRPCHandler {
     let log: RequestLog
     private let admit: @Sendable (Caller) throws -> CallerRights
     private let worker: WorkerInfo
-    private let contexts: ContextCache
     private let usage: StoreUsage
     private let server: BuildServer
     private let requiresEntitlements: Bool
@@ -34,8 +33,7 @@ final class ControlService: GRPCHandler {
         sessions = CallerTable("session", limit: 4 * max(settings.buildsMax, 1024))
         let support = HostPlatforms.detect()
         worker = WorkerInfo(platforms: [support.host] + support.alsoNative + support.emulated)
-        contexts = ContextCache(storage: StoredPacks(store: server.host.store))
-        usage = StoreUsage(server.host.store, contexts: contexts, coversBuildCache: !hasMesh)
+        usage = StoreUsage(server.host.store, coversBuildCache: !hasMesh)
     }
 
     var load: FairLimit { builds.load }
@@ -125,7 +123,8 @@ final class ControlService: GRPCHandler {
         }
         try await GRPCTunnel.run(over: call.stream) { tunnel in
             let session = ClientSession(
-                tunnel, metadata: call.metadata, cache: contexts, owner: rights.name, threads: server.host.threads)
+                tunnel, metadata: call.metadata, storage: StoredPacks(store: server.host.store), owner: rights.name,
+                threads: server.host.threads)
             try await sessions.holding(session, as: id, of: rights.name) { await tunnel.ended() }
         }
     }

@@ -140,10 +140,9 @@ final class SessionCaller: BuildCaller, OutputClient {
         return try await progress.showing(title) {
             let session = try await session(of: directory)
             let ignore = try await isMain ? ignorePatterns() : ignorePatterns(in: directory)
-            let listing = try await session.context(
-                directory, sources: sources, ignore: ignore,
-                sharedKey: isMain ? nil : request.options["sharedkey:localdir:" + name]
-            ) { [progress] in progress.transferred($0, in: title) }
+            let listing = try await session.context(directory, sources: sources, ignore: ignore) { [progress] in
+                progress.transferred($0, in: title)
+            }
             return DirectorySpec(listing, ignore: ignore)
         }
     }

@@ -1,4 +1,4 @@
-// Keeps the files that callers send in the server's store, where they are evicted like layers.
+// Keeps the files that callers send in the server's store, until their session ends.
 import BlobStore
 import BuildKitSession
 import SystemPackage

@@ -30,14 +30,15 @@ package final class ClientSession: Sendable {
 
     /// - Parameters:
     ///   - metadata: that of `Control.Session`.
-    ///   - owner: the authenticated caller; nothing in `cache` is shared between owners.
+    ///   - owner: the authenticated caller.
     package init(
-        _ channel: any GRPCChannel, metadata: GRPCMetadata, cache: ContextCache, owner: String, threads: BlockingThreads
+        _ channel: any GRPCChannel, metadata: GRPCMetadata, storage: any PackStorage, owner: String,
+        threads: BlockingThreads
     ) {
         (self.channel, self.owner, self.threads) = (channel, owner, threads)
         sharedKey = metadata.values(of: "x-docker-expose-session-sharedkey").first ?? ""
         methods = Set(metadata.values(of: "x-docker-expose-session-grpc-method").map { $0.lowercased() })
-        contexts = ContextTransfers(channel, cache: cache)
+        contexts = ContextTransfers(channel, storage: storage)
         credentials =
             methods.contains(ClientCredentials.method.lowercased()) ? ClientCredentials(channel) : NoCredentials()
     }
@@ -69,17 +70,13 @@ package final class ClientSession: Sendable {
 
     /// Has at least what `sources` can select, and may have ignored directories.
     ///
-    /// - Parameters:
-    ///   - sharedKey: nil for the session's.
-    ///   - progress: gets the bytes of files that were received so far.
+    /// - Parameter progress: gets the bytes of files that were received so far.
     package func context(
-        _ directory: String, sources: [String], ignore: IgnorePatterns, sharedKey: String?,
-        progress: @escaping @Sendable (Int64) -> Void
+        _ directory: String, sources: [String], ignore: IgnorePatterns, progress: @escaping @Sendable (Int64) -> Void
     ) async throws -> any DirectoryListing {
-        let key = ContextCache.Key(owner: owner, sharedKey: sharedKey ?? self.sharedKey, directory: directory)
-        return try await onThreads("read the client's directory \"\(directory)\"") {
+        try await onThreads("read the client's directory \"\(directory)\"") {
             let request = SyncRequest(directory: directory, paths: FollowPaths(sources, as: .sources), ignore: ignore)
-            return try await self.contexts.tree(request, key: key, progress: progress)
+            return try await self.contexts.tree(request, progress: progress)
         }
     }
 

@@ -1,4 +1,4 @@
-// Fetches the build contexts of one session: each request once, and of its files only those that the cache lacks.
+// Fetches the build contexts of one session: each request once, and of its files only those that it has not sent yet.
 import FileTrees
 import GRPC
 import Synchronization
@@ -18,13 +18,16 @@ final class ContextTransfers: Sendable {
     private static let progressBytes = 256 << 10
 
     private let channel: any GRPCChannel
-    private let cache: ContextCache
+    private let storage: any PackStorage
+    private let received = ReceivedFiles()
+    /// Targets that want the same files fetch them one after the other.
+    private let turns = KeyedFlights<ReceivedFiles.DirectoryName>()
     private let flights = KeyedFlights<[[[UInt8]]]>()
     private let answers = Mutex<[[[[UInt8]]]: Answer]>([:])
 
-    init(_ channel: any GRPCChannel, cache: ContextCache) { (self.channel, self.cache) = (channel, cache) }
+    init(_ channel: any GRPCChannel, storage: any PackStorage) { (self.channel, self.storage) = (channel, storage) }
 
-    func tree(_ request: SyncRequest, key: ContextCache.Key, progress: (Int64) -> Void) async throws -> PackedTree {
+    func tree(_ request: SyncRequest, progress: (Int64) -> Void) async throws -> PackedTree {
         try await request.untilComplete { request in
             let identity = request.identity
             let tree = try await flights.run(identity) {
@@ -33,7 +36,7 @@ final class ContextTransfers: Sendable {
                 {
                     return known.tree
                 }
-                let answer = try await transfer(request, key, progress)
+                let answer = try await transfer(request, progress)
                 answers.withLock { if $0.count < Self.answersMax { $0[identity] = answer } }
                 return answer.tree
             }
@@ -41,10 +44,9 @@ final class ContextTransfers: Sendable {
         }
     }
 
-    private func transfer(_ request: SyncRequest, _ key: ContextCache.Key, _ progress: (Int64) -> Void) async throws
-        -> Answer
-    {
-        try await channel.call(FileReceiver.method, metadata: request.metadata) { stream in
+    private func transfer(_ request: SyncRequest, _ progress: (Int64) -> Void) async throws -> Answer {
+        let key = Array(request.directory.utf8)
+        return try await channel.call(FileReceiver.method, metadata: request.metadata) { stream in
             let receiver = try await FileReceiver(stream)
             let list = request.tree(of: receiver.list)
             let isComplete = request.paths.widened(for: list) == nil
@@ -56,7 +58,8 @@ final class ContextTransfers: Sendable {
     }
 
     private func filled(
-        _ list: ListedTree, from receiver: FileReceiver, _ key: ContextCache.Key, _ progress: (Int64) -> Void
+        _ list: ListedTree, from receiver: FileReceiver, _ key: ReceivedFiles.DirectoryName,
+        _ progress: (Int64) -> Void
     ) async throws -> PackedTree {
         var (contents, wanted) = ([Int: PackedTree.Content](), Set<Int>())
         for node in list.nodes {
@@ -64,28 +67,27 @@ final class ContextTransfers: Sendable {
             if receiver.list.byteCounts[id] == 0 { contents[id] = .empty } else { wanted.insert(id) }
         }
         var pins: [any Sendable] = []
-        func uncached(_ ids: [Int]) throws -> [Int] {
-            let cached = try cache.files(ids.map(receiver.list.stamp), of: key)
-            pins.append(cached.pin)
+        func uncached(_ ids: [Int]) -> [Int] {
+            let cached = received.files(ids.map(receiver.list.stamp), of: key)
+            pins = cached.pins
             for (id, file) in zip(ids, cached.files) {
                 contents[id] = file.map { .packed($0) }
             }
             return ids.filter { contents[$0] == nil }
         }
-        let missing = try uncached(wanted.sorted())
+        let missing = uncached(wanted.sorted())
         if missing.isEmpty { return PackedTree(list, contents: contents, pins: pins) }
-        try await cache.turns.run(key) { advance in
+        try await turns.run(key) {
             // The transfer before this one may have brought them.
-            let ids = try uncached(missing)
+            let ids = uncached(missing)
             if ids.isEmpty { return }
             // The sizes are the client's claims.
             let byteCount = ids.reduce(0) { $0 + min(receiver.list.byteCounts[$1], FileReceiver.bytesMax) }
-            let path = await cache.storage.newPath(for: byteCount)
-            pins.append(try cache.storage.pin([path]))
-            let files = try await fetch(ids, from: receiver, into: path, key) { byteCount in
-                advance(byteCount)
-                progress(Int64(byteCount))
-            }
+            let path = await storage.newPath(for: byteCount)
+            let pin = try storage.pin([path])
+            pins.append(pin)
+            let files = try await fetch(ids, from: receiver, into: path) { progress(Int64($0)) }
+            received.keep(files.map { (receiver.list.stamp($0.id), $0.file) }, of: key, pin: pin)
             for (id, file) in files { contents[id] = .packed(file) }
         }
         return PackedTree(list, contents: contents, pins: pins)
@@ -93,11 +95,8 @@ final class ContextTransfers: Sendable {
 
     /// Leaves out a file that came without bytes: that is how fsutil sends one that it can't open.
     private func fetch(
-        _ ids: [Int], from receiver: FileReceiver, into path: FilePath, _ key: ContextCache.Key,
-        _ progress: (Int) -> Void
-    )
-        async throws -> [(id: Int, file: PackedFile)]
-    {
+        _ ids: [Int], from receiver: FileReceiver, into path: FilePath, _ progress: (Int) -> Void
+    ) async throws -> [(id: Int, file: PackedFile)] {
         let writer = try PackWriter(creating: path)
         var (files, reported) = ([(id: Int, file: PackedFile)](), 0)
         try await receiver.receive(ids) { id, bytes in
@@ -111,14 +110,13 @@ final class ContextTransfers: Sendable {
         }
         try writer.flush()
         progress(writer.byteCount)
-        cache.keep(files.map { (receiver.list.stamp($0.id), $0.file) }, packBytes: writer.byteCount, of: key)
         return files
     }
 }
 
 extension FileList {
-    fileprivate func stamp(_ id: Int) -> ContextCache.Stamp {
-        ContextCache.Stamp(
+    fileprivate func stamp(_ id: Int) -> ReceivedFiles.Stamp {
+        ReceivedFiles.Stamp(
             path: nodes[id].path, byteCount: byteCounts[id], modifiedNanoseconds: nodes[id].modifiedNanoseconds,
             permissions: nodes[id].permissions)
     }

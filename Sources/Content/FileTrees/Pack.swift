@@ -10,9 +10,6 @@ package final class Pack: Sendable {
 
     init(_ path: FilePath) { self.path = path }
 
-    /// False after a cleaner has deleted the file.
-    package var exists: Bool { (try? Kernel.status(FileName(path.string), at: Kernel.workingDirectory)) != nil }
-
     deinit { try? Kernel.remove(FileName(path.string), at: Kernel.workingDirectory) }
 }
 

@@ -1,7 +1,6 @@
 // Answers `buildx du` and `prune` with the part of the server's store that is the caller's alone.
 
 import BlobStore
-import BuildKitSession
 import CommandSupport
 import GRPC
 import Linux
@@ -15,14 +14,13 @@ struct StoreUsage: Sendable {
     private static let recordsMax = 50_000
 
     private let store: Store
-    private let contexts: ContextCache
     private let coversBuildCache: Bool
     /// Requests wait for each other, and take no thread from builds.
     private let thread = BlockingThreads(count: 1)
 
     /// - Parameter coversBuildCache: the server's user is its only caller, and no mesh shares the cache.
-    init(_ store: Store, contexts: ContextCache, coversBuildCache: Bool) {
-        (self.store, self.contexts, self.coversBuildCache) = (store, contexts, coversBuildCache)
+    init(_ store: Store, coversBuildCache: Bool) {
+        (self.store, self.coversBuildCache) = (store, coversBuildCache)
     }
 
     func list(for caller: String, over stream: any GRPCStream) async throws {
@@ -44,12 +42,12 @@ struct StoreUsage: Sendable {
 
     private func records(of caller: String) async throws -> [UsageRecord] {
         let report = try await clean(removing: nil)
-        let (packs, home) = (contexts.packs(of: caller), InputCopies(store).home(of: caller))
+        let home = InputCopies(store).home(of: caller)
         return (report.items ?? []).compactMap { item in
             let path = store.root.appending(item.name.text)
-            guard coversBuildCache || packs[path] != nil || path.starts(with: home) else { return nil }
+            guard coversBuildCache || path.starts(with: home) else { return nil }
             return UsageRecord(
-                item: item, description: "\(item.name.kind) \(packs[path] ?? path.lastComponent?.string ?? "")",
+                item: item, description: "\(item.name.kind) \(path.lastComponent?.string ?? "")",
                 isInUse: !report.freedNames.contains(item.name))
         }
     }
@@ -57,7 +55,7 @@ struct StoreUsage: Sendable {
     /// - Parameter names: nil only finds out what could go.
     @concurrent private func clean(removing names: Set<ItemName>?) async throws -> CleaningReport {
         let request = CleaningRequest(
-            evicting: names, kinds: coversBuildCache ? CleaningTarget.usual.union([.cache]) : [.context, .clone])
+            evicting: names, kinds: coversBuildCache ? CleaningTarget.usual.union([.cache]) : [.clone])
         return try await withTaskExecutorPreference(thread) {
             let (cleaning, deadline) = (StoreCleaning(store, caches: []), ContinuousClock.now + Self.busyTimeMax)
             while .now < deadline {
