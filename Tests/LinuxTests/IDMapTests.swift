@@ -15,6 +15,11 @@ import Testing
         #expect(map.count == 65_547)
     }
 
+    @Test func `of the kernel is sorted, and ends before the first ID that it leaves out`() {
+        let map = IDMap(ofKernel: "         1     100000        10\n         0       1000          1\n  20 5 5\n")
+        #expect(map.words.joined(separator: " ") == "0 1000 1 1 100000 10")
+    }
+
     @Test func `skips repeated ranges and invalid lines`() throws {
         let map = try map("ann:x:1\nann:100000:10\n1000:100000:10\nann:100009:10\n")
         #expect(map.words.joined(separator: " ") == "0 1000 1 1 100000 10")

@@ -51,6 +51,6 @@ private struct NoInputs: StageInputs {
 
     @Test func `goes on to its layers when it starts no program`() async {
         let error = await #expect(throws: (any Error).self) { try await run(StapelWork(emptied: ["/tmp"])) }
-        #expect("\(error as Any)".contains("was built here but is missing"))
+        #expect("\(error as Any)".contains("is missing from the store"))
     }
 }

@@ -24,13 +24,15 @@ enum StepChecks {
                 "privileges", "this host does not let weft create a mount namespace",
                 fix: "start the container with --privileged")
         }
-        guard let rootless = Rootless.current else { return .ok("privileges", "root, with a mount namespace") }
-        let (users, groups) = (rootless.users.count - 1, rootless.groups.count - 1)
-        let detail = "rootless, with \(users) subordinate UIDs and \(groups) GIDs"
+        guard let namespace = UserNamespace.current else { return .ok("privileges", "root, with a mount namespace") }
+        let (users, groups) = (max(namespace.users.count, 1) - 1, max(namespace.groups.count, 1) - 1)
+        let kind = namespace.isInherited ? "root of a user namespace" : "rootless"
+        let detail = "\(kind), with \(users) subordinate UIDs and \(groups) GIDs"
         guard min(users, groups) < nobody else { return .ok("privileges", detail) }
         return .warning(
             "privileges", detail + ": many images have files of the user and group \(nobody)",
-            fix: "give \(rootless.user.name) 65,536 IDs in /etc/subuid and /etc/subgid")
+            fix: Rootless.current.map { "give \($0.user.name) 65,536 IDs in /etc/subuid and /etc/subgid" }
+                ?? "map 65,536 IDs into the user namespace")
     }
 
     static func kernel() -> CheckResult {

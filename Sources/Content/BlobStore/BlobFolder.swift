@@ -2,6 +2,7 @@
 package import Digests
 import Glibc
 import Layers
+import Linux
 package import SystemPackage
 
 // Safety: buffers live for one call.
@@ -76,6 +77,14 @@ package struct BlobFolder: Sendable {
 
     /// Hashes the blob on the disk; a damaged one is removed and reported as `corrupt`.
     package func verify(_ digest: BlobDigest) throws { try openVerified(digest).close() }
+
+    /// The same for a blob that is older than this process. Blobs are not synced, so a crash of the host may have left it
+    /// with its size and without its bytes.
+    package func verifyIfOlder(_ digest: BlobDigest) throws {
+        let (blob, start) = (StoredTree.status(path(of: digest)), StoredTree.status(work.lockPath))
+        if let blob, let start, blob.changed >= start.modified { return }
+        try verify(digest)
+    }
 
     /// `inode`: of the file that was read. Somebody may have put a good one in its place meanwhile.
     private func require(_ digest: BlobDigest, is actual: BlobDigest, in inode: ino_t?) throws {
@@ -193,7 +202,7 @@ package struct BlobFolder: Sendable {
     /// Makes the blobs outlive a crash of the machine: one call for all that a publication names.
     package func sync(_ digests: [BlobDigest]) throws {
         for digest in digests {
-            guard contains(digest) else { throw StoreError.absentBlob(digest) }
+            try verifyIfOlder(digest)
             try Disk.sync(path(of: digest))
         }
         try Disk.sync(path)

@@ -8,10 +8,13 @@ package import SystemPackage
 package struct CacheFolder: Sendable {
     /// Of one cache.
     package static let copiesMax = 64
+    /// Of the files that go with a copy.
+    private static let suffixes = [".index"] + CopyMarks.suffixes
 
     package let path: FilePath
     private let work: WorkArea
     private let record: SealedRecord
+    let syncs = BackgroundSyncs()
 
     init(path: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
         (self.path, self.work) = (path, work)
@@ -36,7 +39,7 @@ package struct CacheFolder: Sendable {
     package func detach(_ copy: String) throws -> FilePath {
         let place = work.temporaryPath("cache")
         try Disk.rename(path.appending(copy), to: place)
-        for file in [index(of: copy), path.appending(copy + ".lock")] { try? Disk.remove(file) }
+        for suffix in Self.suffixes + [".lock"] { try? Disk.remove(path.appending(copy + suffix)) }
         return place
     }
 
@@ -61,9 +64,11 @@ package struct CacheFolder: Sendable {
         try Disk.replace(file(key), with: record.sealed(bytes), draft: work.temporaryPath("copies"))
     }
 
-    /// Removes the records and indexes of copies that are gone.
+    /// Removes the records, indexes and marks of copies that are gone.
     func removeOrphans() {
-        for copy in names(ending: ".index") where !contains(copy) { try? Disk.remove(index(of: copy)) }
+        for suffix in Self.suffixes {
+            for copy in names(ending: suffix) where !contains(copy) { try? Disk.remove(path.appending(copy + suffix)) }
+        }
         for key in keys {
             try? withLock(key) {
                 if parts(key)?.copies.contains(where: contains) != true { try Disk.remove(file(key)) }

@@ -17,8 +17,10 @@ package struct LayerDigests: Sendable {
     /// - Parameter layers: as `overlayLowerPaths` gives them. The first one keeps the result.
     package func digest(_ name: String, of layers: [FilePath], compute: () throws -> BlobDigest) rethrows -> BlobDigest
     {
-        // With the inode, as `LayerRepair` may put other files at the same path.
-        let identities = layers.compactMap { files in Disk.status(files).map { "\($0.st_ino) \(files)" } }
+        // With the inode and its ctime: a damaged layer is replaced at the same path, and inodes are reused.
+        let identities = layers.compactMap { files in
+            Disk.status(files).map { "\($0.st_ino) \($0.st_ctim.tv_sec) \($0.st_ctim.tv_nsec) \(files)" }
+        }
         guard let first = layers.first, identities.count == layers.count else { return try compute() }
         let key = JoinedHash.sha256([JoinedHash.sha256(identities), name])
         let path = first.removingLastComponent().appending("digest-" + key)

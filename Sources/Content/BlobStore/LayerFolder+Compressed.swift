@@ -41,8 +41,12 @@ extension LayerFolder {
         let (summary, blob) = try ChunkCache(of: delta?.base ?? diffID, in: self)
             .compress(delta?.files ?? path(diffID), with: writer, as: setting, cores: cores, expecting: diffID)
         guard summary.diffID == diffID else {
-            // Damaged, or an earlier release changed a name as it packed it: the next build runs its step again.
-            if known.origin == .built { try? repair.setFilesAside() }
+            // Damaged, or an earlier release changed a name as it packed it: its step runs again.
+            if known.origin == .built {
+                try? repair.setFilesAside()
+            } else {
+                try? LayerCheck(of: self).runNow(on: diffID)
+            }
             throw StoreError.notReproducible(expected: diffID, actual: summary.diffID)
         }
         try remember(blob, of: diffID)

@@ -14,6 +14,7 @@ package struct LayerFolder: Sendable {
     let log: @Sendable (String) -> Void
     let record: SealedRecord
     let seen = KnownLayers()
+    let checks = CheckSchedule()
     let syncs = BackgroundSyncs()
 
     /// Bytes of a layer's record.
@@ -41,7 +42,7 @@ package struct LayerFolder: Sendable {
     }
 
     func hasFiles(_ diffID: BlobDigest) -> Bool {
-        Disk.isDirectory(folder(of: diffID).appending(Self.filesName)) || DeltaLayer(diffID, in: self) != nil
+        Disk.isDirectory(files(of: diffID)) || DeltaLayer(diffID, in: self) != nil
     }
 
     func readRecord(of diffID: BlobDigest) -> LayerRecord? {
@@ -84,12 +85,13 @@ package struct LayerFolder: Sendable {
     package func path(_ diffID: BlobDigest) throws -> FilePath {
         guard contains(diffID), form == .unpacked || hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
         try DeltaLayers(of: self).makeWhole(diffID)
-        return folder(of: diffID).appending(Self.filesName)
+        return files(of: diffID)
     }
 
-    /// The same after `LayerRepair`.
+    /// The same after `LayerCheck`.
     package func checkedPath(_ diffID: BlobDigest) throws -> FilePath {
         try pins.leaseLayers([diffID])
+        try LayerCheck(of: self).run(on: [diffID])
         return try known(diffID).path
     }
 
@@ -115,7 +117,7 @@ package struct LayerFolder: Sendable {
     func place(_ temporary: FilePath, _ known: LayerRecord, as diffID: BlobDigest) throws -> FilePath {
         let sealed = try record.sealed(Array(known.text.utf8))
         try Disk.write(sealed, to: temporary.appending(Self.recordName))
-        try LayerRepair.markExact(temporary)
+        try LayerMark(in: temporary).write()
         let target = folder(of: diffID)
         try pins.leaseLayers([diffID])
         while try !Disk.placeDirectory(temporary, at: target) {
@@ -125,9 +127,18 @@ package struct LayerFolder: Sendable {
                 break
             }
             // Only a damaged one stands there.
+            keepFilesAside(of: diffID, in: temporary)
             try remove(diffID, ifStill: standing)
         }
         return target.appending(Self.filesName)
+    }
+
+    /// A running step may have them mounted.
+    private func keepFilesAside(of diffID: BlobDigest, in temporary: FilePath) {
+        let names = ((try? Directory(folder(of: diffID)).names()) ?? []).map { String(decoding: $0, as: UTF8.self) }
+        for name in names where name.hasPrefix(LayerRepair.asidePrefix) {
+            try? Disk.rename(folder(of: diffID).appending(name), to: temporary.appending(name))
+        }
     }
 
     /// Two that change a record at the same time without the layer's lock: one of the changes is lost.
@@ -190,4 +201,7 @@ package struct LayerFolder: Sendable {
     }
 
     func folder(of diffID: BlobDigest) -> FilePath { path.appending(diffID.hex) }
+
+    /// Absent for a delta layer.
+    func files(of diffID: BlobDigest) -> FilePath { folder(of: diffID).appending(Self.filesName) }
 }

@@ -33,7 +33,7 @@ struct LayerStack {
     private var withBases: [BlobDigest] { diffIDs + deltas.values.map(\.base) }
 
     func hold() throws -> PinHold {
-        try layers.pins.hold(layers: withBases, flattened.isEmpty ? [] : [LayerFolder.flatName(flattened)])
+        try layers.pins.hold(layers: withBases, flattened.isEmpty ? [] : [FlatLayers(flattened, in: layers).name])
     }
 
     /// Top first. Layers below one whose top is opaque are left out, since overlayfs does not look at that mark on a top

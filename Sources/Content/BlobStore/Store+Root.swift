@@ -14,7 +14,10 @@ extension Store {
     /// For a store that may be inside a project, where its files would count as uncommitted changes. A directory that exists
     /// is left alone: it may hold the user's files.
     package static func makeRootIgnoredByGit(_ root: FilePath) throws(StoreError) {
-        if try makeRoot(root) { try Disk.write(Array("*\n".utf8), to: root.appending(".gitignore")) }
+        guard try makeRoot(root) else { return }
+        let file = root.appending(".gitignore")
+        try Disk.write(Array("*\n".utf8), to: file)
+        try Disk.sync(file)
     }
 
     /// Absolute and without links: git and the OCI runtimes have other working directories, and runc refuses a link.

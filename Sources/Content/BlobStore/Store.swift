@@ -68,13 +68,14 @@ package final class Store: Sendable {
     /// Work areas of processes that died: end what they still run, then call `remove` on each.
     /// Those of a rootless store are left to a process that has its IDs.
     package func reapDead() throws -> [AbandonedArea] {
-        guard Rootless.isActive || !StoreIDMap.isRecorded(in: root) else { return [] }
+        guard UserNamespace.isActive || !StoreIDMap.isRecorded(in: root) else { return [] }
         return try AbandonedArea.all(in: root.appending("run"))
     }
 
     /// Removes this process's work area; the store is not used after it.
     package func close() throws {
         layers.syncs.wait()
+        cacheFolder.syncs.wait()
         try work.close()
     }
 

@@ -16,6 +16,13 @@ struct StoreIDMap: Equatable {
 
     init(users: [String], groups: [String]) { (self.users, self.groups) = (users, groups) }
 
+    /// Containers get another range at each start, and their volumes are ID-mapped to it. A single range follows from its
+    /// root, who must own the store, so its place on the host is left out.
+    private init(_ namespace: UserNamespace) {
+        func words(_ map: IDMap) -> [String] { map.extents.count > 1 ? map.words : ["0", "0", "\(map.count)"] }
+        self.init(users: words(namespace.users), groups: words(namespace.groups))
+    }
+
     init?(text: String) {
         let lines = text.split(separator: "\n").map { $0.split(separator: " ").map(String.init) }
         guard text.hasPrefix(Self.header + "\n"), lines.count == 3, lines[1].first == "uid", lines[2].first == "gid",
@@ -43,30 +50,41 @@ struct StoreIDMap: Equatable {
     static func check(_ root: FilePath) throws -> StoreIDMap? {
         guard geteuid() == 0 else { return nil }
         let path = root.appending(fileName)
-        let own = Rootless.current.map { StoreIDMap(users: $0.users.words, groups: $0.groups.words) }
+        let own = UserNamespace.current.map { StoreIDMap($0) }
         // Before the record is read: another process writes it before its first layer.
         let isUsed = own != nil && !isRecorded(in: root) && hasFilesWithOwners(root)
         let text = try Disk.read(path, atMost: bytesMax).map { String(decoding: $0, as: UTF8.self) }
         let elsewhere = "choose another store with --backend-storage-path"
+        let isInherited = UserNamespace.current?.isInherited == true
         switch (own, text) {
         case (nil, nil): return nil
         case (let own?, nil):
             guard isUsed else { return own }
-            throw HostProblem(cause: "the store \(root) has layers of builds by root", cure: elsewhere)
+            guard isInherited else {
+                throw HostProblem(cause: "the store \(root) has layers of builds by root", cure: elsewhere)
+            }
+            throw HostProblem(
+                cause: "weft runs as root of a user namespace, where the layers of the store \(root) would give wrong "
+                    + "images: the host's root or a weft before 0.4.0 stored them",
+                cure: "remove the store, or \(elsewhere)")
         case (nil, _?):
             throw HostProblem(
-                cause: "the store \(root) belongs to rootless builds", cure: "run weft as its owner, or \(elsewhere)")
+                cause: "the store \(root) belongs to rootless builds",
+                cure: "run weft as its owner or in its user namespace, or \(elsewhere)")
         case (let own?, let text?):
             if let recorded = StoreIDMap(text: text), own.extends(recorded) { return own == recorded ? nil : own }
+            let source = isInherited ? "this user namespace has" : "/etc/subuid and /etc/subgid give"
             throw HostProblem(
-                cause: "the store \(root) was filled under other subordinate IDs than /etc/subuid and /etc/subgid give "
-                    + "now (see \(path))",
+                cause: "the store \(root) was filled under other subordinate IDs than \(source) now (see \(path))",
                 cure: "restore those ranges, remove the store as root, or \(elsewhere)")
         }
     }
 
     func write(in root: FilePath, work: WorkArea) throws {
-        try Disk.replace(root.appending(Self.fileName), with: Array(text.utf8), draft: work.temporaryPath("record"))
+        // Before the first layer: without it, or with an empty one, the store is refused.
+        try AtomicFile.write(
+            Array(text.utf8), to: root.appending(Self.fileName), draft: work.temporaryPath("record"),
+            durability: .contentAndName)
     }
 
     private static func hasFilesWithOwners(_ root: FilePath) -> Bool {

@@ -132,6 +132,7 @@ package final class RemoteCache: Sendable {
         var format: RemoteClone.Format?
         if case .commit(let id) = request.revision, id.utf8.count > 40 { format = .sha256 }
         let clone = try RemoteClone(request.access, format: format, in: host)
+        try clone.repair()
         state.clones[request.access] = clone
         return clone
     }

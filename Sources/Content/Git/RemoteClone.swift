@@ -128,13 +128,39 @@ struct RemoteClone: Sendable {
 
     // MARK: Fetching
 
+    /// Empties the clone if it is damaged, so that it is fetched again.
+    func repair() throws {
+        guard host.git.mayFetch, (try? DiskFolder(directory)) != nil, !seal.isIntact else { return }
+        try withFetchLock(directory, repairLocked)
+    }
+
+    private var seal: CloneSeal { CloneSeal(of: directory) }
+
+    private func repairLocked() throws {
+        guard !seal.isIntact else { return }
+        // Another build may be creating the clone, under this lock.
+        try? withFetchLock(host.commonDirectory, seal.removeLockFiles)
+        switch try git.ask(["fsck", "--no-dangling", "--no-progress"], in: host.workTree).status {
+        // Without a new seal, the next build checks it again.
+        case .exited(0): try? seal.renew(wasIntact: false)
+        case .exited:
+            try withFetchLock(host.commonDirectory) {
+                try seal.removeContents()
+                try create()
+            }
+        default: break
+        }
+    }
+
+    private func create() throws {
+        let arguments = ["init", "--quiet", "--bare", "--template=", "--object-format=\(format)", directory.string]
+        _ = try host.git.run(arguments, in: host.workTree)
+        try? seal.renew(wasIntact: false)
+    }
+
     /// Branches, tags and HEAD. As a pattern, HEAD may be missing.
     func fetchAll() throws {
-        try withFetchLock(host.commonDirectory) {
-            guard try ask(["rev-parse", "--git-dir"]) == nil else { return }
-            let arguments = ["init", "--quiet", "--bare", "--template=", "--object-format=\(format)", directory.string]
-            _ = try host.git.run(arguments, in: host.workTree)
-        }
+        try withFetchLock(host.commonDirectory) { if try ask(["rev-parse", "--git-dir"]) == nil { try create() } }
         let refspecs = ["+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*", "+HEAD*:\(Self.remoteHead)*"]
         try fetch(["--prune", "origin"] + refspecs)
     }
@@ -163,11 +189,13 @@ struct RemoteClone: Sendable {
 
     private func fetch(_ arguments: [String]) throws {
         try withFetchLock(directory) {
+            try repairLocked()
             do { try loggedIn { try $0.fetch(["--update-shallow"] + arguments, from: url, in: host.workTree) } } catch {
                 // A repository's clones may belong to another user, and only git writes to them.
                 if !host.isRepository { try? removeUnfinishedObjects() }
                 throw error
             }
+            try? seal.renew(wasIntact: true)
         }
     }
 

@@ -69,7 +69,7 @@ extension Directory {
 
     /// Puts on the disk all that anybody wrote to this directory's file system.
     package func syncFileSystem() throws(LayerError) {
-        do { try Kernel.checkShim(linux_sync_filesystem(handle.raw), "sync", "") } catch {
+        do { try Kernel.syncFileSystem(of: handle) } catch {
             throw failure("sync the file system of", [], error)
         }
     }

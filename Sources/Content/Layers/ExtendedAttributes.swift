@@ -79,8 +79,8 @@ extension OpenFile {
         if code < 0, ExtendedAttribute.isACL(attribute.name) {
             // As containerd: a base stays usable on a file system without ACLs.
             if code == -Int(Errno.notSupported.rawValue) { return }
-            if code == -Int(Errno.invalidArgument.rawValue), let rootless = Rootless.current {
-                throw .rootless(action: "set the ACL of", path: place, limit: rootless.idLimit)
+            if code == -Int(Errno.invalidArgument.rawValue), let namespace = UserNamespace.current {
+                throw .rootless(action: "set the ACL of", path: place, limit: namespace.idLimit)
             }
         }
         guard code >= 0 else {

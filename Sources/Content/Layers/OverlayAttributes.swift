@@ -5,7 +5,7 @@ import Linux
 /// is stored as `user.overlay.overlay.*`: it then steers no overlay, and from Linux 6.7 on a step sees it under its own name
 /// (Documentation/filesystems/overlayfs.rst, "Nesting overlayfs mounts").
 struct OverlayAttributes: Sendable {
-    static let current = OverlayAttributes(isRootless: Rootless.isActive)
+    static let current = OverlayAttributes(isRootless: UserNamespace.isActive)
 
     private let prefix: [UInt8]
     private let escapedPrefix: [UInt8]

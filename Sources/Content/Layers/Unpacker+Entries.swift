@@ -42,8 +42,8 @@ extension Unpacker {
     /// As containerd in a user namespace. Not for ADD, whose layer would then depend on who built it.
     private func isSkippedDevice(_ entry: TarEntry) -> Bool {
         switch entry.kind {
-        case .character(let device): isLayer && Rootless.isActive && device != .whiteout
-        case .block: isLayer && Rootless.isActive
+        case .character(let device): isLayer && UserNamespace.isActive && device != .whiteout
+        case .block: isLayer && UserNamespace.isActive
         case .hardLink(let target): skippedDevices.contains(EntryPath.joined(EntryPath.names(target) ?? []))
         default: false
         }

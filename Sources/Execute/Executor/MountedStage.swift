@@ -13,8 +13,7 @@ struct MountedStage {
 
     /// It stays mounted as long as `place` lives.
     init(_ diffIDs: [BlobDigest], of layers: LayerFolder, in place: StagePlace, for users: StepUsers?) throws {
-        place.hold(try layers.hold(diffIDs))
-        lower = try layers.overlayLowerPaths(diffIDs) { try Task.checkCancellation() }.map(\.string)
+        lower = try place.lowerPaths(of: diffIDs)
         let folder = try place.makeFolder("source").string
         let target = try users?.path(of: folder) ?? folder
         if !lower.isEmpty {

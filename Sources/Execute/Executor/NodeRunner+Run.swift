@@ -61,7 +61,7 @@ extension NodeRunner {
         request.network = try await network(for: work)
         func hint(_ output: String) -> String {
             let hasHostNetwork = if case .host = request.network { true } else { false }
-            let limit = Rootless.current.flatMap {
+            let limit = UserNamespace.current.flatMap {
                 RootlessHint.text(for: output, idLimit: $0.idLimit, hasHostNetwork: hasHostNetwork)
             }
             return (ForeignProgramHint.text(for: output, in: order.programPlatform) ?? limit).map { " (\($0))" } ?? ""

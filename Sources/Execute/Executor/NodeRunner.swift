@@ -107,8 +107,9 @@ package struct NodeRunner: StageRunner {
         let made: Made
         do {
             made = try await withTaskExecutorPreference(threads) { try await make(order, keys, peers, report: report) }
+        } catch StoreError.absentLayer(let layer) {
+            throw LostLayer(inStore: layer)
         } catch  where !(error is CancellationError) {
-            // With one host there is nobody to make a lost layer again.
             if error is any MissedLayer || error is CacheUnavailable { throw error }
             let text = order.title.place.isEmpty ? "\(error)" : "\(order.title.place): \(error)"
             throw StageTrouble(error, text) ?? BuildingError(text)
@@ -153,10 +154,7 @@ package struct NodeRunner: StageRunner {
                 "an image can have at most \(Manifest.layersMax) layers, and this stage would exceed that: combine "
                     + "instructions")
         }
-        place.hold(try store.layers.hold(supplied?.diffIDs ?? []))
-        let lower = try store.layers.overlayLowerPaths(supplied?.diffIDs ?? []) {
-            try Task.checkCancellation()
-        }.map(\.string)
+        let lower = try place.lowerPaths(of: supplied?.diffIDs ?? [])
         let base: StepBase = supplied.map { .chain(.chain($0.diffIDs)) } ?? .anything
         var copies: CopyCache?
         if !keys.keys.isEmpty, case .copy(let work) = order.work, case .stage(let index) = work.source {
@@ -164,7 +162,9 @@ package struct NodeRunner: StageRunner {
             copies = CopyCache(work, of: keys.order, on: base, source: source, lookup: lookup)
         }
         if let step = await copies?.resultBeforeCopy() { return (step, allKeys, true, supplied?.pulledFrom) }
-        let delta = try await fill(on: lower, order, keys, place, copying: copies?.source, report: report)
+        let delta = try await place.confirmingLayers {
+            try await fill(on: lower, order, keys, place, copying: copies?.source, report: report)
+        }
         if order.introspection == .stage { return (RememberedStep(layer: nil, on: base), [], false, nil) }
         var (step, isCached) = try await result(of: keys.order, in: place, on: base, copies, delta)
         step.cacheWrite = order.cacheWrite

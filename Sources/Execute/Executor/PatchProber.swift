@@ -45,7 +45,7 @@ private struct PatchProber {
         case .isNoLink: return new?.status.kind != .symbolicLink
         case .metadataChanged: return differs(old, new)
         case .metadataSet: return try isSet(old, new)
-        case .contentChanged: return new.map { old?.hasSizeAndTime(of: $0) != true } ?? false
+        case .contentChanged: return try isWritten(old, new)
         case .changed: return try differs(old, new) || isCopiedUp(new) || hasAllFilesSet(in: probe.path)
         case .isNoMappedFile: return !isMapped(new, .regular, 0o644)
         case .isNoMappedExecutable: return !isMapped(new, .regular, 0o755)
@@ -59,6 +59,13 @@ private struct PatchProber {
     private func differs(_ old: PathState?, _ new: PathState?) -> Bool {
         guard let old, let new else { return (old == nil) != (new == nil) }
         return !old.hasMetadata(of: new)
+    }
+
+    /// `cp -p` and `tar -x` can leave other bytes with the same size and time.
+    private func isWritten(_ old: PathState?, _ new: PathState?) throws -> Bool {
+        guard let new else { return false }
+        guard let old, old.hasSizeAndTime(of: new) else { return true }
+        return try isCopiedUp(new) && !old.hasContent(of: new)
     }
 
     /// overlayfs copies a file into the layer even for a chmod or chown that changes nothing.

@@ -9,7 +9,7 @@ enum RootlessHint {
                 line.contains(error) && subjects.contains(where: line.contains)
             }
         }
-        if has("not permitted", "mknod") { return Rootless.deviceLimit }
+        if has("not permitted", "mknod") { return UserNamespace.deviceLimit }
         if has("invalid argument", "chown", "chgrp", "ownership", "setuid", "setgid", "setgroups") { return idLimit }
         guard hasHostNetwork, has("permission denied", "bind", "ping") || has("not permitted", "ping", "socket")
         else { return nil }

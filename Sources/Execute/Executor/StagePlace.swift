@@ -22,6 +22,7 @@ final class StagePlace: Sendable {
     private let others = Mutex<[FilePath]>([])
     /// What is mounted stays in the store as long as it is.
     private let holds = Mutex<[any Sendable]>([])
+    private let layers = Mutex<[MountedLayers]>([])
 
     init(in store: Store, mountPoints: MountPoints, users: StepUsers? = nil) throws {
         self.store = store
@@ -78,6 +79,29 @@ final class StagePlace: Sendable {
         try await withOverlay(overlay, at: try users?.path(of: merged.string) ?? merged.string, body)
     }
 
+    /// The lower directories of a mount, top first. The layers stay until the stage ends.
+    func lowerPaths(of diffIDs: [BlobDigest]) throws -> [String] {
+        let mounted = try MountedLayers(diffIDs, of: store.layers)
+        layers.withLock { $0.append(mounted) }
+        return mounted.paths.map(\.string)
+    }
+
+    /// Throws `absentLayer` in place of what `body` gives or throws, if one of those layers was damaged while it ran.
+    func confirmingLayers<Value>(_ body: () async throws -> Value) async throws -> Value {
+        func confirm() throws { for mounted in layers.withLock({ $0 }) { try mounted.confirm() } }
+        let value: Value
+        do { value = try await body() } catch {
+            if !Task.isCancelled, case .failure(let damage as StoreError) = Result(catching: confirm),
+                case .absentLayer = damage
+            {
+                throw damage
+            }
+            throw error
+        }
+        try confirm()
+        return value
+    }
+
     func hold(_ pins: any Sendable) { holds.withLock { $0.append(pins) } }
 
     func unmountAtEnd(_ target: FilePath) { mounts.withLock { $0.append(target) } }
@@ -87,6 +111,7 @@ final class StagePlace: Sendable {
     func remove(on threads: BlockingThreads? = nil) {
         for target in mounts.withLock({ $0 }).reversed() { try? Overlay.unmount(target.string) }
         holds.withLock { $0.removeAll() }
+        layers.withLock { $0.removeAll() }
         mountPoints.giveBack(merged)
         let paths = others.withLock { $0 } + [path]
         guard let threads else { return paths.forEach(HostFolder.removeTree) }

@@ -42,7 +42,7 @@ package enum HostProbes {
             // First, because the kernel logs a mount that lacks one of these.
             let features = try Kernel.openDirectory(FileName(path + "/features"))
             defer { withExtendedLifetime(features) {} }
-            if let feature = unsafe linux_missing_upper_feature(features.raw, Rootless.isActive ? 1 : 0) {
+            if let feature = unsafe linux_missing_upper_feature(features.raw, UserNamespace.isActive ? 1 : 0) {
                 let name = unsafe String(cString: feature)
                 return problem(directory, "is on a file system without \(name), which overlays need")
             }
@@ -75,7 +75,7 @@ package enum HostProbes {
             let code = (error as? SystemError)?.code ?? EINVAL
             switch code {
             case ENODEV: return HostProblem(cause: "this kernel has no overlayfs", cure: "run `modprobe overlay`")
-            case EPERM where Rootless.isActive:
+            case EPERM where UserNamespace.isActive:
                 return HostProblem(
                     cause: "this kernel does not let a user namespace mount an overlay in \(directory)",
                     cure: "use Linux 5.11 or newer, or run weft as root")

@@ -94,7 +94,11 @@ package final class CacheEndpoint: Sendable {
         let (store, digest, size) = (host.store, blob.descriptor.digest, blob.descriptor.size)
         try store.pins.leaseBlobs([digest])
         try await downloads.run(digest) {
-            guard store.blobs.size(digest) != size else { return }
+            if store.blobs.size(digest) == size,
+                (try? await host.threads.run { try store.blobs.verifyIfOlder(digest) }) != nil
+            {
+                return
+            }
             guard size <= BlobDownloader.blobBytesMax else {
                 throw CacheError("a blob has more than \(BlobDownloader.blobBytesMax) bytes")
             }
@@ -140,6 +144,7 @@ package final class CacheEndpoint: Sendable {
         let (host, descriptor, isDamaged) = (host, blob.descriptor, host.isDamaged(blob))
         let file = LazyBlob {
             try await source?.download(blob)
+            if source == nil { try await host.threads.run { try host.store.blobs.verifyIfOlder(descriptor.digest) } }
             return (OwnedBlob(try host.store.blobs.open(descriptor.digest)), false)
         }
         let transfer = Transfer(.push, subject: name, blob: descriptor.digest)

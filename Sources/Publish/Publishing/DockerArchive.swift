@@ -34,9 +34,9 @@ package struct DockerArchive: Sendable {
             }
             let layers = try await export.documents(of: .image(entry.image), style: .standard).layers
             for (blob, layer) in layers where written.insert(Self.name(blob)).inserted {
-                let file = try await export.blobs.open(layer)
+                try await export.blobs.fetchVerified(layer)
                 try archive.begin(Self.name(blob), size: blob.size)
-                try PackedBlob.copy(blob, file) { try archive.append($0) }
+                try PackedBlob.copy(blob, from: export.store.blobs) { try archive.append($0) }
             }
             listed.append(Self.listing(of: entry.name, config: config, layers: layers.map(\.blob)))
         }

@@ -38,11 +38,16 @@ struct LayerBlobs: Sendable {
         }
     }
 
-    func open(_ layer: ImageLayer) async throws -> OwnedBlob {
-        try await OwnedBlob(store.blobs.open(fetch(layer).blob.digest))
+    /// As `fetch`, for an output that can't begin again. A blob that only a new delivery can make again counts as lost.
+    func fetchVerified(_ layer: ImageLayer) async throws {
+        do { try await reading(layer, store.blobs.verifyIfOlder) } catch let error as StoreError
+            where error.isMissingBlob
+        {
+            throw LostLayer(inStore: layer.diffID)
+        }
     }
 
-    /// The blob that `open` reads. Only a built layer is fetched for that.
+    /// The blob that `fetch` gives. Only a built layer is fetched for that.
     func localDescriptor(of layer: ImageLayer) async throws -> Descriptor {
         if let blob = layer.blob { return blob }
         return try await fetch(layer).blob
@@ -138,10 +143,12 @@ struct LayerBlobs: Sendable {
     /// Of the tasks of this process that share a layer, one compresses it and the others find its blob.
     private func compress(_ diffID: BlobDigest, as setting: CompressionSetting?) async throws -> Descriptor {
         try await Self.packing.run([store.root.string, diffID.hex]) {
-            try store.layers.compressed(diffID, as: setting, cores: compression.threads) {
-                try Task.checkCancellation()
-            }
-            .descriptor(in: store)
+            do {
+                return try store.layers.compressed(diffID, as: setting, cores: compression.threads) {
+                    try Task.checkCancellation()
+                }
+                .descriptor(in: store)
+            } catch is StoreError where !store.layers.contains(diffID) { throw LostLayer(inStore: diffID) }
         }
     }
 }

@@ -24,7 +24,7 @@ package struct LayoutArchive: Sendable {
     {
         (self.export, self.image, self.names, self.isForDocker) = (export, image, names, isForDocker)
         _ = try await mapBounded(image.layers, atOnce: ImageExport.layersAtOnce) {
-            try await export.blobs.fetch($0.layer)
+            try await export.blobs.fetchVerified($0.layer)
         }
     }
 
@@ -36,9 +36,8 @@ package struct LayoutArchive: Sendable {
         }
         var written: Set<BlobDigest> = []
         for (blob, _) in image.layers where written.insert(blob.digest).inserted {
-            let file = try OwnedBlob(export.store.blobs.open(blob.digest))
             try archive.begin(Self.path(blob.digest), size: blob.size)
-            try PackedBlob.copy(blob, file) { try archive.append($0) }
+            try PackedBlob.copy(blob, from: export.store.blobs) { try archive.append($0) }
         }
         for document in image.documents where written.insert(document.digest).inserted {
             try add(Self.path(document.digest), document.bytes)

@@ -23,7 +23,8 @@ package struct LocalImages: PublishedLayers, OwnStages {
     /// - Parameter recent: spares the disk; nil for a decision that is written down.
     func summary(_ id: StageID, recent: (layers: RecentLayers, now: Int64)? = nil) throws -> StageSummary? {
         guard let summary = try store.tags.read(id.description, of: project).flatMap(StageSummary.init),
-            store.blobs.contains(summary.manifestDigest), store.blobs.contains(summary.configDigest)
+            // A crash of the host leaves empty files.
+            store.blobs.size(summary.manifestDigest) ?? 0 > 0, store.blobs.size(summary.configDigest) ?? 0 > 0
         else { return nil }
         func isStored(_ layer: BlobDigest) -> Bool { store.layers.contains(layer, seenIn: summary.boot) }
         // The layers of an earlier boot get a stricter check.
@@ -37,9 +38,7 @@ package struct LocalImages: PublishedLayers, OwnStages {
     func labeledSummary(_ id: StageID, recent: (layers: RecentLayers, now: Int64)? = nil) throws -> StageSummary? {
         guard let summary = try summary(id, recent: recent) else { return nil }
         guard summary.labels == nil else { return summary }
-        do {
-            return try stored(id)?.summary
-        } catch StoreError.corrupt { return nil }
+        return try stored(id)?.summary
     }
 
     func tags() throws -> [String] { try store.tags.list(project) }

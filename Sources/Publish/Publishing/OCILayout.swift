@@ -79,9 +79,9 @@ package struct OCILayout: Sendable {
 
     private func writeBlobs(of content: ImageDocuments) async throws {
         for (blob, layer) in content.layers where !directory.contains(blob) {
-            let file = try await export.blobs.open(layer)
+            try await export.blobs.fetchVerified(layer)
             let output = try OutputFile(directory.path(of: blob.digest))
-            try PackedBlob.copy(blob, file) { try output.append($0) }
+            try PackedBlob.copy(blob, from: export.store.blobs) { try output.append($0) }
             try output.finish()
         }
         for document in content.documents where !directory.contains(document.descriptor) {

@@ -8,7 +8,8 @@ enum PackedBlob {
     private static let chunkBytes = 256 << 10
 
     /// Gives all bytes to `sink`; throws at the end when they are not those that `layer` names.
-    static func copy(_ layer: Descriptor, _ file: OwnedBlob, to sink: ([UInt8]) throws -> Void) throws {
+    static func copy(_ layer: Descriptor, from blobs: BlobFolder, to sink: ([UInt8]) throws -> Void) throws {
+        let file = try OwnedBlob(blobs.open(layer.digest))
         var hasher = Digests.Hasher(.sha256)
         var offset: Int64 = 0
         while offset < layer.size {
@@ -20,7 +21,9 @@ enum PackedBlob {
             offset += Int64(chunk.count)
         }
         guard BlobDigest(finishing: hasher) == layer.digest, offset == layer.size else {
-            throw PublishingError("the blob \(layer.digest) in the store is damaged: remove it and build again")
+            // This removes the blob, so that the next build does not fail on it.
+            try blobs.verify(layer.digest)
+            throw PublishingError("the blob \(layer.digest) changed in the store while it was read: build again")
         }
     }
 }

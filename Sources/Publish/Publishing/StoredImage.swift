@@ -12,18 +12,18 @@ struct StoredImage: Sendable {
 
     /// Nil when a part is not in the store, or not whole.
     static func read(_ manifestDigest: BlobDigest, from blobs: BlobFolder) throws -> StoredImage? {
-        guard blobs.contains(manifestDigest) else { return nil }
-        let bytes = try blobs.read(manifestDigest, atMost: Manifest.bytesMax)
-        guard case .image(let manifest) = try ManifestDocument(bytes, contentType: nil) else { return nil }
-        guard blobs.contains(manifest.config.digest) else { return nil }
-        let config = try blobs.read(manifest.config.digest, atMost: ImageConfig.bytesMax)
-        return try StoredImage(manifest, digest: manifestDigest, config: config)
+        do {
+            let bytes = try blobs.read(manifestDigest, atMost: Manifest.bytesMax)
+            guard case .image(let manifest) = try ManifestDocument(bytes, contentType: nil) else { return nil }
+            let config = try blobs.read(manifest.config.digest, atMost: ImageConfig.bytesMax)
+            return try StoredImage(manifest, digest: manifestDigest, config: config)
+        } catch let error as StoreError where error.isMissingBlob { return nil }
     }
 
     static func write(_ documents: [EncodedDocument], to store: Store) throws {
         let blobs = store.blobs
         try store.pins.leaseBlobs(documents.map(\.digest))
-        for document in documents where !blobs.contains(document.digest) {
+        for document in documents where (try? blobs.verifyIfOlder(document.digest)) == nil {
             try blobs.write(expecting: document.digest) { try $0.append(document.bytes) }
         }
     }

@@ -50,15 +50,18 @@ package struct LayerFetcher: Sendable {
         self.uploads = uploads
     }
 
-    /// The layers of `content`; what is not here is fetched.
+    /// The layers of `content`, for a mount: what is not here, or is damaged, is fetched.
     package func layers(
         of content: StageContent, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> SuppliedLayers {
         var diffIDs: [BlobDigest] = []
         var source: BaseSource?
+        let check = LayerCheck(of: store.layers)
+        try check.run(on: content.layers.map(\.diffID), areBuilt: true)
         // Layers of a remote cache are downloaded beside the base. A failure is met again below.
         async let _ = try? bring(content.layers.filter { isInRemoteCache($0.diffID) }, report: report)
         if let image = try await image(of: content) {
+            try check.run(on: image.config.diffIDs)
             source = try await bring(nil, of: image, at: content.root, report)
             diffIDs = image.config.diffIDs
             if image.reference.repository.registry != RepositoryName.localStore {
@@ -106,10 +109,6 @@ package struct LayerFetcher: Sendable {
         try store.pins.leaseLayers(layers.map(\.diffID))
         let missing = layers.filter { !store.layers.contains($0.diffID) }
         guard !missing.isEmpty else { return }
-        guard elsewhere != nil || !remoteCaches.isEmpty else {
-            throw BuildingError(
-                "the layer \(missing[0].diffID) was built here but is missing from \(store.root): build again")
-        }
         // The lowest, not the first to fail: rebuilding it rebuilds all above it.
         let lowestLost = Atomic(missing.count)
         _ = try await mapBounded(Array(missing.enumerated()), atOnce: Self.layersAtOnce) { index, layer in
@@ -125,7 +124,9 @@ package struct LayerFetcher: Sendable {
             if try await !bringPushed(layer.diffID, report) { lowestLost.min(index, ordering: .relaxed) }
         }
         if let lost = missing.dropFirst(lowestLost.load(ordering: .relaxed)).first {
-            throw LostLayer(lost.diffID, inRemoteCache: isInRemoteCache(lost.diffID))
+            let isRemote = isInRemoteCache(lost.diffID)
+            throw elsewhere == nil && !isRemote
+                ? LostLayer(inStore: lost.diffID) : LostLayer(lost.diffID, inRemoteCache: isRemote)
         }
     }
 

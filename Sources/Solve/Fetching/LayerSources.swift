@@ -46,4 +46,8 @@ package struct LostLayer: MissedLayer, CustomStringConvertible {
         description =
             (inRemoteCache ? "the remote cache did not give" : "no reachable node has") + " the layer \(layer)"
     }
+
+    package init(inStore layer: BlobDigest) {
+        (self.layer, description) = (layer, "the layer \(layer) is missing from the store, or was damaged there")
+    }
 }

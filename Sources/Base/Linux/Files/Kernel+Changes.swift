@@ -61,7 +61,7 @@ extension Kernel {
     ) throws(SystemError) {
         let code = unsafe linux_mknodat(at.raw, name.bytes, kind.bits | mode, device.major, device.minor)
         do { try checkShim(code, "create the device", name.text) } catch {
-            throw error.limited(by: error.code == EPERM && Rootless.isActive ? Rootless.deviceLimit : nil)
+            throw error.limited(by: error.code == EPERM && UserNamespace.isActive ? UserNamespace.deviceLimit : nil)
         }
     }
 
@@ -124,8 +124,13 @@ extension Kernel {
 
     private static func checkChown(_ code: CInt, _ name: FileName, _ owner: FileOwner) throws(SystemError) {
         do { try check(code, "change the owner of", name: name) } catch {
-            throw error.limited(by: error.code == EINVAL ? Rootless.current?.limit(for: owner) : nil)
+            throw error.limited(by: error.code == EINVAL ? UserNamespace.current?.limit(for: owner) : nil)
         }
+    }
+
+    /// Sets all three times to the file system's present. A link is not followed.
+    package static func touch(_ name: FileName) throws(SystemError) {
+        try check(unsafe utimensat(AT_FDCWD, name.bytes, nil, AT_SYMLINK_NOFOLLOW), "set the times of", name.text)
     }
 
     /// Without `accessed`, that time is left alone.

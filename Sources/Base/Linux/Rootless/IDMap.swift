@@ -1,4 +1,4 @@
-// The user or group IDs of a rootless process: the user's own as 0, and the subordinate ranges after it.
+// The user or group IDs of a user namespace. In a rootless build the user's own is 0, and the subordinate ranges follow.
 
 package struct IDMap: Equatable, Sendable {
     package struct Extent: Equatable, Sendable {
@@ -45,6 +45,15 @@ package struct IDMap: Equatable, Sendable {
         throw HostProblem(
             cause: "\(path):\(invalid): invalid range of subordinate IDs",
             cure: "write \(user.name):FIRST:COUNT with decimal numbers, in a range that does not contain \(own)")
+    }
+
+    /// Reads `/proc/self/uid_map` or `gid_map`, up to the first ID that it leaves out.
+    init(ofKernel text: String) {
+        let lines = text.split(separator: "\n").map { $0.split(separator: " ").compactMap { UInt32($0) } }
+        extents = []
+        for numbers in lines.filter({ $0.count == 3 }).sorted(by: { $0[0] < $1[0] }) where numbers[0] == count {
+            extents.append(Extent(inside: numbers[0], outside: numbers[1], count: numbers[2]))
+        }
     }
 
     private mutating func add(_ numbers: ArraySlice<Substring>) -> Bool {

@@ -8,8 +8,7 @@ import Synchronization
 package final class Rootless: Sendable {
     /// Who runs this process, as the host sees it.
     package let user: UserAccount
-    package let users: IDMap
-    package let groups: IDMap
+    package let namespace: UserNamespace
     /// In memory, for what root keeps in /run/weft. It may not exist yet.
     package let stateDirectory: String
     /// The socket of a process outside the namespace, which answers one request at a time.
@@ -28,7 +27,8 @@ package final class Rootless: Sendable {
     }
 
     init(user: UserAccount, users: IDMap, groups: IDMap, stateDirectory: String, spawnServer: Handle) {
-        (self.user, self.users, self.groups, self.stateDirectory) = (user, users, groups, stateDirectory)
+        (self.user, self.stateDirectory) = (user, stateDirectory)
+        namespace = UserNamespace(users: users, groups: groups, userName: user.name)
         self.spawnServer = Mutex(spawnServer)
     }
 
@@ -55,22 +55,5 @@ package final class Rootless: Sendable {
                 server.raw, arguments.pointers, environment.pointers, streams, attachment == .sameGroup ? 0 : 1,
                 attachment == .boundToThread ? 1 : 0)
         }
-    }
-}
-
-// What the kernel forbids in a user namespace, as clauses for errors.
-extension Rootless {
-    package static let deviceLimit =
-        "the kernel does not let a rootless build create device files: build as root"
-
-    package var idLimit: String {
-        "a rootless build has only the UIDs up to \(users.count - 1) and the GIDs up to \(groups.count - 1): give "
-            + "\(user.name) more subordinate IDs in /etc/subuid and /etc/subgid, or build as root"
-    }
-
-    /// Nil when both IDs are mapped.
-    package func limit(for owner: FileOwner) -> String? {
-        owner.uid < users.count && owner.gid < groups.count
-            ? nil : "\(owner.uid):\(owner.gid) is not mapped; \(idLimit)"
     }
 }

@@ -77,8 +77,8 @@ struct StoreInventory {
 
     /// Its files are those of its layers, and its directories small.
     private func flattened(_ name: ItemName, _ path: FilePath) -> StoredItem? {
-        guard Disk.isDirectory(path), let used = Disk.modified(path.appending(LayerFolder.bootName)) else { return nil }
-        let parts = try? Disk.read(path.appending(LayerFolder.partsName), atMost: LayerFolder.partsBytesMax)
+        guard Disk.isDirectory(path), let used = Disk.modified(path.appending(FlatLayers.bootName)) else { return nil }
+        let parts = try? Disk.read(path.appending(FlatLayers.partsName), atMost: FlatLayers.partsBytesMax)
         let layers = String(decoding: parts ?? [], as: UTF8.self).split(separator: "\n")
         return StoredItem(
             name, byteCount: 0, lastUse: used, needs: layers.map { ItemName(.layer, String($0)) })

@@ -32,7 +32,7 @@ struct StorePlaces: Sendable {
         guard let path = path(of: item) else { return nil }
         switch item.kind {
         case .layer: return path.appending(LayerFolder.recordName)
-        case .flattened: return path.appending(LayerFolder.bootName)
+        case .flattened: return path.appending(FlatLayers.bootName)
         case .cache: return FilePath(path.string + ".lock")
         default: return path
         }
@@ -51,8 +51,8 @@ struct StorePlaces: Sendable {
     }
 
     private static func isFlat(_ text: String) -> Bool {
-        guard text.hasPrefix(LayerFolder.flatPrefix) else { return false }
-        return BlobDigest(hex: text.dropFirst(LayerFolder.flatPrefix.utf8.count)) != nil
+        guard text.hasPrefix(FlatLayers.prefix) else { return false }
+        return BlobDigest(hex: text.dropFirst(FlatLayers.prefix.utf8.count)) != nil
     }
 
     /// The digest of its id, and the number of a further copy.

@@ -48,7 +48,7 @@ package struct CopyBases {
             guard let old = ContextManifest(at: manifestPath(of: diffID)), layers.contains(diffID),
                 let difference = manifest.difference(from: old, canRetime: false),
                 difference.written.count + difference.removed.count <= max(manifest.entries.count / 8, 16),
-                LayerRepair(of: diffID, in: layers).isUnchanged
+                LayerMark(in: layers.folder(of: diffID)).covers(layers.files(of: diffID))
             else { continue }
             return Base(diffID: diffID, files: try layers.checkedPath(diffID), difference: difference, hold: hold)
         }

@@ -57,7 +57,8 @@ package struct DeltaLayers {
         }
         // The record may say that the layer is synced.
         try Directory(fresh).syncFileSystem()
-        _ = try Disk.placeDirectory(fresh, at: layers.folder(of: diffID).appending(LayerFolder.filesName))
+        guard try Disk.placeDirectory(fresh, at: layers.files(of: diffID)) else { return }
+        LayerMark(in: layers.folder(of: diffID)).renew()
     }
 
     private func writer(over base: BlobDigest) throws -> LayerWriter {

@@ -15,6 +15,7 @@ package final class CacheReceiver {
     private struct Target {
         let entry: CacheCopies.Entry
         let lease: CacheMounts.Lease
+        let use: CopyUse
         let listing: TreeListing
         let index: ContentIndex
     }
@@ -79,7 +80,8 @@ package final class CacheReceiver {
             guard let (entry, lease) = taken, let (listing, index) = try? copies.scan(place, lease) else { continue }
             let isUnchanged = entry.origin.map { source.copy.writes.contains($0.head) && $0.files == listing.digest }
             if source.copy.writes.contains(entry.head) || isUnchanged == true {
-                return Target(entry: entry, lease: lease, listing: listing, index: index)
+                let use = try CopyUse(of: place, lease, key: key, writes: true, in: copies, mounts)
+                return Target(entry: entry, lease: lease, use: use, listing: listing, index: index)
             }
         }
         return nil
@@ -112,6 +114,7 @@ package final class CacheReceiver {
             record[place]?.isUpdating = true
             return (place, lease)
         }
+        let use = try target?.use ?? CopyUse(of: place, lease, key: wanted.key, writes: true, in: copies, mounts)
         var index = target?.index ?? ContentIndex()
         try update.apply(to: Directory(duplicating: lease.descriptor), index: &index)
         try? index.write(to: copies.index(place))
@@ -122,7 +125,7 @@ package final class CacheReceiver {
         }
         copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(place))])
         if !isSpare { copies.removeSurplus(of: wanted.key, in: mounts) }
-        lease.end()
+        use.end()
     }
 }
 

@@ -25,6 +25,8 @@ final class CopyStore: Sendable {
 
     func index(_ place: Place) -> FilePath { folder.index(of: Self.name(place)) }
 
+    func marks(_ place: Place) -> CopyMarks { CopyMarks(of: Self.name(place), in: folder) }
+
     func mounts() throws -> CacheMounts { try CacheMounts(path: store.prepareCaches().string) }
 
     static func randomID() -> BlobDigest { BlobDigest(of: (0..<32).map { _ in UInt8.random(in: .min ... .max) }) }
@@ -47,6 +49,10 @@ final class CopyStore: Sendable {
             if let directory {
                 adopt(directory, into: &record.copies, count: stored == nil ? CacheFolder.copiesMax : 1)
             }
+            for entry in record.copies.entries where entry.copy.generation >= 0 && marks(entry.place).mayHaveLostWrites
+            {
+                record.copies[entry.place] = Self.damaged(entry.place)
+            }
             let value = try body(&record.copies)
             if record != stored, stored != nil || !record.copies.entries.isEmpty {
                 try folder.write(key.digest, record.encoded, copies: record.copies.entries.map { Self.name($0.place) })
@@ -55,24 +61,26 @@ final class CopyStore: Sendable {
         }
     }
 
-    /// Directories without an entry have the writes of a release that recorded none.
+    /// Directories without an entry have the writes of a release that recorded none, unless they have marks: then their
+    /// record was lost, and no step may count on their writes.
     private func adopt(_ directory: BlobDigest, into copies: inout CacheCopies, count: Int) {
         for place in (0..<count).map({ Place(directory: directory, number: $0) })
         where copies[place] == nil && folder.contains(Self.name(place)) {
             var copy = CacheCopy()
-            copy.untrackedUntil = NodeRunner.unixMilliseconds
+            copy.untrackedUntil = marks(place).exist ? nil : NodeRunner.unixMilliseconds
             copies[place] = CacheCopies.Entry(place: place, copy: copy, head: Self.randomID(), usedAt: 1)
         }
     }
 
     // MARK: Locks
 
-    /// Nil while the copy is in use in a way that excludes this one. A copy whose update was cut short is written off.
+    /// Nil while the copy is in use in a way that excludes this one, and for one that turns out to be damaged: its
+    /// update was cut short, or another program has changed it.
     func lease(
         _ place: Place, exclusive: Bool, of copies: inout CacheCopies, in mounts: CacheMounts
     ) throws -> CacheMounts.Lease? {
         guard let lease = try mounts.lease(Self.name(place), exclusive: exclusive) else { return nil }
-        guard copies[place]?.isUpdating == true else { return lease }
+        guard copies[place]?.isUpdating == true || marks(place).findsChange() else { return lease }
         copies[place] = Self.damaged(place)
         return nil
     }
@@ -88,6 +96,7 @@ final class CopyStore: Sendable {
     ) throws -> (place: Place, lease: CacheMounts.Lease) {
         for place in (0..<CacheFolder.copiesMax).map({ Place(directory: directory, number: $0) })
         where !folder.contains(Self.name(place)) {
+            try marks(place).beginWrites()
             guard let lease = try mounts.lease(Self.name(place), exclusive: exclusive, creating: request) else {
                 continue
             }

@@ -35,6 +35,7 @@ package final class HostCaches: Sendable {
         let place: CacheCopies.Place
         let isNew: Bool
         let isComplete: Bool
+        fileprivate var use: CopyUse?
     }
 
     /// Between two tries of a lock: flock can't be awaited.
@@ -172,7 +173,11 @@ package final class HostCaches: Sendable {
                 }
                 return mounted
             }
-            if let mounted {
+            if var mounted {
+                mounted.use = try CopyUse(
+                    of: mounted.place, mounted.lease, key: request.key, writes: write != nil || mounted.isNew,
+                    in: copies,
+                    mounts)
                 if hasSurplus { copies.removeSurplus(of: request.key, in: mounts) }
                 return mounted
             }

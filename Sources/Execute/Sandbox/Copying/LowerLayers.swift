@@ -132,9 +132,9 @@ final class LowerLayers {
         return true
     }
 
-    private static let opaque: FileName = Rootless.isActive ? "user.overlay.opaque" : "trusted.overlay.opaque"
+    private static let opaque: FileName = UserNamespace.isActive ? "user.overlay.opaque" : "trusted.overlay.opaque"
     /// What overlayfs leaves in an upper directory, and ignores in a lower one.
     private static let notes: [FileName] =
-        Rootless.isActive
+        UserNamespace.isActive
         ? ["user.overlay.origin", "user.overlay.impure"] : ["trusted.overlay.origin", "trusted.overlay.impure"]
 }

@@ -57,7 +57,7 @@ struct StepEmulation {
 
     private mutating func useHostTable(for platform: Platform, program: String?, warn: (String) -> Void) throws {
         let cause = "cannot run \(platform) programs under QEMU"
-        guard !Rootless.isActive else {
+        guard !UserNamespace.isActive else {
             // A table mounted here would be an empty one, and would hide the host's.
             if let table = Emulators.mountedHostTable, try adoptHandler(of: table) { return }
             throw HostProblem(

@@ -55,7 +55,7 @@ package enum HostMounts {
     private static let cgroup2Magic: Int64 = 0x6367_7270
 
     private static func mountPlainCgroup() throws {
-        guard !Rootless.isActive else { return coverWithUnifiedTree() }
+        guard !UserNamespace.isActive else { return coverWithUnifiedTree() }
         try Kernel.checkShim(unsafe linux_detach(cgroupRoot), "unmount", cgroupRoot)
         let code = unsafe linux_mount("cgroup2", cgroupRoot, UInt(MS_NOSUID | MS_NODEV | MS_NOEXEC), nil)
         guard code >= 0 else {

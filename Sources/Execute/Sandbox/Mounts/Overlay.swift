@@ -56,7 +56,7 @@ package struct Overlay: Sendable {
         let layers = try CStrings(lower)
         defer { withExtendedLifetime(layers) {} }
         let code = unsafe linux_mount_layers(
-            layers.pointers, CInt(lower.count), writable?.upper, writable?.work, target, Rootless.isActive ? 1 : 0)
+            layers.pointers, CInt(lower.count), writable?.upper, writable?.work, target, UserNamespace.isActive ? 1 : 0)
         try Kernel.checkShim(code, "mount an overlay at", target)
     }
 

@@ -38,7 +38,7 @@ struct NetworkPrograms: Sendable {
     private static func check(_ rootless: Rootless) throws(SandboxError) {
         let subject = "an isolated network for a rootless step needs"
         guard isTunnelOpen else { throw .host("\(subject) /dev/net/tun with mode 0666") }
-        if let id = UInt32(user), rootless.limit(for: FileOwner(uid: id, gid: id)) != nil {
+        if let id = UInt32(user), rootless.namespace.limit(for: FileOwner(uid: id, gid: id)) != nil {
             throw .host("\(subject) 65,536 subordinate IDs")
         }
     }

@@ -8,6 +8,7 @@ package struct PathState {
     private let parts: [FileName]
     /// The path itself if it is a directory, otherwise its parent.
     private let directory: Handle
+    private let leaf: FileName
     private let attributes: [[UInt8]]
 
     /// Nil where there is nothing. A link at the end is followed only on request, and only to a directory.
@@ -19,7 +20,7 @@ package struct PathState {
         } catch let error as SystemError where error.code == ENOTDIR || error.code == ELOOP { return nil }
         let leaf = location.leaf ?? .itself
         guard location.exists, let status = try Kernel.status(leaf, at: location.deepest) else { return nil }
-        (self.status, parts, directory) = (status, location.parts, location.deepest)
+        (self.status, self.leaf, parts, directory) = (status, leaf, location.parts, location.deepest)
         attributes =
             [.regular, .directory].contains(status.kind)
             ? FileAttributes.ofLayer(try Kernel.open(leaf, at: directory, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK))
@@ -35,6 +36,22 @@ package struct PathState {
     /// Layers keep whole seconds.
     package func hasSizeAndTime(of other: PathState) -> Bool {
         status.size == other.status.size && status.modified.seconds == other.status.modified.seconds
+    }
+
+    /// Compares the bytes of files and the targets of links.
+    package func hasContent(of other: PathState) throws -> Bool {
+        guard status.kind == other.status.kind, status.size == other.status.size else { return false }
+        if status.kind == .symbolicLink {
+            return try Kernel.linkTarget(leaf, at: directory) == Kernel.linkTarget(other.leaf, at: other.directory)
+        }
+        guard status.kind == .regular else { return true }
+        let files = try [self, other].map {
+            try Kernel.open($0.leaf, at: $0.directory, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK)
+        }
+        while case let chunk = try Kernel.readChunk(files[0]), !chunk.isEmpty {
+            guard try chunk == Kernel.readChunk(files[1]) else { return false }
+        }
+        return true
     }
 
     /// `owner`, `group`: numbers or names of `root`; empty for 0.

@@ -69,7 +69,8 @@ extension Runtime {
     ) throws -> String {
         let user = try Accounts(of: root).stepUser(request.user)
         for group in [user.gid] + user.allGroups {
-            guard let limit = Rootless.current?.limit(for: FileOwner(uid: user.uid, gid: group)) else { continue }
+            let owner = FileOwner(uid: user.uid, gid: group)
+            guard let limit = UserNamespace.current?.limit(for: owner) else { continue }
             throw SandboxError.host("cannot run as the user \(request.user): \(limit)")
         }
         let directory = try StepDirectory.prepare(
@@ -142,7 +143,7 @@ extension Runtime {
         output: (StepOutput, [UInt8]) -> Void
     ) throws -> RunOutcome {
         let command = command(stateRoot: request.stateRoot, log: files.log)
-        let isMapped = request.userMap != nil || Rootless.isActive
+        let isMapped = request.userMap != nil || UserNamespace.isActive
         func start() throws -> ChildProcess {
             // In a user namespace, runtimes chown standard input to the step's user: never pass the host's /dev/null.
             try ChildProcess(

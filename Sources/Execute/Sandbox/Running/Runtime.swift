@@ -63,7 +63,7 @@ package struct Runtime: Sendable {
                 "\(path) --version printed \"\(answer.text.prefix(200))\" (exit code \(answer.code)): it is neither "
                     + "crun nor runc")
         }
-        let filters = !Rootless.isActive && (kind == .runc || !Cgroup.isUnified || canRaiseLimits)
+        let filters = !UserNamespace.isActive && (kind == .runc || !Cgroup.isUnified || canRaiseLimits)
         return Runtime(kind: kind, path: path, version: words[2], filtersDevices: filters)
     }
 

@@ -11,7 +11,7 @@ extension Ulimit {
         var own = rlimit()
         // Safety: the call only fills in `own`.
         guard unsafe getrlimit(__rlimit_resource_t(resource), &own) == 0, hard > own.rlim_max,
-            !mayRaise || Rootless.isActive || linux_may_raise_limits() <= 0
+            !mayRaise || UserNamespace.isActive || linux_may_raise_limits() <= 0
         else { return }
         throw SandboxError.image(
             "--ulimit \(self) is above weft's own hard limit of \(own.rlim_max): lower it, or start weft with a higher one"

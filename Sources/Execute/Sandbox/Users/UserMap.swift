@@ -33,10 +33,10 @@ package struct UserMap: Sendable, Equatable {
 
     /// Every id is itself.
     static var identity: UserMap {
-        guard let rootless = Rootless.current else { return UserMap(parts: [Part(inStep: 0, onHost: 0, count: none)]) }
+        guard let own = UserNamespace.current else { return UserMap(parts: [Part(inStep: 0, onHost: 0, count: none)]) }
         // The map serves users and groups, and each part must lie within one extent of the parent namespace's.
-        let end = min(rootless.users.count, rootless.groups.count)
-        let starts = Set((rootless.users.extents + rootless.groups.extents).map(\.inside)).filter { $0 < end }.sorted()
+        let end = min(own.users.count, own.groups.count)
+        let starts = Set((own.users.extents + own.groups.extents).map(\.inside)).filter { $0 < end }.sorted()
         return UserMap(
             parts: zip(starts, starts.dropFirst() + [end]).map { Part(inStep: $0, onHost: $0, count: $1 - $0) })
     }

@@ -89,7 +89,9 @@ struct ProjectImages: Sendable {
             let served = try packed(manifest, for: folder)
             try keep(served, for: local, in: folder)
             return served.digest
-        } catch StoreError.absentBlob, StoreError.absentLayer, StoreError.notReproducible { return nil }
+        } catch StoreError.absentBlob, StoreError.absentLayer, StoreError.notReproducible, StoreError.corrupt {
+            return nil
+        }
     }
 
     private func packed(_ manifest: Manifest, for folder: RepoFolder) throws -> EncodedDocument {
@@ -109,7 +111,7 @@ struct ProjectImages: Sendable {
     }
 
     private func packed(_ layer: Descriptor, _ diffID: BlobDigest) throws -> Descriptor {
-        if let size = store.blobs.size(layer.digest) {
+        if (try? store.blobs.verifyIfOlder(layer.digest)) != nil, let size = store.blobs.size(layer.digest) {
             return Descriptor(mediaType: layer.mediaType, digest: layer.digest, size: size)
         }
         let blob = try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }

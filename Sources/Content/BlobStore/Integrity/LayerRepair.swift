@@ -7,34 +7,39 @@ import SystemPackage
 /// Releases up to 30c0890b composed the accents in names that they unpacked, neither packed nor unpacked ACLs, and let
 /// layers inherit those of the host.
 struct LayerRepair {
+    /// The files of a layer in the work area. They are removed with this object unless they were moved.
+    final class Unpacked {
+        let files: FilePath
+        fileprivate(set) var implied: Set<[UInt8]> = []
+
+        fileprivate init(at files: FilePath) { self.files = files }
+
+        deinit { try? TreeRemoval.remove(files) }
+    }
+
+    /// Begins the names of damaged files in a layer's folder.
+    static let asidePrefix = "replaced-"
+
     private let layers: LayerFolder
     private let diffID: BlobDigest
     private let folder: FilePath
     private var files: FilePath { folder.appending(LayerFolder.filesName) }
-
-    /// An empty file beside the record, since those releases reject a record with a line that they do not know.
-    private static let markName = "exact"
+    private var mark: LayerMark { LayerMark(in: folder) }
 
     init(of diffID: BlobDigest, in layers: LayerFolder) {
         (self.layers, self.diffID, folder) = (layers, diffID, layers.folder(of: diffID))
     }
 
-    static func markExact(_ folder: FilePath) throws { try Disk.write([], to: folder.appending(markName)) }
-
-    /// Whether no file was changed since the layer was stored. Unlike the record, the mark is written only once.
-    var isUnchanged: Bool { StoredTree.isUnchanged(files, since: folder.appending(Self.markName)) }
-
     /// Nil unless the layer has files that are still to be checked.
     private var uncheckedRecord: LayerRecord? {
-        Disk.status(of: Self.markName, in: folder) == nil && layers.hasFiles(diffID)
-            ? layers.readRecord(of: diffID) : nil
+        !mark.exists && layers.hasFiles(diffID) ? layers.readRecord(of: diffID) : nil
     }
 
     var lacksBlob: Bool { uncheckedRecord.map { $0.origin == .base && layers.storedBlobs(of: $0).isEmpty } ?? false }
 
     /// An unpacked layer whose blob is gone keeps its names, and stays unchecked.
     func run(_ checkpoint: @escaping Checkpoint) throws {
-        guard Disk.status(of: Self.markName, in: folder) == nil, layers.form == .unpacked else { return }
+        guard !mark.exists, layers.form == .unpacked else { return }
         let lock = try layers.lock(diffID, checkpoint)
         defer { lock.removeFile() }
         guard let record = uncheckedRecord else { return }
@@ -48,11 +53,12 @@ struct LayerRepair {
             let reader = LayerReader(checkpoint: checkpoint)
             do {
                 if try !layers.reading(blob, { try reader.findsNamesAndACLs(of: $0, in: files) }) {
-                    try unpackAgain(blob, with: reader)
+                    guard let fresh = try unpack(record, checkpoint) else { return }
+                    return try replaceFiles(with: fresh)
                 }
             } catch let error as StoreError where error.isMissingBlob { return }
         }
-        try Self.markExact(folder)
+        try mark.writeOutdated()
     }
 
     /// The layer counts as absent afterwards. Its files may be mounted, so they stay until its folder is removed.
@@ -62,20 +68,32 @@ struct LayerRepair {
             try LayerRepair(of: delta.base, in: layers).setFilesAside()
         }
         for path in [folder.appending(DeltaLayer.filesName), files] where Disk.isDirectory(path) {
-            try Disk.rename(path, to: folder.appending("replaced-\(Random.name())"))
+            try Disk.rename(path, to: folder.appending(Self.asidePrefix + Random.name()))
         }
         layers.seen[diffID] = nil
     }
 
-    private func unpackAgain(_ blob: BlobDigest, with reader: LayerReader) throws {
-        let fresh = layers.work.temporaryPath("layer")
-        defer { try? TreeRemoval.remove(fresh) }
-        let layer = try layers.reading(blob) { try reader.extract(from: $0, into: fresh, expecting: diffID) }
+    /// Nil when the store has no sound blob of the layer.
+    func unpack(_ record: LayerRecord, _ checkpoint: @escaping Checkpoint) throws -> Unpacked? {
+        try layers.pins.leaseBlobs(record.blobs.map(\.digest))
+        guard let blob = layers.storedBlobs(of: record).last?.digest else { return nil }
+        let fresh = Unpacked(at: layers.work.temporaryPath("layer"))
+        do {
+            fresh.implied = try layers.reading(blob) {
+                try LayerReader(checkpoint: checkpoint).extract(from: $0, into: fresh.files, expecting: diffID)
+            }.impliedDirectories
+        } catch let error as StoreError where error.isMissingBlob { return nil }
+        return fresh
+    }
+
+    /// The caller holds the layer's lock.
+    func replaceFiles(with fresh: Unpacked) throws {
         try Disk.remove(folder.appending(LayerFolder.impliedName))
-        try layers.writeImplied(layer.impliedDirectories, in: folder)
+        try layers.writeImplied(fresh.implied, in: folder)
         // The record may say that the layer is synced.
-        try Directory(fresh).syncFileSystem()
+        try Directory(fresh.files).syncFileSystem()
         try setFilesAside()
-        try Disk.rename(fresh, to: files)
+        try Disk.rename(fresh.files, to: files)
+        _ = try mark.renew(in: layers.work) { true }
     }
 }

@@ -1,0 +1,71 @@
+// The entries of a directory tree that changed after a time, found by their ctimes.
+import CLinux
+import Glibc
+package import SystemPackage
+
+/// Every write gives an entry a new ctime, which no program can set, and a removal gives one to its directory. So no contents
+/// are read. A new hard link and a copy of the tree also count as changes.
+package struct TreeChanges {
+    /// Beyond so many entries, one sync of the file system is faster than one for each.
+    private static let singleSyncsMax = 32
+
+    private let root: FilePath
+    private let limit: FileTime
+    private let skipsFiles: Bool
+
+    /// - Parameters:
+    ///   - root: may be a file.
+    ///   - skipsFiles: only entries that were added to or removed from a directory count.
+    package init(of root: FilePath, after limit: FileTime, skipsFiles: Bool = false) {
+        (self.root, self.limit, self.skipsFiles) = (root, limit, skipsFiles)
+    }
+
+    /// False also when the tree can't be read.
+    package var isEmpty: Bool { (try? allSatisfy { _, _, _ in false }) == true }
+
+    /// Puts the changed entries on the disk.
+    package func sync() throws(SystemError) {
+        var changed: [Handle] = []
+        let isFew = try allSatisfy { name, parent, kind throws(SystemError) in
+            // A link or a device has no contents, and is synced with its directory.
+            guard kind == .regular || kind == .directory else { return true }
+            changed.append(try Kernel.open(name, at: parent, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK))
+            return changed.count <= Self.singleSyncsMax
+        }
+        guard isFew else { return try Kernel.syncFileSystem(of: changed[0]) }
+        for file in changed { try Kernel.check(fsync(file.raw), "sync", root.string) }
+        withExtendedLifetime(changed) {}
+    }
+
+    /// Calls `accept` with each changed entry, until it gives false.
+    private func allSatisfy(
+        _ accept: (FileName, _ parent: Handle, FileStatus.Kind) throws(SystemError) -> Bool
+    ) throws(SystemError) -> Bool {
+        let reader = DirectoryReader()
+        var pending = [(name: try FileName(root.string), parent: Kernel.workingDirectory)]
+        while let (name, parent) = pending.popLast() {
+            guard let status = try Kernel.status(name, at: parent) else {
+                throw SystemError(call: "stat", path: name.text, code: ENOENT)
+            }
+            let isDirectory = status.kind == .directory
+            if status.changed > limit, isDirectory || !skipsFiles, try !accept(name, parent, status.kind) {
+                return false
+            }
+            guard isDirectory else { continue }
+            let directory = try Kernel.open(name, at: parent, flags: O_RDONLY | O_DIRECTORY | O_NOFOLLOW)
+            while let entries = try reader.next(in: directory) {
+                for entry in entries where !skipsFiles || entry.kind == .directory || entry.kind == nil {
+                    pending.append((try FileName(bytes: entry.name), directory))
+                }
+            }
+        }
+        return true
+    }
+}
+
+extension Kernel {
+    /// Puts on the disk all that anybody wrote to the file system of `file`.
+    package static func syncFileSystem(of file: Handle) throws(SystemError) {
+        try checkShim(linux_sync_filesystem(file.raw), "sync", "")
+    }
+}

@@ -1,0 +1,54 @@
+// The user namespace that this process runs in, unless that is the host's.
+import Glibc
+
+/// Its root may set no `trusted.*` attribute, create no device file, and use only the IDs that are mapped.
+package struct UserNamespace: Sendable {
+    package let users: IDMap
+    package let groups: IDMap
+    /// Who entered it for a rootless build; nil when weft was started in it, as in a rootless container.
+    let userName: String?
+
+    /// It does not change once the process has a second thread.
+    package static var current: UserNamespace? { Rootless.current?.namespace ?? inherited }
+
+    package static var isActive: Bool { current != nil }
+
+    package var isInherited: Bool { userName == nil }
+
+    /// PROC_USER_INIT_INO of linux/proc_ns.h. The maps do not tell: a nested namespace may map every ID to itself.
+    private static let hostInode: UInt64 = 0xEFFF_FFFD
+    private static let mapBytesMax = 64 << 10
+
+    /// Nil for a user other than root, who unpacks and mounts nothing without `Rootless.enter`.
+    private static let inherited: UserNamespace? = {
+        func map(_ name: String) -> IDMap? {
+            let bytes = try? Kernel.readAll(Handle.open(path: "/proc/self/" + name), limit: mapBytesMax)
+            return bytes.map { IDMap(ofKernel: String(decoding: $0, as: UTF8.self)) }
+        }
+        guard geteuid() == 0, let own = try? Kernel.status(of: Handle.open(path: "/proc/self/ns/user")),
+            own.identity.inode != hostInode, let users = map("uid_map"), let groups = map("gid_map")
+        else { return nil }
+        return UserNamespace(users: users, groups: groups, userName: nil)
+    }()
+
+    // MARK: What the kernel forbids, as clauses for errors
+
+    package static let deviceLimit =
+        "the kernel does not let a rootless build create device files: build as root"
+
+    package var idLimit: String {
+        let range = "the UIDs up to \(max(users.count, 1) - 1) and the GIDs up to \(max(groups.count, 1) - 1)"
+        guard let userName else {
+            return "the user namespace that weft was started in has only \(range): map more IDs into it, or build as "
+                + "the host's root"
+        }
+        return "a rootless build has only \(range): give \(userName) more subordinate IDs in /etc/subuid and "
+            + "/etc/subgid, or build as root"
+    }
+
+    /// Nil when both IDs are mapped.
+    package func limit(for owner: FileOwner) -> String? {
+        owner.uid < users.count && owner.gid < groups.count
+            ? nil : "\(owner.uid):\(owner.gid) is not mapped; \(idLimit)"
+    }
+}

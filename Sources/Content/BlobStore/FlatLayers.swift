@@ -1,0 +1,90 @@
+// The lower end of a chain of layers, merged into one directory whose files are hard links to theirs.
+import Digests
+import Glibc
+import Layers
+import Linux
+import SystemPackage
+
+struct FlatLayers {
+    static let prefix = "flat-"
+    static let bootName = "boot"
+    /// Names the layers, so that a cleaner knows what it is made of.
+    static let partsName = "layers"
+    /// Bytes of that file: as many layers as a chain may have.
+    static let partsBytesMax = 1 << 20
+    /// Has `sources`, and the time at which the merge ended.
+    private static let sourcesName = "sources"
+    private static let bootBytesMax = 64
+
+    private let layers: LayerFolder
+    private let diffIDs: [BlobDigest]
+    /// Not the chain ID itself: under that, earlier releases merged layers that `LayerRepair` had not checked.
+    private let digest: BlobDigest
+
+    /// - Parameter diffIDs: bottom first.
+    init(_ diffIDs: [BlobDigest], in layers: LayerFolder) {
+        (self.layers, self.diffIDs) = (layers, diffIDs)
+        digest = BlobDigest(of: Array((BlobDigest.chain(diffIDs)?.hex ?? "").utf8))
+    }
+
+    var name: ItemName { ItemName(.flattened, Self.prefix + digest.hex) }
+
+    private var folder: FilePath { layers.path.appending(name.text) }
+
+    /// The inodes of the layers' directories, which a repair changes.
+    private var sources: [UInt8] {
+        Array(diffIDs.map { "\(Disk.status(layers.files(of: $0))?.st_ino ?? 0)" }.joined(separator: "\n").utf8)
+    }
+
+    /// It is not synced, so it is made again after a restart of the host.
+    private var isOfThisBoot: Bool {
+        (try? Disk.read(folder.appending(Self.bootName), atMost: Self.bootBytesMax)) == Array(Boot.current.utf8)
+    }
+
+    /// Writes to its files are found by the check of the layers, which share them.
+    private var isSound: Bool {
+        guard isOfThisBoot else { return false }
+        let (record, files) = (folder.appending(Self.sourcesName), folder.appending(LayerFolder.filesName))
+        return layers.checks.due(among: [digest]).isEmpty
+            || layers.checks.run(digest) {
+                (try? Disk.read(record, atMost: Self.partsBytesMax)) == sources
+                    && StoredTree.isUnchanged(files, since: record, skipsFiles: true)
+            }
+    }
+
+    /// Merges the layers unless that is done.
+    func files(_ checkpoint: @escaping Checkpoint) throws -> FilePath {
+        let files = folder.appending(LayerFolder.filesName)
+        try layers.pins.lease([name])
+        if isSound { return files }
+        let lock = try FileLock.wait(layers.path.appending(name.text + ".lock"), checkpoint: checkpoint)
+        defer { lock.removeFile() }
+        if isSound { return files }
+        if !isOfThisBoot { try TreeRemoval.remove(folder) }
+        let draft = layers.work.temporaryPath("flat")
+        defer { try? TreeRemoval.remove(draft) }
+        try merge(into: draft, checkpoint)
+        // A running step may have the damaged one mounted.
+        if Disk.isDirectory(folder) { try Disk.rename(folder, to: draft.appending(LayerRepair.asidePrefix + "flat")) }
+        try Disk.rename(draft, to: folder)
+        return files
+    }
+
+    private func merge(into draft: FilePath, _ checkpoint: @escaping Checkpoint) throws {
+        let files = draft.appending(LayerFolder.filesName)
+        for directory in [draft, files] { try Disk.makeDirectory(directory) }
+        let merger = LayerMerger(into: try Directory(files), checkpoint)
+        for diffID in diffIDs {
+            try LayerCheck(of: layers, checkpoint: checkpoint).runNow(on: diffID)
+            let source = try Directory(layers.path(diffID))
+            // A new link changes a file's ctime. A check that sees that waits for the lock, and then finds the mark renewed.
+            let lock = try layers.lock(diffID, checkpoint)
+            defer { lock.removeFile() }
+            try merger.add(source, implied: layers.implied(diffID))
+            LayerMark(in: layers.folder(of: diffID)).renew()
+        }
+        try Disk.write(Array(Boot.current.utf8), to: draft.appending(Self.bootName))
+        try Disk.write(Array(diffIDs.map(\.hex).joined(separator: "\n").utf8), to: draft.appending(Self.partsName))
+        try Disk.write(sources, to: draft.appending(Self.sourcesName))
+    }
+}

@@ -1,0 +1,67 @@
+// The marks beside a copy of a cache mount that show a crash of the host, or a change by another program.
+package import Digests
+import Linux
+import SystemPackage
+
+/// `COPY.unsynced` holds the boot ID from before the first write until the writes are on the disk. `COPY.released` exists
+/// while nobody may write, and has the time of the last writer's end. Copies of earlier releases have neither. The caller
+/// holds the lock of the copy's record.
+package struct CopyMarks: Sendable {
+    static let suffixes = [".unsynced", ".released"]
+    private static let bootBytesMax = 64
+
+    private let folder: CacheFolder
+    private let files: FilePath
+    private let unsynced: FilePath
+    private let released: FilePath
+
+    package init(of copy: String, in folder: CacheFolder) {
+        (self.folder, files) = (folder, folder.path.appending(copy))
+        unsynced = folder.path.appending(copy + Self.suffixes[0])
+        released = folder.path.appending(copy + Self.suffixes[1])
+    }
+
+    package var exist: Bool { Disk.status(unsynced) != nil || Disk.status(released) != nil }
+
+    /// The host went down before the last writes were synced, so any file may be empty.
+    package var mayHaveLostWrites: Bool {
+        (try? Disk.read(unsynced, atMost: Self.bootBytesMax)).map { $0 != Array(Boot.current.utf8) } ?? false
+    }
+
+    /// Walks through the copy. A copy of the whole store has new ctimes, which the mark's own shows.
+    package func findsChange() -> Bool {
+        guard let mark = StoredTree.status(released) else { return false }
+        guard mark.changed == mark.modified else {
+            Disk.noteUse(released)
+            return false
+        }
+        return !TreeChanges(of: files, after: mark.modified).isEmpty
+    }
+
+    package func beginWrites() throws {
+        try Disk.remove(released)
+        guard try Disk.read(unsynced, atMost: Self.bootBytesMax) != Array(Boot.current.utf8) else { return }
+        try Disk.remove(unsynced)
+        try Disk.write(Array(Boot.current.utf8), to: unsynced)
+        // The name is enough: an empty mark has another boot ID, too.
+        try Disk.sync(folder.path)
+    }
+
+    /// When nobody uses the copy any more. It is synced in the background; `Store.close` waits for that.
+    ///
+    /// - Parameter key: of the record.
+    package func endWrites(key: BlobDigest) throws {
+        guard let began = StoredTree.status(unsynced)?.modified, !mayHaveLostWrites else { return }
+        if Disk.status(released) == nil { try Disk.write([], to: released) }
+        guard let mark = StoredTree.status(released) else { return }
+        folder.syncs.start { [self] in
+            // A write in the clock tick of the mark has the same time.
+            let changes = TreeChanges(of: files, after: FileTime(seconds: began.seconds - 1))
+            guard (try? changes.sync()) != nil else { return }
+            try? folder.withLock(key) {
+                let now = StoredTree.status(released)
+                if now?.identity == mark.identity, now?.modified == mark.modified { try Disk.remove(unsynced) }
+            }
+        }
+    }
+}

@@ -1,0 +1,36 @@
+// The lower directories of one mount, and the check that they stayed right while a step ran on them.
+package import Digests
+import Glibc
+package import SystemPackage
+
+package struct MountedLayers: Sendable {
+    /// Top first.
+    package let paths: [FilePath]
+    private let layers: LayerFolder
+    private let diffIDs: [BlobDigest]
+    /// A repair puts another directory at the same path, and the mount keeps the damaged one.
+    private let inodes: [UInt64?]
+    private let hold: PinHold
+
+    /// The layers stay in the store while the value lives.
+    ///
+    /// - Parameter diffIDs: bottom first.
+    package init(_ diffIDs: [BlobDigest], of layers: LayerFolder) throws {
+        hold = try layers.hold(diffIDs)
+        paths = try layers.overlayLowerPaths(diffIDs) { try Task.checkCancellation() }
+        (self.layers, self.diffIDs, inodes) = (layers, diffIDs, Self.inodes(of: paths))
+    }
+
+    private static func inodes(of paths: [FilePath]) -> [UInt64?] {
+        paths.map { Disk.status($0).map { UInt64($0.st_ino) } }
+    }
+
+    /// Throws `absentLayer` if what was made on these layers must not be kept.
+    package func confirm() throws {
+        guard let top = diffIDs.last else { return }
+        if !layers.checks.due(among: diffIDs).isEmpty {
+            _ = try layers.overlayLowerPaths(diffIDs) { try Task.checkCancellation() }
+        }
+        guard Self.inodes(of: paths) == inodes else { throw StoreError.absentLayer(top) }
+    }
+}

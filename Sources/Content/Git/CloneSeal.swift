@@ -1,0 +1,58 @@
+// Shows whether a cached clone is as the last complete fetch left it, and on the disk.
+import Linux
+import SystemPackage
+
+/// The seal is the mtime of the clone's `config`: whatever is not newer was synced before. A time needs no file of weft's
+/// own, which under sudo would be root's. The caller of `renew` holds the clone's fetch lock.
+struct CloneSeal {
+    private let directory: FilePath
+
+    init(of directory: FilePath) { self.directory = directory }
+
+    private func status(_ name: String) -> FileStatus? {
+        try? Kernel.status(FileName(directory.appending(name).string), at: Kernel.workingDirectory)
+    }
+
+    /// Not the directory itself, whose time says when it was used, nor `lfs`, which git-lfs writes and checks.
+    private var parts: [FilePath] {
+        let names = (try? Kernel.names(in: Kernel.openDirectory(FileName(directory.string)))) ?? []
+        return Set(names.map(\.text) + ["objects", "refs"]).subtracting(["lfs"]).map { directory.appending($0) }
+    }
+
+    /// False after a crash of the host or of a fetch, and after a change by another program.
+    var isIntact: Bool {
+        guard let config = status("config"), config.size > 0, status("HEAD")?.size ?? 0 > 0 else { return false }
+        return parts.allSatisfy { TreeChanges(of: $0, after: config.modified).isEmpty }
+    }
+
+    /// - Parameter wasIntact: it was so before the changes.
+    func renew(wasIntact: Bool) throws {
+        guard let config = status("config"), !wasIntact || !isIntact else { return }
+        // A write in the clock tick of the seal has the same time.
+        let limit = FileTime(seconds: wasIntact ? config.modified.seconds - 1 : .min)
+        for part in parts { try TreeChanges(of: part, after: limit).sync() }
+        try Kernel.syncDirectory(directory)
+        try Kernel.touch(FileName(directory.appending("config").string))
+    }
+
+    /// git leaves its lock files when it is killed, and then refuses to update what they lock.
+    func removeLockFiles() throws {
+        var pending = [(name: try FileName(directory.string), parent: Kernel.workingDirectory)]
+        while let (name, parent) = pending.popLast() {
+            let folder = try Kernel.openDirectory(name, at: parent)
+            for name in try Kernel.names(in: folder) where name != "lfs" {
+                if try Kernel.status(name, at: folder)?.kind == .directory {
+                    pending.append((name, folder))
+                } else if name.text.hasSuffix(".lock") {
+                    try Kernel.remove(name, at: folder)
+                }
+            }
+        }
+    }
+
+    /// Leaves the directory, which is the fetch lock.
+    func removeContents() throws {
+        let folder = try Kernel.openDirectory(FileName(directory.string))
+        for name in try Kernel.names(in: folder) { try Kernel.removeTree(name, at: folder) }
+    }
+}

@@ -1,0 +1,37 @@
+// One user's time on a copy of a cache mount, between the marks that show damage (`CopyMarks`).
+import BlobStore
+import Sandbox
+import Synchronization
+
+/// It must be neither created nor released under the lock of the copy's record.
+final class CopyUse: Sendable {
+    private let copies: CopyStore
+    private let place: CopyStore.Place
+    private let key: CacheKey
+    private let mounts: CacheMounts
+    private let lease: Mutex<CacheMounts.Lease?>
+
+    init(
+        of place: CopyStore.Place, _ lease: CacheMounts.Lease, key: CacheKey, writes: Bool, in copies: CopyStore,
+        _ mounts: CacheMounts
+    ) throws {
+        (self.copies, self.place, self.key, self.mounts) = (copies, place, key, mounts)
+        self.lease = Mutex(lease)
+        if writes { try copies.store.cacheFolder.withLock(key.digest) { try copies.marks(place).beginWrites() } }
+    }
+
+    deinit { end() }
+
+    /// Ends the lease. The last user of a shared copy ends the writes of all. After a failure the copy stays marked as
+    /// not synced, which costs it at the next boot.
+    func end() {
+        guard let lease = lease.withLock({ $0.take() }) else { return }
+        defer { lease.end() }
+        try? copies.store.cacheFolder.withLock(key.digest) {
+            lease.end()
+            guard let alone = try mounts.lease(CopyStore.name(place), exclusive: true) else { return }
+            defer { alone.end() }
+            try copies.marks(place).endWrites(key: key.digest)
+        }
+    }
+}
