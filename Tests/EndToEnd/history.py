@@ -13,17 +13,17 @@ from history_shrinking import shrink
 from services import Deadline
 from tiers import very_long
 
-STANDARD_TESTS = 3
+STANDARD_TESTS = 2
 LONG_TESTS, LONG_HISTORIES = 24, 4
 SHRINK_SECONDS = 240
 EVENTS_SHOWN_MAX = 12
 # The histories of a run have the seeds from its own seed times this number on.
 HISTORIES_PER_SEED = 1000
 # A pass says little unless a test's builds have all these counts. A test that lacks one plays spare histories.
-REQUIRED = ['cached steps', 'reused werf images', 'delta layers', 'mirrors', 'steps on nodes',
+REQUIRED = ['cached steps', 'reused werf images', 'delta layers', 'mirrors', 'steps on nodes', 'files with attributes',
             *(f'{way} on {place}' for way in WAYS for place in ('one host', 'a mesh'))]
 REQUIRED_IN_LONG = [*REQUIRED, 'imported steps', 'warm cache mounts', 'evicted layers', 'damaged files', 'lost nodes',
-                    'returned nodes']
+                    'returned nodes', 'delta layers on nodes', 'mirrors on nodes', 'hits above a rebuilt stage', 'hard links']
 SPARE_HISTORIES = 3
 
 

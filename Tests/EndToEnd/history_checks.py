@@ -2,17 +2,10 @@
 import re
 
 from changed_files_world import deltas, mirrors
-from history_images import differences
-from history_jobs import server_of
+from history_images import Entry, differences
+from history_jobs import SERVED_WAYS
 
 CHECKS = []
-# Name → a pattern that the log of a job has once for each.
-LOGGED = {
-    'cached steps': r'(?m)^#\d+ CACHED$|^Use cached step',
-    'reused werf images': r'image \S+ \(.*\) reused ',
-    'hits above a rebuilt stage': r'(?s)Building step \[build .*\nUse cached step [^\n]*from=build',
-    'warm cache mounts': r'cache mount /cache: (warm|moved|restored)',
-}
 
 
 def check(function):
@@ -24,7 +17,7 @@ def check(function):
 @check
 def build_succeeds(play, job):
     # A server may fail a build that loses a node (DockerBuild.md#a-builder-for-docker-buildx).
-    if job.run.code and not (job.run.code == 1 and play.is_losing_node and job.options['way'] in ('buildx', 'bake')):
+    if job.run.code and not (job.run.code == 1 and play.is_losing_node and job.options['way'] in SERVED_WAYS):
         return [str(job.run)]
 
 
@@ -35,19 +28,32 @@ def images_equal_clean_builds(play, job):
             return [f'image {name}', *lines]
 
 
+def logged_steps(log):
+    """The titles of the steps that were cache hits, and of those that ran, from a log of weft or of buildx."""
+    cached, ran = re.findall(r'(?m)^Use cached step (.*)', log), re.findall(r'(?m)^Building step (.*) seconds\)$', log)
+    for number, title in set(re.findall(r'(?m)^(#\d+) (\[.*\d+/\d+\] (?:RUN|COPY|ADD).*)', log)):
+        (cached if f'\n{number} CACHED\n' in log else ran).append(title)
+    return cached, ran
+
+
 def count_shortcuts(play, job):
-    counts, options = play.counts, job.options
+    counts, on_mesh = play.counts, 'mesh' in job.options
     if not job.images:
         counts['failed builds'] += 1
         return
-    place = 'a mesh' if options.get('mesh') else 'one host'
-    counts.update({'builds': 1, 'images': len(job.images), f'{options["way"]} on {place}': 1})
-    logged = {name: len(re.findall(pattern, job.run.all)) for name, pattern in LOGGED.items()}
-    counts.update(logged)
-    if 'host' not in options and not options.get('mesh') and options['way'] == 'docker':
-        counts['imported steps'] += logged['cached steps']
-    stores = [node.store for node in play.hosts.mesh.nodes.values()] + [job.store, play.hosts.store(server_of(options))]
+    cached, ran = logged_steps(job.run.all)
+    is_stage_rebuilt = any(re.search(r'\bbuild \d+/', title) for title in ran)
+    entries = [entry for image in job.images.values() for entry in image.values() if isinstance(entry, Entry)]
+    counts.update({
+        'builds': 1, 'images': len(job.images), f'{job.options["way"]} on {"a mesh" if on_mesh else "one host"}': 1,
+        'cached steps': len(cached), 'imported steps': len(cached) * (job.is_cold and not on_mesh),
+        'hits above a rebuilt stage': is_stage_rebuilt * sum('from=build' in title for title in cached),
+        'reused werf images': len(re.findall(r'image \S+ \(.*\) reused ', job.run.all)),
+        'warm cache mounts': len(re.findall(r'cache mount /cache: (warm|moved|restored)', job.run.all)),
+        'files with attributes': sum(bool(entry.attributes) for entry in entries),
+        'hard links': sum(bool(entry.names) for entry in entries)})
+    stores = [node.store for node in play.hosts.mesh.nodes.values()] if on_mesh else [job.store]
     for name, find in ('delta layers', deltas), ('mirrors', mirrors):
         found = {path for store in stores for path in find(store)} - play.counted
-        counts[name] += len(found)
+        counts.update({name: len(found), f'{name} on nodes': len(found) * on_mesh})
         play.counted |= found

@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 from docker_world import SETTLE_SECONDS, rewrite
-from history_recipes import IMAGES, SCRIPTS, SERVICES, STEPS, STORED_PATHS
+from history_recipes import IDLE_SCRIPTS, IMAGES, SCRIPTS, SERVICES, STEPS, STORED_PATHS
 from history_sources import DIRECTORY, START_TIME, Checkout, File, filled
 from history_world import NODES
 from remote_cache_world import LocalCache, damage_at_random
@@ -32,7 +32,8 @@ IGNORE_RULES = ['src/a', '**/skip', 'src/bulk/1*', 'src/dir/*', '!src/a/a', 'Doc
 
 
 def event(group, weight, **arguments):
-    """Before a build, the generator draws by weight from the groups `edit` and `host`, and for a mesh from `node`."""
+    """Before a build, the generator draws by weight from the groups of edits (`file`, `stage`, `project`), from `host`, and
+    for a mesh from `node`."""
     def register(function):
         EVENTS[function.__name__] = Event(function, group, weight, arguments)
         return function
@@ -64,20 +65,20 @@ def regular_file(play, path):
     return file if file and file.type == 'file' else None
 
 
-@event('edit', 14, image=image, path=PATHS + REQUIRED * 3, text=number, size=[0, 5, 5, 5, 5, 3000, 3000, 70_000, 1_100_000])
+@event('file', 14, image=image, path=PATHS + REQUIRED * 3, text=number, size=[0, 5, 5, 5, 5, 3000, 3000, 70_000, 1_100_000])
 def write(play, image, path, text, size):
     old = regular_file(play, at(image, path))
     play.sources.put(at(image, path), File('file', old.mode if old else 0o644, filled(f'{text} ', size), None))
 
 
-@event('edit', 8, image=image, path=EXISTING, text=number)
+@event('file', 8, image=image, path=EXISTING, text=number)
 def write_keeping_time(play, image, path, text):
     """Keeps the size, the mode and the inode too."""
     if old := regular_file(play, at(image, path)):
         play.sources.put(at(image, path), old._replace(data=filled(f'{text} ', len(old.data))), old.time)
 
 
-@event('edit', 3, path=EXISTING, text=number)
+@event('file', 3, path=EXISTING, text=number)
 def write_alike(play, path, text):
     """Gives each service a file of one path, size and time, as a script does within one tick of the clock."""
     now = time.time_ns()
@@ -85,18 +86,18 @@ def write_alike(play, path, text):
         play.sources.put(at(name, path), File('file', 0o644, filled(f'{name}{text}', 5), None), now)
 
 
-@event('edit', 1, second=number)
+@event('project', 1, second=number)
 def touch_all(play, second):
     moment = START_TIME + (second + 1) * 10 ** 9
     play.sources.files = {path: file._replace(time=file.time and moment) for path, file in play.sources.files.items()}
 
 
-@event('edit', 6, image=image, path=PATHS)
+@event('file', 6, image=image, path=PATHS)
 def remove(play, image, path):
     play.sources.remove(at(image, path))
 
 
-@event('edit', 4, image=image, path=PATHS, to=['src/a', 'src/dir', 'src/a.b', 'src/new'])
+@event('file', 4, image=image, path=PATHS, to=['src/a', 'src/dir', 'src/a.b', 'src/new'])
 def rename(play, image, path, to):
     """Keeps the times."""
     moved = play.sources.below(at(image, path))
@@ -105,31 +106,31 @@ def rename(play, image, path, to):
         play.sources.put(at(image, to) + old.removeprefix(at(image, path)), file, file.time)
 
 
-@event('edit', 2, image=image, paths=[['src/a0', 'src/a/a'], ['config', 'deps.txt'], ['src/bulk/3', 'src/bulk/7']])
+@event('file', 2, image=image, paths=[['src/a0', 'src/a/a'], ['config', 'deps.txt'], ['src/bulk/3', 'src/bulk/7']])
 def swap_keeping_times(play, image, paths):
     one, other = (at(image, path) for path in paths)
     if regular_file(play, one) and regular_file(play, other):
         play.sources.files[one], play.sources.files[other] = play.sources.files[other], play.sources.files[one]
 
 
-@event('edit', 5, image=image, path=PATHS + ['src', 'config'], mode=MODES)
+@event('file', 5, image=image, path=PATHS + ['src', 'config'], mode=MODES)
 def chmod(play, image, path, mode):
     file = play.sources.files.get(at(image, path))
     if file and file.type != 'link':
         play.sources.files[at(image, path)] = file._replace(mode=int(mode, 8))
 
 
-@event('edit', 3, image=image, path=PATHS, target=['a0', 'dir', '../config', 'missing'])
+@event('file', 3, image=image, path=PATHS, target=['a0', 'dir', '../config', 'missing'])
 def symlink(play, image, path, target):
     play.sources.put(at(image, path), File('link', 0o777, target.encode(), None))
 
 
-@event('edit', 3, image=image, path=DIRECTORIES + ['src/a0', 'src/a.b'])
+@event('file', 3, image=image, path=DIRECTORIES + ['src/a0', 'src/a.b'])
 def empty_directory(play, image, path):
     play.sources.put(at(image, path), DIRECTORY)
 
 
-@event('edit', 2, image=service, rule=IGNORE_RULES)
+@event('file', 2, image=service, rule=IGNORE_RULES)
 def toggle_ignore_rule(play, image, rule):
     old = regular_file(play, at(image, '.dockerignore'))
     rules = old.data.decode().split() if old else []
@@ -137,7 +138,7 @@ def toggle_ignore_rule(play, image, rule):
     play.sources.put(at(image, '.dockerignore'), File('file', 0o644, '\n'.join(rules).encode(), None))
 
 
-@event('edit', 5, image=service, step=list(STEPS), index=[0, 1, 2, 9])
+@event('project', 5, image=service, step=list(STEPS), index=[0, 1, 2, 9])
 def toggle_step(play, image, step, index):
     steps = play.sources.recipes[image]['steps']
     if step in steps:
@@ -146,28 +147,28 @@ def toggle_step(play, image, step, index):
         steps.insert(index, step)
 
 
-@event('edit', 7, image=service, script=SCRIPTS)
+@event('stage', 4, image=service, script=SCRIPTS + IDLE_SCRIPTS * 4)
 def set_script(play, image, script):
     play.sources.recipes[image]['script'] = script
 
 
-@event('edit', 3, image=service, version=number)
+@event('project', 3, image=service, version=number)
 def set_version(play, image, version):
     """Only the last step runs again, on the stored layers of the others."""
     play.sources.recipes[image]['version'] = version
 
 
-@event('edit', 9, back=[2, 2, 3, 5])
+@event('project', 9, back=[2, 2, 3, 5])
 def revert(play, back):
     play.sources = play.earlier(back).checked_out_over(play.sources)
 
 
-@event('edit', 3, back=[2, 3])
+@event('project', 3, back=[2, 3])
 def revert_with_old_times(play, back):
     play.sources = play.earlier(back).copy()
 
 
-@event('edit', 6, branch=['main', 'main', 'topic', 'fix'])
+@event('project', 6, branch=['main', 'main', 'topic', 'fix'])
 def switch_branch(play, branch):
     play.checkout.commit()
     play.branches[play.branch] = play.sources.copy()
@@ -177,7 +178,7 @@ def switch_branch(play, branch):
     play.sources, play.branch = play.branches.get(branch, play.sources).checked_out_over(play.sources), branch
 
 
-@event('edit', 4, in_place=[True, False])
+@event('project', 4, in_place=[True, False])
 def fresh_checkout(play, in_place):
     play.sources.files = {path: file._replace(time=file.time and time.time_ns()) for path, file in play.sources.files.items()}
     old = play.checkout
@@ -243,6 +244,13 @@ def damage_cache(play, kind, seed, share):
 @event('host', 3, host=lambda generator: generator.used_server(), kill=[True, False])
 def restart_server(play, host, kill):
     play.hosts.stop_server(host, kill)
+
+
+@event('host', 1, host=lambda generator: generator.used_server())
+def replace_server(play, host):
+    """The next one has an empty store."""
+    play.hosts.stop_server(host, is_killed=False)
+    shutil.rmtree(play.hosts.store(host), ignore_errors=True)
 
 
 def spare_node(play, name):

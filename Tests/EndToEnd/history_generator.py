@@ -6,8 +6,8 @@ list of objects whose `do` is `build` or names a function of history_events.py.
 import random
 
 from history_events import EVENTS
-from history_jobs import WAYS, server_of
-from history_recipes import DOCKERFILE_IMAGES, SCRIPTS, SERVICES, STAPEL_IMAGE, STEPS
+from history_jobs import SERVED_WAYS, WAYS, server_of
+from history_recipes import BULK_IMAGES, DOCKERFILE_IMAGES, SERVICES, STAPEL_IMAGE, STEPS
 from history_world import NODES
 
 # Setting → the share of the histories that have it.
@@ -17,6 +17,9 @@ OPTIONS = {'no_cache': 0.05, 'here': 0.1, 'cache_min': 0.25}
 OTHER_OPTIONS = ['mesh', 'host', 'push', 'cache_from', 'cache_to', 'back', 'during']
 # A series of builds has one way and place, so that each finds the caches of the one before it warm.
 SERIES_BUILDS = 5
+EDITS = ('file', 'stage', 'project')
+# Most edits of a series are of these groups: a shortcut is taken only while the other inputs stay as they are.
+FOCUSES = [('file',), ('file',), ('file',), ('stage',), ('stage',), ('project',), EDITS]
 
 
 class Generator:
@@ -38,9 +41,10 @@ class Generator:
 
         # A delta needs an earlier layer of its instruction on the same parent. Here that of either service can serve.
         first = self.random.choice(['copy', 'copy', 'copy_owned', 'copy_linked', 'copy_excluding'])
-        usual = self.random.sample(['mount', 'setuid', 'download', self.random.choice(['copy_stage', 'mount_stage'])], 4)
-        chosen = {'lib': [], 'a': [first, *usual[:2], *steps(1)], 'b': [first, *steps(1), *usual[2:]], 'c': steps(3)}
-        return {name: {'steps': list(dict.fromkeys(chosen[name])), 'script': self.random.choice(SCRIPTS), 'version': 0,
+        stages = self.random.sample(['copy_stage', 'mount_stage'], 2)
+        others = self.random.sample(['mount', 'setuid', 'download', *steps(1)], 4)
+        chosen = {'lib': [], 'a': [first, stages[0], *others[:2]], 'b': [first, stages[1], *others[2:]], 'c': steps(4)}
+        return {name: {'steps': list(dict.fromkeys(chosen[name])), 'script': 'true', 'version': 0,
                        'staged': self.chance(0.3)} for name in DOCKERFILE_IMAGES}
 
     def edited_image(self, among=None):
@@ -55,25 +59,26 @@ class Generator:
         """One whose store the next build uses."""
         if self.usual.get('mesh') and self.chance(0.8):
             return self.random.choice(NODES[:2])
-        return self.used_server() if self.usual['way'] in ('buildx', 'bake') else self.usual.get('host', 'client')
+        return self.used_server() if self.usual['way'] in SERVED_WAYS else self.usual.get('host', 'client')
 
     def event(self, name):
         return {'do': name, **{key: self.random.choice(values) if isinstance(values, list) else values(self)
                                for key, values in EVENTS[name].arguments.items()}}
 
-    def drawn_event(self, group):
-        return self.event(self.deal(group, [name for name, event in EVENTS.items() if event.group == group
-                                            for _ in range(event.weight)]))
+    def drawn_event(self, *groups):
+        names = [name for name, event in EVENTS.items() if event.group in groups for _ in range(event.weight)]
+        return self.event(self.deal(groups, names))
 
     def usual_job(self, way, on_mesh):
         images = {'bake': [['a', 'b'], ['a', 'b'], ['a', 'b', 'c'], ['b', 'c']],
                   'werf': [['a'], ['b', STAPEL_IMAGE], [STAPEL_IMAGE], [STAPEL_IMAGE], ['c']]}
         job = {'way': way, 'images': self.deal(way, images.get(way, [[name] for name in [*SERVICES, 'a', 'b']]))}
         job |= {'mesh': True} if on_mesh else {}
-        job |= {'push': True} if self.chance(0.4) else {}
-        job |= {'host': self.random.choice(['client', 'client', 'runner'])} if self.chance(0.5 if on_mesh else 0.7) else {}
+        job |= {'push': True} if self.chance(0.3) else {}
+        client = self.deal(f'client {on_mesh}', ['client', None] if on_mesh else ['client', 'client', 'runner', None])
+        job |= {'host': client} if client else {}
         # Without a mesh, an empty store has nothing else to reuse.
-        if self.chance(0.25) or not (on_mesh or 'host' in job or way in ('buildx', 'bake')):
+        if self.chance(0.2) or not (on_mesh or client):
             job |= dict.fromkeys(['cache_from', 'cache_to'], self.deal('cache', ['registry', 'local']))
         return job
 
@@ -81,7 +86,7 @@ class Generator:
         job = self.usual | {name: True for name, share in OPTIONS.items() if self.chance(share)}
         if 'cache_to' in job and self.chance(0.3):
             job.pop('host', None)
-        useless = ['here'] * ('mesh' not in job or job['way'] in ('buildx', 'bake')) + ['cache_min'] * ('cache_to' not in job)
+        useless = ['here'] * ('mesh' not in job or job['way'] in SERVED_WAYS) + ['cache_min'] * ('cache_to' not in job)
         return {key: value for key, value in job.items() if key not in useless}
 
     def build(self):
@@ -95,15 +100,22 @@ class Generator:
         return {'do': 'build', 'jobs': jobs,
                 **({'during': self.event(self.random.choice(['kill_node', 'stop_node']))} if is_losing else {})}
 
+    def needs_new_server(self):
+        """A warm server takes nothing from a remote cache."""
+        return self.usual['way'] in SERVED_WAYS and 'cache_from' in self.usual and 'mesh' not in self.usual and self.chance(0.6)
+
     def series(self, way, on_mesh):
         self.usual = self.usual_job(way, on_mesh)
+        focus = self.deal('focus', FOCUSES) if set(BULK_IMAGES) & set(self.usual['images']) else EDITS
         for number in range(SERIES_BUILDS):
             if number and self.chance(0.45):
                 yield self.drawn_event('host')
+            if number and self.needs_new_server():
+                yield {'do': 'replace_server', 'host': self.used_server()}
             if 'mesh' in self.usual and self.chance(0.3):
                 yield self.drawn_event('node')
             for _ in range(self.random.choice([1, 1, 2, 3]) if number else 0):
-                yield self.drawn_event('edit')
+                yield self.drawn_event(*(focus if self.chance(0.8) else EDITS))
             yield self.build()
 
 

@@ -25,6 +25,7 @@ from history_sources import Checkout
 # `read` gives image → contents, once the command has succeeded.
 Command = collections.namedtuple('Command', 'words variables read')
 WAYS = {}
+SERVED_WAYS = ('buildx', 'bake')
 
 
 def way(function):
@@ -44,6 +45,9 @@ class Job:
         self.directory = self.hosts.unique('job')
         os.makedirs(self.directory)
         self.store = self.hosts.store(options['host']) if 'host' in options else f'{self.directory}/store'
+        if options['way'] in SERVED_WAYS:
+            self.store = self.hosts.store(server_of(options))
+        self.is_cold = not os.path.exists(self.store)
         self.command = WAYS[options['way']](self)
         self.started = self.run = self.images = None
 
@@ -145,7 +149,7 @@ def werf(job):
 
 
 class CleanBuilds:
-    """Each builds one image on one host, with an empty store and a new checkout. They are memoized by their inputs."""
+    """Each builds one image on one host, with an empty store, a new checkout and --no-cache. Memoized by their inputs."""
 
     def __init__(self, directory):
         self.directory, self.known, self.play = directory, {}, None
@@ -155,7 +159,8 @@ class CleanBuilds:
         key = f'{way}-{sources.digest(name)}'
         if key not in self.known:
             checkout = Checkout(self.play.hosts.unique('clean'), sources)
-            job = Job(self.play, {'way': way, 'images': [name]}, sources, checkout.init() if way == 'werf' else checkout)
+            job = Job(self.play, {'way': way, 'images': [name], 'no_cache': True}, sources,
+                      checkout.init() if way == 'werf' else checkout)
             job.start().wait().read()
             assert job.images, f'the clean build of {name} failed: {job.run}'
             self.known[key] = job.images[name]

@@ -49,8 +49,9 @@ STEPS = {
     'archive': 'ADD bundle.tar /opt/bundle/\nRUN cd /opt/bundle && busybox chmod 750 capable dir && echo more >> noted',
     'user': 'USER 7:8\nRUN mkdir /tmp/own && echo 1 > /tmp/own/file && busybox chmod 2750 /tmp/own/file\nUSER 0',
 }
-# The last command of the stage `build`. Many leave what is taken from that stage as it is.
-SCRIPTS = [*EDITS, 'chmod 700 .', 'chmod 4755 a', 'touch /unrelated']
+# The last command of the stage `build`. The idle ones do not change what is taken from that stage.
+IDLE_SCRIPTS = ['true', 'touch /unrelated', 'touch -d @5 a dir']
+SCRIPTS = [*EDITS, 'chmod 700 .', 'chmod 4755 a']
 # Files of unpacked layers, and of mirrors of contexts.
 STORED_PATHS = ['app/a0', 'app/bulk/3', 'app/out/dir/x', 'app/file', 'opt/lib/a0', 'opt/base/one', 'out/lib', 'etc/config',
                 'src/bulk/3', 'bulk/3']

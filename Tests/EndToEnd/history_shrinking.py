@@ -1,4 +1,5 @@
 """Makes a failing history short. It runs nothing itself."""
+import functools
 import time
 
 from history_generator import OPTIONS, OTHER_OPTIONS, without
@@ -15,13 +16,11 @@ def last_builds(history):
         yield with_events(history, [event for index, event in enumerate(history['events']) if index not in builds[:-count]])
 
 
-def fewer_events(history):
-    """Leaves out halves, then quarters, and so on. The last event is the one that fails."""
-    events, size = history['events'], len(history['events']) - 1
-    while size:
-        for start in range(0, len(events) - 1, size):
-            yield with_events(history, events[:start] + events[min(start + size, len(events) - 1):])
-        size = (size + 1) // 2 if size > 1 else 0
+def fewer_events(size, history):
+    """Leaves out runs of `size` events. The last event is the one that fails."""
+    *events, last = history['events']
+    for start in reversed(range(0, len(events) if len(events) > size // 2 else 0, size)):
+        yield with_events(history, [*events[:start], *events[start + size:], last])
 
 
 def fewer_jobs(history):
@@ -46,7 +45,8 @@ def shrink(history, failure, play, seconds):
     """The shortest history found within about `seconds` that fails the same check, and its failure."""
     end, tried = time.monotonic() + seconds, []
     history = with_events(history, history['events'][:failure.index + 1])
-    for candidates in last_builds, fewer_events, fewer_jobs, fewer_features, fewer_events:
+    runs = [functools.partial(fewer_events, size) for size in (64, 32, 16, 8, 4, 2, 1)]
+    for candidates in last_builds, *runs, fewer_jobs, fewer_features, runs[-1]:
         remaining = candidates(history)
         while (candidate := next(remaining, None)) and time.monotonic() < end:
             if candidate == history or candidate in tried:
