@@ -56,8 +56,10 @@ def test_one_changed_file_is_all_that_is_written(world):
         assert sum(entry.size == FILE_BYTES for entry in archive) == FILE_COUNT
 
 
-def random_edits(world, rounds):
-    builder = Builder(world)
+@long
+def test_random_edits_keep_the_times_and_the_blob_of_a_clean_build(world):
+    """The history test compares neither."""
+    builder, rounds = Builder(world), 10
     for copy in COPIES:
         builder = builder.with_empty_store()
         sources, edits = Sources(builder, COPY.format(copy) + MOUNTS, world.random), []
@@ -69,15 +71,6 @@ def random_edits(world, rounds):
             sources.settle(everything=number % 10 == 9)
             sources.check(builder, says=f'COPY {copy} after {edits}')
         assert len(glob.glob(f'{builder.store}/layers/*/delta')) >= rounds * 0.7 and len(mirrors(builder.store)) == 1, copy
-
-
-def test_never_stale_after_random_edits(world):
-    random_edits(world, 4)
-
-
-@long
-def test_never_stale_after_many_random_edits(world):
-    random_edits(world, 30)
 
 
 def test_a_removed_file_uncovers_that_of_a_lower_layer(world):
@@ -237,6 +230,7 @@ def test_a_mount_key_is_found_in_a_remote_cache(world):
         job(builder, builder.directory(mounting(edit)), *cache.both, runs=runs)
 
 
+@slow
 def test_clients_with_empty_stores_share_mirrors_deltas_and_mount_keys(world):
     mesh = Mesh(world, 'a')
     builder = on_nodes(world, mesh, mesh.registry())

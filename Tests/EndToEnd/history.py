@@ -38,7 +38,8 @@ def check_history(world, history, counts, shrink_seconds=SHRINK_SECONDS, **optio
     def play_candidate(candidate):
         try:
             return play(world, candidate, clean, collections.Counter())
-        except (Deadline, subprocess.TimeoutExpired):
+        except Exception:
+            # An error of another kind must not hide the failure that is being shrunk.
             return None
 
     try:

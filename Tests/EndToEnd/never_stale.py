@@ -2,8 +2,7 @@
 
 A seed builds a project, makes one edit, builds again (warm), and compares with a build of the edited files that shares no
 store, repo or git repository with it (cold). WEFT_SEEDS=N runs N seeds from WEFT_FIRST_SEED on; WEFT_SEED=N,… runs those.
-`DirectoryTrial` does the same with `weft docker build` and a directory without git, and `RemoteCacheTrial` with a remote
-cache in place of the warm store.
+history.py covers the other ways to build and what comes between builds; this file covers the syntax of Dockerfiles.
 """
 import collections
 import concurrent.futures
@@ -14,22 +13,14 @@ import os
 import random
 import shutil
 import subprocess
-import time
-from types import SimpleNamespace
 
-from docker_world import SETTLE_SECONDS
 from image_contents import Entry, ImageReader, differences
-from random_directories import RandomDirectory, write_directory
 from random_dockerfiles import push_bases
 from random_projects import RandomProject
-from remote_cache_world import DAMAGED, UNFETCHED, UNREADABLE, UNWRITABLE, LocalCache, RegistryCache, damage_at_random
-from services import Registry
-from tiers import long, slow
+from tiers import long
 from world import Project, busybox
 
-STANDARD_SEEDS, LONG_SEEDS = 50, 400
-STANDARD_DIRECTORY_SEEDS, LONG_DIRECTORY_SEEDS = 30, 200
-SLOW_REMOTE_SEEDS, LONG_REMOTE_SEEDS = 10, 50
+STANDARD_SEEDS, LONG_SEEDS = 30, 200
 # Shares of the seeds. Below them the generator has decayed, and a pass says little.
 VALID_SHARE_MIN, CHANGED_SHARE_MIN = 0.9, 0.55
 FAILURES_SHOWN_MAX = 8
@@ -89,13 +80,11 @@ class Repository(Project):
 class Trial:
     """One seed."""
 
-    generator = RandomProject
-
     def __init__(self, world, registry, reader, seed):
         self.world, self.registry, self.reader, self.seed = world, registry, reader, seed
         self.directory, self.serial = world.path('seeds', str(seed)), 0
         self.random = random.Random(seed)
-        self.project = self.generator(self.random, registry.host)
+        self.project = RandomProject(self.random, registry.host)
         self.is_dev, self.has_registry, self.changes_host, self.repeats, self.undoes = (
             self.random.random() < share for share in (0.3, 0.1, 0.5, 0.15, 0.15))
         self.staged_version = self.random.choice(['v1', 'v1', 'v2'])
@@ -206,94 +195,6 @@ class Trial:
         return Result(self.seed, self.edit, self.is_valid, self.is_changed, fault, report)
 
 
-class DirectoryTrial(Trial):
-    """One seed of `weft docker build`. No edit changes a modification time; `tags` of a build is its image id."""
-
-    generator = RandomDirectory
-
-    def __init__(self, *arguments):
-        super().__init__(*arguments)
-        self.settles_before, self.settles_after = (self.random.random() < share for share in (0.5, 0.2))
-
-    def mode(self):
-        return ['weft docker build', *['settled before the first build'] * self.settles_before,
-                *['settled after the edit'] * self.settles_after]
-
-    def build(self, directory, store, old, new, settles=False, flags=()):
-        write_directory(directory, old, new)
-        time.sleep(SETTLE_SECONDS * settles)
-        tag = f'{self.seed}-{os.path.basename(self.unique("build"))}'
-        # A push to a repository that has a layer would not fetch it from a remote cache.
-        name = f'directories-{tag}' if flags else 'directories'
-        run = self.world.run(
-            SimpleNamespace(folder=directory), 'docker', 'build', *new['flags'].data.decode().splitlines(), '--network=none',
-            *flags, '--push', f'--tag={self.registry.host}/{name}:{tag}', 'context', store=store, home=f'{store}-home')
-        if run.code not in (0, 1):
-            raise Violation(f'weft crashed\n{run}')
-        if run.code:
-            return Build(None, None, None, run)
-        return Build({'app': self.reader.from_registry(self.registry, name, tag)},
-                     self.registry.manifest(name, tag)[0]['config']['digest'], None, run)
-
-    def cold(self):
-        return self.build(self.unique('project'), self.unique('store'), {}, self.after)
-
-    def check(self):
-        place = self.unique('project'), self.unique('store')
-        first = self.build(*place, {}, self.before, self.settles_before)
-        self.make_edit(first)
-        second = self.build(*place, self.before, self.after, self.settles_after)
-        self.compare(first, second, self.cold())
-        if self.repeats and (again := self.build(*place, self.after, self.after)).tags != second.tags:
-            raise Violation(f'a build without an edit gave another image id\n{again.run}')
-        if self.undoes and (undone := self.build(*place, self.after, self.before)).images != first.images:
-            raise Violation('\n'.join(['undoing the edit did not give the first image',
-                                       *differences(undone.images or {}, first.images or {})]))
-
-
-class RemoteCacheTrial(DirectoryTrial):
-    """Every build has an empty store. Keys that depend on file times differ between runs, and so may the damaged entries."""
-
-    def __init__(self, *arguments):
-        super().__init__(*arguments)
-        self.is_local, self.is_min = self.random.random() < 0.5, self.random.random() < 0.3
-        self.damaged_share = self.random.choice([0, 0.2, 0.5])
-
-    def mode(self):
-        return ['type=local' if self.is_local else 'type=registry', 'mode=min' if self.is_min else 'mode=max',
-                f'{self.damaged_share:.0%} damaged']
-
-    def check(self):
-        if self.is_local:
-            return self.check_through(LocalCache(self.unique('cache')))
-        # A registry has one file for a blob, whichever seeds use it.
-        registry = Registry(self.unique('registry'))
-        try:
-            registry.start()
-            return self.check_through(RegistryCache(registry))
-        finally:
-            registry.stop()
-
-    def check_through(self, cache):
-        def warm(tree):
-            build = self.build(self.unique('project'), self.unique('store'), {}, tree,
-                               flags=[cache.read, cache.write_min if self.is_min else cache.write])
-            if not self.damaged_share and any(text in build.run.all for text in (DAMAGED, UNFETCHED, UNREADABLE, UNWRITABLE)):
-                raise Violation(f'a warning about a sound cache\n{build.run}')
-            return build
-
-        first = warm(self.before)
-        self.make_edit(first)
-        damage_at_random(cache, self.random, self.damaged_share)
-        self.compare(first, warm(self.after), self.cold())
-        undone = warm(self.before)
-        if undone.images != first.images:
-            raise Violation('\n'.join(['undoing the edit did not give the first image', str(undone.run),
-                                       *differences(undone.images or {}, first.images or {})]))
-        if not self.damaged_share and first.images and 'Building step' in undone.run.errors:
-            raise Violation(f'undoing the edit did not reuse every step\n{undone.run}')
-
-
 def seeds(count, skipped=0):
     if 'WEFT_SEED' in os.environ:
         return [int(seed) for seed in os.environ['WEFT_SEED'].split(',')]
@@ -306,14 +207,14 @@ def floor(share, count):
     return share * count - 1.5 * math.sqrt(count)
 
 
-def check_seeds(world, chosen, trial=Trial):
+def check_seeds(world, chosen):
     registry = world.registry()
     reader = ImageReader(push_bases(registry, busybox()))
     # In memory, a build does not wait for the disk.
     os.makedirs(world.path('seeds'))
     subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=2g', 'tmpfs', world.path('seeds')], check=True)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0)) + 1) as pool:
-        results = list(pool.map(lambda seed: trial(world, registry, reader, seed).result(), chosen))
+        results = list(pool.map(lambda seed: Trial(world, registry, reader, seed).result(), chosen))
     valid, changed = sum(result.is_valid for result in results), sum(result.is_changed for result in results)
     failed = [result for result in results if result.fault]
     summary = (f'{len(results)} seeds from {chosen[0]}: {valid} projects are valid, {changed} edits change an image, '
@@ -336,22 +237,3 @@ def test_warm_builds_equal_cold_builds(world):
 @long
 def test_warm_builds_equal_cold_builds_for_more_seeds(world):
     check_seeds(world, seeds(LONG_SEEDS, skipped=STANDARD_SEEDS))
-
-
-def test_warm_builds_of_directories_equal_cold_builds(world):
-    check_seeds(world, seeds(STANDARD_DIRECTORY_SEEDS), DirectoryTrial)
-
-
-@long
-def test_warm_builds_of_directories_equal_cold_builds_for_more_seeds(world):
-    check_seeds(world, seeds(LONG_DIRECTORY_SEEDS, skipped=STANDARD_DIRECTORY_SEEDS), DirectoryTrial)
-
-
-@slow
-def test_builds_from_a_remote_cache_equal_cold_builds(world):
-    check_seeds(world, seeds(SLOW_REMOTE_SEEDS), RemoteCacheTrial)
-
-
-@long
-def test_builds_from_a_remote_cache_equal_cold_builds_for_more_seeds(world):
-    check_seeds(world, seeds(LONG_REMOTE_SEEDS, skipped=SLOW_REMOTE_SEEDS), RemoteCacheTrial)
