@@ -9,6 +9,7 @@ let modules: [Target] = [
     library("CISAL", pkgConfig: "libisal", apt: "libisal-dev"),
     library("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
     .target(name: "CLinux", path: "Sources/Base/CLinux"),
+    .target(name: "CTracing", path: "Sources/Base/CTracing"),
     .target(name: "CKeccak", path: "Sources/Base/CKeccak"),
     .target(name: "CSHA256", path: "Sources/Base/CSHA256"),
     .target(name: "CCurl", path: "Sources/Base/CCurl"),
@@ -107,9 +108,10 @@ let modules: [Target] = [
     module("TemplateRuntime", in: .frontend, uses: ["COpenSSL", "Digests", "PKI", "Templates"]),
 
     // Execute: running a stage on this host.
+    module("SetIDBits", in: .execute, uses: ["CTracing", "Linux", .system]),
     module(
         "Sandbox", in: .execute,
-        uses: ["CLinux", "Digests", "FileTrees", "GoCompat", "Images", "Linux", "Stages", .system]),
+        uses: ["CLinux", "Digests", "FileTrees", "GoCompat", "Images", "Linux", "SetIDBits", "Stages", .system]),
     module(
         "Executor", in: .execute,
         uses: [
@@ -314,8 +316,8 @@ let modules: [Target] = [
             "Fetching", "FileTrees", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images",
             "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol",
             "MeshSetup", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Registry", "RegistryCleanup",
-            "RemoteCaching", "Reports", "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS",
-            "Tasks", "Templates", "Transport", "VoterSupervisor", "WerfFlags", .arguments, .logging, .system,
+            "RemoteCaching", "Reports", "SSH", "Sandbox", "SetIDBits", "Settings", "Solver", "Stages", "StapelStages",
+            "TLS", "Tasks", "Templates", "Transport", "VoterSupervisor", "WerfFlags", .arguments, .logging, .system,
         ],
         swiftSettings: .house
     ),
@@ -632,7 +634,7 @@ func withoutStories(_ modules: [Target]) -> [Target] { modules.filter { $0.name 
 /// `targets`, each with everything below it as a dependency: values hold values of lower modules, so their layout
 /// changes with those, and a build that only looks at direct uses would link modules that do not fit together.
 func recompiled(_ targets: [Target]) -> [Target] {
-    let shims: Set = ["CAnsible", "CArchive", "CCurl", "CDashboard", "CKeccak", "CLinux", "CSHA256"]
+    let shims: Set = ["CAnsible", "CArchive", "CCurl", "CDashboard", "CKeccak", "CLinux", "CSHA256", "CTracing"]
     let swift = Set(targets.filter { $0.type != .system && !shims.contains($0.name) }.map(\.name))
     var below: [String: Set<String>] = [:]
     for target in targets {

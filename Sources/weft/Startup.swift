@@ -6,12 +6,20 @@ import Glibc
 import Linux
 import NodeDaemon
 import Sandbox
+import SetIDBits
 import TLS
 import WerfFlags
 
 package enum Startup {
     @MainActor package static func run() async {
         let written = Array(CommandLine.arguments.dropFirst())
+        // First, since the step inherits the actions of signals.
+        if written.first == SetIDTracer.argument {
+            do { exit(try SetIDTracer.run(Array(written.dropFirst()))) } catch {
+                Failure.print("\(error)")
+                exit(1)
+            }
+        }
         // A reader that goes away is an error of `write`, and no reason to die in the middle; children have it as it was.
         signal(SIGPIPE, SIG_IGN)
         // The parser would answer the same, after reflecting on the commands for as long as the rest of the start takes.

@@ -1,6 +1,7 @@
 """A user with subordinate IDs who exists only in the mount namespace of each command, so the host's accounts stay as they are."""
 import os
 import subprocess
+import types
 
 NAME, ID, FIRST_ID = 'builder', 4343, 500000
 # Arguments: the user's directory, the program, the mode of /dev/net/tun, and the command.
@@ -51,3 +52,14 @@ class RootlessUser:
     def prefix(self):
         """Begins a command line. Each program replaces the one before it, so the process ID stays."""
         return ['unshare', '--mount', 'sh', '-ec', ENTER, 'sh', self.directory, self.source, self.tunnel_mode]
+
+
+def as_namespace_root(world, count=65536):
+    """A prefix for command lines that runs them as root of one new user namespace, as a rootless container does."""
+    holder = subprocess.Popen(['unshare', '--user', 'sh', '-c', 'echo; exec cat'], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    world.services.append(types.SimpleNamespace(stop=holder.communicate))
+    holder.stdout.readline()
+    for name in 'uid_map', 'gid_map':
+        with open(f'/proc/{holder.pid}/{name}', 'w') as file:
+            file.write(f'0 0 {count}\n')
+    return ['nsenter', '--user', f'--target={holder.pid}']

@@ -38,9 +38,10 @@ extension NodeRunner {
         if order.introspection == .stage {
             return try await shell.open(notice: "This shell has the files of \(order.title).")
         }
+        request.setID = SetIDGuard.Request(upper: place.upper.string, lower: lower, isTraced: place.isTraced)
         do {
             try await run(request, work, order, mounts, place, report: report)
-        } catch {
+        } catch  where !(error is NeedsTracing) {
             await shell.offer(after: error, report: report)
             throw error
         }
@@ -83,11 +84,12 @@ extension NodeRunner {
         } catch SandboxError.image(let text) {
             throw SandboxError.image(text + hint(text))
         }
+        guard !outcome.mayHaveLostSetIDBits || outcome.outOfMemory else { throw NeedsTracing() }
         mounts.caches?.noteRun(duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
         if outcome.exitCode != 0, !hasNetwork.withLock({ $0 }) {
             throw HostFault("the step's network went down, and the command failed: \(order.title.text)")
         }
-        try check(outcome, order, hint: hint(lines.lastErrors))
+        try outcome.requireSuccess(of: order, hint: hint(lines.lastErrors))
         for lease in mounts.temporaries { lease.commit() }
     }
 
@@ -134,19 +136,6 @@ extension NodeRunner {
         let outcome = try await room.watching(place.upper.string, step)
         if outcome.exitCode != 0, let fault = await room.fault(of: place.upper.string) { throw fault }
         return outcome
-    }
-
-    private func check(_ outcome: RunOutcome, _ order: StageOrder, hint: @autoclosure () -> String) throws {
-        // Also with exit code 0: a script may go on without the process that was killed.
-        guard !outcome.outOfSharedMemory else { throw FullMemory() }
-        guard outcome.exitCode != 0 else { return }
-        let reason =
-            outcome.outOfMemory
-            ? "ran out of memory"
-            : outcome.outOfProcesses
-                ? "ran out of processes"
-                : outcome.signal.map { "was killed by signal \($0)" } ?? "ended with exit code \(outcome.exitCode)"
-        throw BuildingError("the command \(reason): \(order.title.text)\(hint())")
     }
 
     /// `host:address`; the address may itself hold colons.

@@ -106,7 +106,13 @@ package struct NodeRunner: StageRunner {
         let (start, order) = (ContinuousClock.now, order.withCacheWrite)
         let made: Made
         do {
-            made = try await withTaskExecutorPreference(threads) { try await make(order, keys, peers, report: report) }
+            made = try await withTaskExecutorPreference(threads) {
+                do { return try await make(order, keys, peers, isTraced: false, report: report) } catch is NeedsTracing
+                {
+                    report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
+                    return try await make(order, keys, peers, isTraced: true, report: report)
+                }
+            }
         } catch StoreError.absentLayer(let layer) {
             throw LostLayer(inStore: layer)
         } catch  where !(error is CancellationError) {
@@ -130,14 +136,15 @@ package struct NodeRunner: StageRunner {
     private typealias Made = (step: RememberedStep, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
 
     private func make(
-        _ order: StageOrder, _ keys: StepKeys, _ peers: (any PeerStepCaches)?,
+        _ order: StageOrder, _ keys: StepKeys, _ peers: (any PeerStepCaches)?, isTraced: Bool,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Made {
         if let problem = order.programPlatform.flatMap(HostPlatforms.problem(running:)) { throw problem }
         // Made while the layers are fetched and mounted.
         if let process = order.work.process { ownNetworks(for: process)?.prepare() }
         let place = try StagePlace(
-            in: store, mountPoints: mountPoints, users: order.work.process == nil ? nil : policy.users)
+            in: store, mountPoints: mountPoints, users: order.work.process == nil ? nil : policy.users,
+            isTraced: isTraced)
         defer {
             freeSpace.sample()
             place.remove(on: threads)

@@ -16,6 +16,8 @@ final class StagePlace: Sendable {
     let merged: FilePath
     /// Those of the step that runs here, when they are not the host's.
     let users: StepUsers?
+    /// The step's writes are traced (`SetIDGuard`).
+    let isTraced: Bool
     private let store: Store
     private let mountPoints: MountPoints
     private let mounts = Mutex<[FilePath]>([])
@@ -24,9 +26,9 @@ final class StagePlace: Sendable {
     private let holds = Mutex<[any Sendable]>([])
     private let layers = Mutex<[MountedLayers]>([])
 
-    init(in store: Store, mountPoints: MountPoints, users: StepUsers? = nil) throws {
+    init(in store: Store, mountPoints: MountPoints, users: StepUsers? = nil, isTraced: Bool = false) throws {
         self.store = store
-        self.users = users
+        (self.users, self.isTraced) = (users, isTraced)
         self.mountPoints = mountPoints
         path = store.work.temporaryPath("stage")
         upper = path.appending(LayerFolder.filesName)

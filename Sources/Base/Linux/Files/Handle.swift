@@ -1,4 +1,5 @@
 // An owned descriptor: of a directory, a file, a pipe or anything else.
+import CLinux
 import Glibc
 package import SystemPackage
 
@@ -20,4 +21,16 @@ package final class Handle: Sendable {
 
     /// For calls that take a borrowed descriptor; keep the handle as long as it is used.
     package var descriptor: FileDescriptor { FileDescriptor(rawValue: raw) }
+
+    /// Puts on the disk all that anybody wrote to this file's file system.
+    package func syncFileSystem() throws(SystemError) { try Kernel.checkShim(linux_sync_filesystem(raw), "sync", "") }
+
+    /// Compares two regular files from their offsets on.
+    package func hasSameBytes(as other: Handle) throws(SystemError) -> Bool {
+        while true {
+            let chunk = try Kernel.readChunk(self)
+            guard try chunk == Kernel.readChunk(other) else { return false }
+            if chunk.isEmpty { return true }
+        }
+    }
 }

@@ -128,11 +128,6 @@ extension Kernel {
         }
     }
 
-    /// Sets all three times to the file system's present. A link is not followed.
-    package static func touch(_ name: FileName) throws(SystemError) {
-        try check(unsafe utimensat(AT_FDCWD, name.bytes, nil, AT_SYMLINK_NOFOLLOW), "set the times of", name.text)
-    }
-
     /// Without `accessed`, that time is left alone.
     package static func setTimes(of handle: Handle, accessed: FileTime?, modified: FileTime) throws(SystemError) {
         try check(unsafe futimens(handle.raw, [time(accessed), time(modified)]), "set the times of", "")

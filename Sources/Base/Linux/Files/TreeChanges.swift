@@ -1,5 +1,4 @@
 // The entries of a directory tree that changed after a time, found by their ctimes.
-import CLinux
 import Glibc
 package import SystemPackage
 
@@ -32,7 +31,7 @@ package struct TreeChanges {
             changed.append(try Kernel.open(name, at: parent, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK))
             return changed.count <= Self.singleSyncsMax
         }
-        guard isFew else { return try Kernel.syncFileSystem(of: changed[0]) }
+        guard isFew else { return try changed[0].syncFileSystem() }
         for file in changed { try Kernel.check(fsync(file.raw), "sync", root.string) }
         withExtendedLifetime(changed) {}
     }
@@ -60,12 +59,5 @@ package struct TreeChanges {
             }
         }
         return true
-    }
-}
-
-extension Kernel {
-    /// Puts on the disk all that anybody wrote to the file system of `file`.
-    package static func syncFileSystem(of file: Handle) throws(SystemError) {
-        try checkShim(linux_sync_filesystem(file.raw), "sync", "")
     }
 }

@@ -48,10 +48,7 @@ package struct PathState {
         let files = try [self, other].map {
             try Kernel.open($0.leaf, at: $0.directory, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK)
         }
-        while case let chunk = try Kernel.readChunk(files[0]), !chunk.isEmpty {
-            guard try chunk == Kernel.readChunk(files[1]) else { return false }
-        }
-        return true
+        return try files[0].hasSameBytes(as: files[1])
     }
 
     /// `owner`, `group`: numbers or names of `root`; empty for 0.

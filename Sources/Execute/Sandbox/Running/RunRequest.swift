@@ -55,6 +55,8 @@ package struct RunRequest: Sendable {
     package var users: StepUsers?
     /// Of the root's programs: those that the processor cannot run are emulated. Nil: the host's.
     package var platform: Platform?
+    /// Nil where the files that it leaves do not matter, as in a shell.
+    package var setID: SetIDGuard.Request?
     /// Set by the run itself, from `StepEmulation`.
     var userNamespace: (handle: Handle, users: UserMap)?
 
@@ -166,6 +168,8 @@ package struct RunOutcome: Sendable, Equatable {
     package var outOfSharedMemory = false
     /// The step was refused a process or thread by its limit; it may have gone on without.
     package var outOfProcesses = false
+    /// Its files, and its exit code too, may not be those that the host's root would get: it must run again, traced.
+    package var mayHaveLostSetIDBits = false
 
     /// The signal that ended the process, going by the shells' convention.
     package var signal: Int32? { exitCode > 128 && exitCode <= 128 + 64 ? exitCode - 128 : nil }

@@ -5,9 +5,6 @@ import Linux
 // Safety: a path is passed to access(2) for the length of the call only.
 
 extension Runtime {
-    /// Bytes of the runtime's own log that are looked at.
-    private static let logBytesMax = 64 << 10
-
     /// Runs `request` to its end. `output` is called on one thread of the run's own and may block: the step then waits.
     /// Cancellation of the task kills the container first and then throws `CancellationError`. In every case the
     /// container, its mounts and the mount points it needed are gone when this returns. `beforeCleanup` is called
@@ -144,16 +141,20 @@ extension Runtime {
     ) throws -> RunOutcome {
         let command = command(stateRoot: request.stateRoot, log: files.log)
         let isMapped = request.userMap != nil || UserNamespace.isActive
+        let setID = SetIDGuard(request)
+        defer { setID.end() }
         func start() throws -> ChildProcess {
             // In a user namespace, runtimes chown standard input to the step's user: never pass the host's /dev/null.
             try ChildProcess(
-                system: command + ["run"] + options + [request.id],
+                system: setID.command(command + ["run"] + options + [request.id]),
                 input: try request.terminal?.reader ?? request.input.map(Handle.duplicate)
                     ?? (isMapped ? Kernel.pipe().read : nil))
         }
-        let child = try control.groups.inside {
-            guard request.userNamespace != nil, case .nat(let network) = request.network else { return try start() }
-            return try network.inside(start)
+        let child = try setID.start(warn: warn) {
+            try control.groups.inside {
+                guard request.userNamespace != nil, case .nat(let network) = request.network else { return try start() }
+                return try network.inside(start)
+            }
         }
         request.terminal?.attach(child)
         let (watched, wasAlone) = control.measuring {
@@ -171,13 +172,13 @@ extension Runtime {
         case nil: break
         }
         let outOfMemory = control.ranOutOfMemory
-        if ended.status.code != 0, !outOfMemory, let failure = try failure(files.log, program: request.arguments[0]) {
-            throw failure
+        if ended.status.code != 0, !outOfMemory {
+            try RuntimeLog.check(files.log, program: request.arguments[0], runtime: kind.rawValue)
         }
         let outcome = RunOutcome(
             exitCode: ended.status.code, outOfMemory: outOfMemory,
             outOfSharedMemory: control.ranOutOfSharedMemory(wasAlone: wasAlone),
-            outOfProcesses: control.ranOutOfProcesses)
+            outOfProcesses: control.ranOutOfProcesses, mayHaveLostSetIDBits: setID.mayHaveLostBits)
         request.limits.meter?.note(outcome, limit: request.limits.memory)
         return outcome
     }
@@ -196,13 +197,5 @@ extension Runtime {
     private func forget(_ request: RunRequest, force: Bool) {
         let known = unsafe access(stateDirectory(of: request.id, in: request.stateRoot), F_OK) == 0
         if force || known { delete(request.id, stateRoot: request.stateRoot) }
-    }
-
-    /// The runtime's own complaint, if it has one: the step's exit code is then not the step's.
-    private func failure(_ log: String, program: String) throws -> SandboxError? {
-        let name = try FileName(log)
-        guard let file = try? Kernel.open(name, flags: O_RDONLY) else { return nil }
-        let text = String(decoding: try Kernel.readAll(file, limit: Self.logBytesMax), as: UTF8.self)
-        return RuntimeLog.failure(text, program: program, runtime: kind.rawValue)
     }
 }

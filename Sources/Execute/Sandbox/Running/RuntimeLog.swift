@@ -1,6 +1,17 @@
 // The runtime's log, and what its complaints mean for people.
+import Linux
 
 enum RuntimeLog {
+    /// Bytes of the log that are looked at.
+    private static let bytesMax = 64 << 10
+
+    /// Throws the runtime's own complaint, if it has one: the step's exit code is then not the step's.
+    static func check(_ path: String, program: String, runtime: String) throws {
+        guard let file = try? Handle.open(path: path) else { return }
+        let text = String(decoding: try Kernel.readAll(file, limit: bytesMax), as: UTF8.self)
+        if let error = failure(text, program: program, runtime: runtime) { throw error }
+    }
+
     /// The last error of a log in JSON lines, or nil when it holds none.
     static func failure(_ log: String, program: String, runtime: String) -> SandboxError? {
         let errors = log.split(separator: "\n").filter { field("level", of: $0) == "error" }
