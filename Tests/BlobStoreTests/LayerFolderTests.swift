@@ -299,12 +299,16 @@ import Testing
         await #expect(processExitsWith: .success) {
             let scratch = try Scratch()
             let layers = scratch.store.layers
+            _ = try scratch.makeUpper(
+                "top", ["keep": "3", "t2/inner": "3", "o/x/y": "3"], removed: ["d/old", "absent"])
+            try run("/bin/chmod", "750", scratch["top/o"].string)
+            let top = try LayerWriter(times: .fixed(1)).summarize(scratch["top"])
+            try scratch.adopt("top", top)
             let diffIDs = try [
                 scratch.adopt(["keep": "1", "gone": "1", "d/old": "1", "o/old": "1", "type/inner": "1", "t2": "f"]),
                 scratch.adopt(["d/new": "2", "o/new": "2", "type": "file"], removed: ["gone"], opaque: ["o"]),
-                scratch.adopt(["keep": "3", "t2/inner": "3", "o/x/y": "3"], removed: ["d/old", "absent"]),
+                top,
             ].map(\.diffID)
-            try run("/bin/chmod", "750", layers.path(diffIDs[2]).appending("o").string)
             let flat = try layers.flattened(diffIDs)
             try #require(try layers.flattened(diffIDs) == flat)
             let merged = scratch["merged"]

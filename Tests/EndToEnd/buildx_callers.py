@@ -7,6 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
+import git_servers
 from browser import DOWN, TAB
 from buildx_mesh import NetworkServer
 from buildx_world import assert_refused, last_error, served
@@ -15,7 +16,7 @@ from docker_mesh import NEVER, commands_run
 from docker_world import STAMP
 from mesh_builds import BLOCKING, builds, project, start_blocked
 from mesh_operations import release, sleepers
-from mesh_world import CLIENT, PORT, Mesh
+from mesh_world import CLIENT, PORT, Mesh, within
 from released_world import older_binary, running
 from services import wait_until
 from tiers import long, slow
@@ -155,20 +156,22 @@ def test_one_caller_takes_neither_all_slots_nor_all_builds(world):
     assert small.finish().code == 0, small.log
 
 
-def test_du_and_prune_reach_only_the_files_of_their_caller(world):
+def test_du_and_prune_reach_only_the_clones_of_their_caller(world):
     mesh = Mesh(world, 'a', clients=CLIENTS)
-    server = NetworkServer(world, mesh, client='server')
+    backend = within(mesh.space(CLIENT), lambda: git_servers.Backend(world))
+    server = NetworkServer(world, mesh, f'--allow-fetch={backend.host}', client='server')
     ann, bob = server.caller('ann'), server.caller('bob')
-    directories = {who: who.directory('COPY data /\n' + STAMP, {'data': world.random.randbytes(300_000)}) for who in (ann, bob)}
+    url = backend.url(git_servers.repository(world, 'source.git', {'data': world.random.randbytes(300_000)}))
+    directories = {who: who.directory(f'ADD {url} /git\n' + STAMP) for who in (ann, bob)}
     stamps = {who: who.image(directory)['/stamp'] for who, directory in directories.items()}
     wait_until(lambda: all(row['Reclaimable'] for who in (ann, bob) for row in usage(who).values()), 'the builds have ended')
     [(hers, row)], [his] = usage(ann).items(), usage(bob)
-    assert hers != his and row['Type'] == 'source.local' and Path(directories[ann].folder).name in row['Description'], row
+    assert hers != his and row['Type'] == 'source.git.checkout', row
     for flag in '--filter=until=1h', '--filter=type=regular', f'--filter=id={his}', '--max-used-space=1GB', '--min-free-space=1':
         assert 'Total:\t0B' in prune(ann, flag), flag
     assert hers in prune(ann, '--all')
     assert (list(usage(ann)), list(usage(bob))) == ([], [his])
-    assert len(list(Path(server.store).glob('run/*/sent-files-*'))) == 1
+    assert len(list(Path(server.store).glob('callers/*/weft/remotes/*.git'))) == 1
     assert {who: who.image(directory)['/stamp'] for who, directory in directories.items()} == stamps
     assert 'PROTOCOL_ERROR' not in server.log, server.log
 

@@ -2,7 +2,6 @@
 package import Digests
 import Glibc
 import Layers
-import Linux
 package import SystemPackage
 
 // Safety: buffers live for one call.
@@ -11,6 +10,7 @@ package struct BlobFolder: Sendable {
     let path: FilePath
     let partials: FilePath
     let work: WorkArea
+    let verified = VerifiedBlobs()
 
     /// Bytes that are read and hashed at a time.
     static let chunkBytes = 256 << 10
@@ -78,12 +78,12 @@ package struct BlobFolder: Sendable {
     /// Hashes the blob on the disk; a damaged one is removed and reported as `corrupt`.
     package func verify(_ digest: BlobDigest) throws { try openVerified(digest).close() }
 
-    /// The same for a blob that is older than this process. Blobs are not synced, so a crash of the host may have left it
-    /// with its size and without its bytes.
-    package func verifyIfOlder(_ digest: BlobDigest) throws {
-        let (blob, start) = (StoredTree.status(path(of: digest)), StoredTree.status(work.lockPath))
-        if let blob, let start, blob.changed >= start.modified { return }
+    /// The same, unless this process has written or verified the blob. Blobs are not synced, so a crash of the host may have
+    /// left one with its size and without its bytes.
+    package func verifyOnce(_ digest: BlobDigest) throws {
+        guard !verified.contains(digest) || !contains(digest) else { return }
         try verify(digest)
+        verified.insert(digest)
     }
 
     /// `inode`: of the file that was read. Somebody may have put a good one in its place meanwhile.
@@ -202,7 +202,7 @@ package struct BlobFolder: Sendable {
     /// Makes the blobs outlive a crash of the machine: one call for all that a publication names.
     package func sync(_ digests: [BlobDigest]) throws {
         for digest in digests {
-            try verifyIfOlder(digest)
+            try verifyOnce(digest)
             try Disk.sync(path(of: digest))
         }
         try Disk.sync(path)

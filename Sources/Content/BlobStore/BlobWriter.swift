@@ -66,5 +66,6 @@ package final class BlobWriter {
     func finish(as digest: BlobDigest) throws {
         try Disk.rename(path, to: folder.path(of: digest))
         isPlaced = true
+        folder.verified.insert(digest)
     }
 }

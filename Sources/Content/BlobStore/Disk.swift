@@ -195,14 +195,6 @@ enum Disk {
         unsafe path.withPlatformString { unsafe utimensat(AT_FDCWD, $0, nil, AT_SYMLINK_NOFOLLOW) } == 0
     }
 
-    /// Sets the mtime to 1970.
-    static func resetTime(of path: FilePath) throws(StoreError) {
-        do {
-            try Kernel.setTimes(
-                FileName(path.string), at: Kernel.workingDirectory, accessed: nil, modified: FileTime(seconds: 0))
-        } catch { throw .init(error.reason, "set the time of", path) }
-    }
-
     /// Bytes that anybody may still write to the file system of `path`; none when it is almost out of inodes.
     static func availableBytes(_ path: FilePath) throws(StoreError) -> Int64 { try space(path).writableBytes }
 

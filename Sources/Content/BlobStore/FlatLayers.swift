@@ -81,7 +81,8 @@ struct FlatLayers {
             let lock = try layers.lock(diffID, checkpoint)
             defer { lock.removeFile() }
             try merger.add(source, implied: layers.implied(diffID))
-            LayerMark(in: layers.folder(of: diffID)).renew()
+            let mark = LayerMark(in: layers.folder(of: diffID))
+            if mark.exists { try mark.renew(in: layers.work) }
         }
         try Disk.write(Array(Boot.current.utf8), to: draft.appending(Self.bootName))
         try Disk.write(Array(diffIDs.map(\.hex).joined(separator: "\n").utf8), to: draft.appending(Self.partsName))

@@ -115,6 +115,7 @@ package final class PartialBlob {
         let actual = hasher.finish()
         if actual == digest {
             try Disk.rename(path, to: folder.path(of: digest))
+            folder.verified.insert(digest)
         } else {
             try Disk.remove(path)
         }

@@ -15,9 +15,6 @@ package final class WorkArea: Sendable {
 
     static let lockName = "lock"
 
-    /// Its mtime is when the area was made.
-    var lockPath: FilePath { path.appending(Self.lockName) }
-
     /// Both here and in `reapDead` one lock is held, so that nobody sees an area between its making and its locking.
     static func make(in run: FilePath) throws -> WorkArea {
         let gate = try FileLock.wait(run.appending(gateName)) {}

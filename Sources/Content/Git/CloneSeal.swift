@@ -1,4 +1,5 @@
 // Shows whether a cached clone is as the last complete fetch left it, and on the disk.
+import Glibc
 import Linux
 import SystemPackage
 
@@ -32,7 +33,9 @@ struct CloneSeal {
         let limit = FileTime(seconds: wasIntact ? config.modified.seconds - 1 : .min)
         for part in parts { try TreeChanges(of: part, after: limit).sync() }
         try Kernel.syncDirectory(directory)
-        try Kernel.touch(FileName(directory.appending("config").string))
+        // Safety: the path is lent for the length of the call. Without times, mtime and ctime get the same one.
+        let path = directory.appending("config").string
+        try Kernel.check(unsafe utimensat(AT_FDCWD, path, nil, AT_SYMLINK_NOFOLLOW), "set the time of", path)
     }
 
     /// git leaves its lock files when it is killed, and then refuses to update what they lock.

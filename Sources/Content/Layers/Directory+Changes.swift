@@ -1,5 +1,4 @@
 // Making, linking and removing the files of a layer, with errors that name them.
-import CLinux
 import Glibc
 package import Linux
 import SystemPackage
@@ -69,7 +68,7 @@ extension Directory {
 
     /// Puts on the disk all that anybody wrote to this directory's file system.
     package func syncFileSystem() throws(LayerError) {
-        do { try Kernel.syncFileSystem(of: handle) } catch {
+        do { try handle.syncFileSystem() } catch {
             throw failure("sync the file system of", [], error)
         }
     }

@@ -95,7 +95,7 @@ package final class CacheEndpoint: Sendable {
         try store.pins.leaseBlobs([digest])
         try await downloads.run(digest) {
             if store.blobs.size(digest) == size,
-                (try? await host.threads.run { try store.blobs.verifyIfOlder(digest) }) != nil
+                (try? await host.threads.run { try store.blobs.verifyOnce(digest) }) != nil
             {
                 return
             }
@@ -144,7 +144,7 @@ package final class CacheEndpoint: Sendable {
         let (host, descriptor, isDamaged) = (host, blob.descriptor, host.isDamaged(blob))
         let file = LazyBlob {
             try await source?.download(blob)
-            if source == nil { try await host.threads.run { try host.store.blobs.verifyIfOlder(descriptor.digest) } }
+            if source == nil { try await host.threads.run { try host.store.blobs.verifyOnce(descriptor.digest) } }
             return (OwnedBlob(try host.store.blobs.open(descriptor.digest)), false)
         }
         let transfer = Transfer(.push, subject: name, blob: descriptor.digest)

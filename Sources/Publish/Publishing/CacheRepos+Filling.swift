@@ -39,7 +39,7 @@ extension CacheRepos {
         var isWhole = true
         for blob in image.manifest.layers + [image.manifest.config] {
             var isHere = store.blobs.size(blob.digest) == blob.size
-            isHere = isHere && (try? store.blobs.verifyIfOlder(blob.digest)) != nil
+            isHere = isHere && (try? store.blobs.verifyOnce(blob.digest)) != nil
             if !isHere, isMade(blob.digest) {
                 if try await client.blobExists(blob.digest, of: repository) { continue }
                 // That the repo does not give it is no fault of the cache.

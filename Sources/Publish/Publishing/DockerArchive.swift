@@ -1,4 +1,5 @@
 // Images in one tar, as `docker load` reads them: configurations, layers, and manifest.json that joins both.
+import BlobStore
 import Digests
 package import Images
 import Layers

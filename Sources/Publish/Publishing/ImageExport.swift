@@ -70,7 +70,7 @@ package struct ImageExport: Sendable {
 
     /// The blob of a step's layer, which the store has afterwards.
     package func storedBlob(of layer: LayerName) async throws -> Descriptor {
-        try await blobs.fetch(ImageLayer(layer)).blob
+        try await blobs.fetchVerified(ImageLayer(layer))
     }
 
     /// Pushes a step's layer alone.
@@ -102,8 +102,9 @@ package struct ImageExport: Sendable {
     /// For a file. Built layers are fetched and compressed, since the manifests name their blobs.
     package func documents(of content: ExportedContent, style: ImageStyle) async throws -> ImageDocuments {
         try await ImageDocuments(content, style: style) {
-            let blob = try await blobs.localDescriptor(of: $0)
-            return (blob, $0.blob == nil ? ImageLayer(diffID: $0.diffID, source: .stored(blob)) : $0)
+            if let blob = $0.blob { return (blob, $0) }
+            let blob = try await blobs.fetchVerified($0)
+            return (blob, ImageLayer(diffID: $0.diffID, source: .stored(blob)))
         }
     }
 

@@ -38,12 +38,17 @@ struct LayerBlobs: Sendable {
         }
     }
 
-    /// As `fetch`, for an output that can't begin again. A blob that only a new delivery can make again counts as lost.
-    func fetchVerified(_ layer: ImageLayer) async throws {
-        do { try await reading(layer, store.blobs.verifyIfOlder) } catch let error as StoreError
-            where error.isMissingBlob
-        {
-            throw LostLayer(inStore: layer.diffID)
+    /// As `fetch`, for a reader that can't begin again. A blob that only a new delivery can make again counts as lost.
+    @discardableResult
+    func fetchVerified(_ layer: ImageLayer) async throws -> Descriptor {
+        func attempt() async throws -> Descriptor {
+            let blob = try await fetch(layer).blob
+            try store.blobs.verifyOnce(blob.digest)
+            return blob
+        }
+        do { return try await attempt() } catch let error as StoreError where error.isMissingBlob {
+            if case .stored = layer.source { throw LostLayer(inStore: layer.diffID) }
+            return try await attempt()
         }
     }
 
@@ -75,8 +80,20 @@ struct LayerBlobs: Sendable {
         guard image.reference.repository.registry == RepositoryName.localStore else { return image.layers }
         let tars = Array(zip(image.manifest.layers, image.config.diffIDs))
         return try await mapBounded(tars, atOnce: ImageExport.layersAtOnce) { tar, diffID in
-            let blob = store.blobs.contains(diffID) ? tar : try await compress(diffID, as: fetcher.compression)
+            let blob = store.blobs.contains(diffID) ? tar : try await blob(ofLocal: diffID)
             return ImageLayer(diffID: diffID, source: .stored(blob))
+        }
+    }
+
+    private func blob(ofLocal diffID: BlobDigest) async throws -> Descriptor {
+        do {
+            let blob = try await compress(diffID, as: fetcher.compression)
+            guard (try? store.blobs.verifyOnce(blob.digest)) == nil else { return blob }
+            return try await compress(diffID, as: fetcher.compression)
+        } catch StoreError.notReproducible {
+            // The blob of a base is gone, and a local image does not say where it came from. A new build fetches it.
+            try LayerCheck(of: store.layers).setAside(diffID)
+            throw LostLayer(inStore: diffID)
         }
     }
 

@@ -58,7 +58,7 @@ package struct DeltaLayers {
         // The record may say that the layer is synced.
         try Directory(fresh).syncFileSystem()
         guard try Disk.placeDirectory(fresh, at: layers.files(of: diffID)) else { return }
-        LayerMark(in: layers.folder(of: diffID)).renew()
+        try LayerMark(in: layers.folder(of: diffID)).renew(in: layers.work)
     }
 
     private func writer(over base: BlobDigest) throws -> LayerWriter {

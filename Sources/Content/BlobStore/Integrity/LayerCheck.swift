@@ -50,6 +50,9 @@ package struct LayerCheck {
         if let fresh { try repair.replaceFiles(with: fresh) } else { try repair.setFilesAside() }
     }
 
+    /// The layer counts as absent afterwards.
+    package func setAside(_ diffID: BlobDigest) throws { try LayerRepair(of: diffID, in: layers).setFilesAside() }
+
     private func files(of diffID: BlobDigest) -> FilePath {
         DeltaLayer(diffID, in: layers)?.files ?? layers.files(of: diffID)
     }

@@ -1,11 +1,14 @@
-// The file beside a layer's record whose time says until when the layer's files are known to be right.
+// The file beside a layer's record that says until when the layer's files are known to be right.
+import Glibc
+import Linux
 import SystemPackage
 
 /// It is a file of its own, since releases up to 30c0890b reject a record with a line that they do not know. Layers of those
-/// releases have none (`LayerRepair`). It is empty unless the layer has a list of implied directories, which could otherwise
-/// be lost unnoticed.
+/// releases have none (`LayerRepair`). It holds `SECONDS NANOSECONDS` of the file system's clock, and `implied` if the layer has
+/// that list, which could otherwise be lost unnoticed. Those of releases up to 0.3.0 are empty, and their mtime counts.
 struct LayerMark {
     private static let name = "exact"
+    private static let bytesMax = 64
 
     private let folder: FilePath
     private var path: FilePath { folder.appending(Self.name) }
@@ -16,27 +19,40 @@ struct LayerMark {
     var exists: Bool { Disk.status(of: Self.name, in: folder) != nil }
 
     /// For a folder that has none, after its last file.
-    func write() throws { try Disk.write(hasImplied ? Array(LayerFolder.impliedName.utf8) : [], to: path) }
+    func write() throws { try write(to: path) }
 
     /// The same for files that nobody has compared with the layer: the next `LayerCheck` does.
-    func writeOutdated() throws {
-        try write()
-        try Disk.resetTime(of: path)
-    }
+    func writeOutdated() throws { try write(to: path, time: FileTime(seconds: 0)) }
 
-    /// After weft itself has changed ctimes.
-    func renew() { Disk.noteUse(path) }
+    private func write(to path: FilePath, time: FileTime? = nil) throws {
+        let file = try Disk.create(path)
+        defer { try? file.close() }
+        let made = try Disk.status(file, path).st_ctim
+        let time = time ?? FileTime(seconds: Int64(made.tv_sec), nanoseconds: Int64(made.tv_nsec))
+        let text = "\(time.seconds) \(time.nanoseconds)" + (hasImplied ? " " + LayerFolder.impliedName : "")
+        do { try file.writeAll(text.utf8) } catch { throw StoreError(error, "write", path) }
+    }
 
     /// Whether nothing has changed since the mark was written.
     func covers(_ files: FilePath) -> Bool {
-        (Disk.size(path) == 0 || hasImplied) && StoredTree.isUnchanged(files, since: path)
+        guard let bytes = try? Disk.read(path, atMost: Self.bytesMax) else { return false }
+        guard !bytes.isEmpty else { return StoredTree.isUnchanged(files, since: path) }
+        let words = String(decoding: bytes, as: UTF8.self).split(separator: " ")
+        guard words.count >= 2, let seconds = Int64(words[0]), let nanoseconds = Int64(words[1]) else { return false }
+        let limit = FileTime(seconds: seconds, nanoseconds: nanoseconds)
+        guard
+            words.count == 2
+                || StoredTree.status(folder.appending(LayerFolder.impliedName)).map({ $0.changed <= limit }) == true
+        else { return false }
+        return TreeChanges(of: files, after: limit).isEmpty
     }
 
     /// Renews the mark if `isRight` gives true, with the time at which that began: a change meanwhile stays visible.
-    func renew(in work: WorkArea, if isRight: () throws -> Bool) throws -> Bool {
+    @discardableResult
+    func renew(in work: WorkArea, if isRight: () throws -> Bool = { true }) throws -> Bool {
         let draft = work.temporaryPath("mark")
         defer { try? Disk.remove(draft) }
-        try Disk.write(hasImplied ? Array(LayerFolder.impliedName.utf8) : [], to: draft)
+        try write(to: draft)
         guard try isRight() else { return false }
         try Disk.rename(draft, to: path)
         return true

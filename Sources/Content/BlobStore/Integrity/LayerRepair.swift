@@ -94,6 +94,6 @@ struct LayerRepair {
         try Directory(fresh.files).syncFileSystem()
         try setFilesAside()
         try Disk.rename(fresh.files, to: files)
-        _ = try mark.renew(in: layers.work) { true }
+        try mark.renew(in: layers.work)
     }
 }

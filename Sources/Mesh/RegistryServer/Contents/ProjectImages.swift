@@ -111,7 +111,7 @@ struct ProjectImages: Sendable {
     }
 
     private func packed(_ layer: Descriptor, _ diffID: BlobDigest) throws -> Descriptor {
-        if (try? store.blobs.verifyIfOlder(layer.digest)) != nil, let size = store.blobs.size(layer.digest) {
+        if (try? store.blobs.verifyOnce(layer.digest)) != nil, let size = store.blobs.size(layer.digest) {
             return Descriptor(mediaType: layer.mediaType, digest: layer.digest, size: size)
         }
         let blob = try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }
