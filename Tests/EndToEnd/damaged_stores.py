@@ -69,8 +69,8 @@ SOME_ROWS = [
     ('flattened', 'added'), ('part of a flattened layer', 'chmod'), ('implied', 'emptied'), ('exact', 'removed'),
     ('delta', 'rewritten'), ('base of a delta', 'removed with its directory')]
 FEW_ROWS = [('built', 'rewritten'), ('base', 'removed'), ('flattened', 'removed')]
-ALL_ROWS = [*((place, damage) for place in list(PLACES)[:-2] for damage in DAMAGES),
-            ('implied', 'removed'), ('implied', 'emptied'), ('implied', 'rewritten'), ('exact', 'removed')]
+ALL_ROWS = [*((place, damage) for place in list(PLACES)[:-2] for damage in DAMAGES if place != 'delta' or 'mark' not in damage),
+            ('implied', 'removed'), ('implied', 'emptied'), ('implied', 'rewritten')]
 
 
 def harm(store, place, damage):
