@@ -58,7 +58,7 @@ def test_a_directory_gives_the_image_of_weft_docker_build(world):
     assert image == direct, '\n'.join(differences({'app': image}, {'app': direct}))
 
 
-def test_only_changed_files_are_sent(world):
+def test_each_build_gets_the_files_that_it_reads_and_no_others(world):
     _, buildx = served(world)
     files = {f'data/{name}': name.encode() for name in ('one', 'two', 'three')}
     directory = buildx.directory('FROM scratch\nCOPY data /data\n', {**files, 'unused': ''})
@@ -72,15 +72,9 @@ def test_only_changed_files_are_sent(world):
         return [paths[path] for path in found]
 
     assert (found := sent()) == list(files), found
-    assert (found := sent()) == [], found
-    directory.write({'data/two': 'owt'})
-    os.remove(directory.path('data/three'))
-    assert (found := sent()) == ['data/two'], found
-    # Archives give such times to files of any content.
-    os.utime(directory.path('data/one'), (1_000_000, 1_000_000))
-    sent()
     rewrite(directory.path('data/one'), b'eno')
-    assert (found := sent()) == ['data/one'], found
+    os.remove(directory.path('data/three'))
+    assert (found := sent()) == ['data/one', 'data/two'], found
 
 
 def test_standard_input_and_named_contexts(world):

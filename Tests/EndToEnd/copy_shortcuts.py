@@ -4,6 +4,7 @@ import io
 import os
 import tarfile
 
+from docker_contexts import opened
 from images import files, push_shell
 from step_keys import ran, says
 from tiers import quick
@@ -67,16 +68,18 @@ def rebuilt_stage(world):
 def test_an_unchanged_directory_of_a_rebuilt_stage_is_not_read(world):
     build = rebuilt_stage(world)
     _, first = build('touch /app/one')
-    # A copy or a hash would miss this file.
-    [stored] = glob.glob(f'{world.store}/**/fs/app/out/dir/x', recursive=True)
-    os.rename(stored, world.path('x'))
-    assert build('touch /app/two') == ([], first)
-    os.rename(world.path('x'), stored)
+    stored = glob.glob(f'{world.store}/**/fs/app/out/dir/x', recursive=True)
+
+    def rebuild(step):
+        assert build(step) == ([], first)
+
+    # A copy or a hash would open this file.
+    assert not opened(stored, lambda: rebuild('touch /app/two'))
     digests = glob.glob(f'{world.store}/*/*/digest-*')
     assert digests
     for path in digests:
         os.truncate(path, 20)
-    assert build('touch /app/three') == ([], first)
+    assert opened(stored, lambda: rebuild('touch /app/three'))
 
 
 def test_a_refreshed_copy_replaces_the_result_of_all_sources_with_its_output(world):

@@ -10,7 +10,7 @@ from damage_world import CACHE, LAYER, NUMBERS, Jobs, Shop, WerfClient, serve, s
 from docker_world import SERIALS, Builder, contents, rewrite
 from image_contents import layer_entries
 from mesh_world import Mesh
-from remote_cache_world import both_kinds, ran
+from remote_cache_world import UNWRITABLE, both_kinds, ran
 from remote_inputs import Files
 from stapel_patches import Patched
 from stapel_remotes import BRANCHES, Repo
@@ -52,6 +52,7 @@ DAMAGES = {
     'chmod': lambda path: path.chmod(0o600),
     'removed with its directory': lambda path: shutil.rmtree(path.parent),
     'rewritten, mark removed': with_mark(lambda mark: mark.unlink(missing_ok=True)),
+    'rewritten, mark touched': with_mark(Path.touch),
 }
 PLACES = {
     'built': f'{LAYER}/fs/built/file',
@@ -65,12 +66,12 @@ PLACES = {
 }
 # Each place and each damage once.
 SOME_ROWS = [
-    ('built', 'removed'), ('base', 'rewritten'), ('base', 'rewritten, mark removed'),
+    ('built', 'removed'), ('built', 'rewritten, mark touched'), ('base', 'rewritten'), ('base', 'rewritten, mark removed'),
     ('flattened', 'added'), ('part of a flattened layer', 'chmod'), ('implied', 'emptied'), ('exact', 'removed'),
     ('delta', 'rewritten'), ('base of a delta', 'removed with its directory')]
 FEW_ROWS = [('built', 'rewritten'), ('base', 'removed'), ('flattened', 'removed')]
-ALL_ROWS = [*((place, damage) for place in list(PLACES)[:-2] for damage in DAMAGES if place != 'delta' or 'mark' not in damage),
-            ('implied', 'removed'), ('implied', 'emptied'), ('implied', 'rewritten')]
+ALL_ROWS = [*((place, damage) for place in list(PLACES)[:-2] for damage in DAMAGES),
+            ('implied', 'removed'), ('implied', 'emptied'), ('implied', 'rewritten'), ('exact', 'removed')]
 
 
 def harm(store, place, damage):
@@ -241,6 +242,39 @@ def test_an_output_of_a_damaged_layer(world):
         builder.build(shop.project, '-o', 'type=cacheonly')
         harm(world.store, 'built', 'rewritten')
         assert files_of_output(world, builder, shop.project, kind) == [NUMBERS] * 2, kind
+
+
+@slow
+def test_an_output_of_damaged_blobs(world):
+    builder = Builder(world)
+    shop = Shop(world, builder.registry, is_whole=True)
+    files_of_output(world, builder, shop.project, 'oci')
+    for damage in empty, Path.unlink, zero:
+        for kind in OUTPUTS:
+            for path in stored(world.store, 'blobs/sha256/*'):
+                damage(path)
+            assert files_of_output(world, builder, shop.project, kind) == [NUMBERS] * 2, (kind, damage.__name__)
+
+
+@slow
+def test_a_remote_cache_gets_no_damaged_blob(world):
+    builder = Builder(world)
+    shop = Shop(world, builder.registry, is_whole=True)
+    shop.build(builder)
+    for cache in both_kinds(world):
+        for path in stored(world.store, 'blobs/sha256/*'):
+            zero(path)
+        run = builder.build(shop.project, cache.write, '-o', 'type=cacheonly')
+        assert UNWRITABLE not in run.all, run
+        cache.check_format()
+        assert ran(shop.build(builder.with_empty_store(), cache.read)) == 'last'
+
+
+@slow
+def test_damaged_blobs_of_local_images(world):
+    """Their manifests and configs are blobs, and an export needs those of the base."""
+    client = WerfClient(world, has_repo=False)
+    check_blobs(Shop(world, client.registry, is_whole=True, staged=True), client, world.store)
 
 
 @slow

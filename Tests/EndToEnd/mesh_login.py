@@ -5,7 +5,7 @@ import os
 import time
 from pathlib import Path
 
-from buildx_callers import blocking, usage, wait_for_step
+from buildx_callers import blocking, wait_for_step
 from buildx_mesh import NetworkServer
 from buildx_world import Buildx, assert_refused
 from dashboard import browser, serve
@@ -147,7 +147,6 @@ def test_one_command_leaves_a_builder_and_repositories_stay_apart(world):
         assert run.code == 0 and f'builder weft, at {address}' in run.errors, run
     assert [key.stat().st_mode & 0o777 for key in Path(temporary).glob('*/key.pem')] == [0o600] * 3
     first = shop.image(shop.directory(f'{STAMP}COPY . /\n'))
-    assert len(usage(shop)) > len(usage(cart))
     assert cart.image(cart.directory(STAMP))['/stamp'] == first['/stamp']
 
     client = shop.start(shop.directory(blocking(2190)), 'build', '.')

@@ -44,6 +44,8 @@ struct LayerRepair {
         defer { lock.removeFile() }
         guard let record = uncheckedRecord else { return }
         try layers.pins.leaseLayers([diffID])
+        // Those releases made no delta layers, so this one has lost its mark.
+        guard Disk.isDirectory(files) else { return try mark.writeOutdated() }
         switch record.origin {
         case .built: try InheritedPermissions.removeACLs(below: Directory(files), checkpoint: checkpoint)
         case .base:
