@@ -8,10 +8,10 @@ import Testing
     /// The types that are above the limit, with their sizes. Do not add one or raise a size.
     static let oversized: [String: Int] = [
         "BlobExchange.PeerLayers": 497,
-        "BlobStore.LayerFolder": 414,
+        "BlobStore.LayerFolder": 391,
         "BuildDriver.BuildSession": 465,
         "DockerfileStages.DockerfileLowering": 865,
-        "Executor.NodeRunner": 541,
+        "Executor.NodeRunner": 540,
         "Git.Repository": 426,
         "Gossip.Swim": 621,
         "HTTP2.HTTP2Session": 349,
@@ -25,7 +25,7 @@ import Testing
         "Registry.RegistryClient": 1022,
         "RegistryServer.RegistryService": 569,
         "RemoteExecution.NodeHost": 479,
-        "Sandbox.Runtime": 394,
+        "Sandbox.Runtime": 392,
         "Scheduling.Scheduler": 1017,
         "Solver.BuildMachine": 1761,
         "StapelFrontend.ImageExpansion": 321,
