@@ -17,7 +17,7 @@ import subprocess
 from image_contents import Entry, ImageReader, differences
 from random_dockerfiles import push_bases
 from random_projects import RandomProject
-from tiers import long
+from tiers import very_long
 from world import Project, busybox
 
 STANDARD_SEEDS, LONG_SEEDS = 30, 200
@@ -234,6 +234,6 @@ def test_warm_builds_equal_cold_builds(world):
     check_seeds(world, seeds(STANDARD_SEEDS))
 
 
-@long
+@very_long
 def test_warm_builds_equal_cold_builds_for_more_seeds(world):
     check_seeds(world, seeds(LONG_SEEDS, skipped=STANDARD_SEEDS))
