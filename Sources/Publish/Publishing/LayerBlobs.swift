@@ -93,7 +93,9 @@ struct LayerBlobs: Sendable {
         } catch StoreError.notReproducible {
             // The blob of a base is gone, and a local image does not say where it came from. A new build fetches it.
             try LayerCheck(of: store.layers).setAside(diffID)
-            throw LostLayer(inStore: diffID)
+            throw PublishingError(
+                "the blob of the base layer \(diffID) is missing from \(store.root): run the command again, which "
+                    + "fetches it")
         }
     }
 

@@ -60,6 +60,8 @@ extension Scheduler {
     /// If the node can no longer take the stage, it is placed as usual.
     mutating func completeMove(of stage: StageIndex, in build: Int, to node: Int, _ effects: inout [Effect]) {
         guard builds[build].noteMove(of: stage, to: node), openNodes[SlotClass.run.index].contains(node) else { return }
+        // A native node may have joined since the recall.
+        guard builds[build].hasEmulationCost(stage) || mayRun(Int(stage.raw), of: build, on: node) else { return }
         let offer = offer(from: Int(stage.raw), of: build, to: node)
         guard nodes[node].fits(offer.memory), nodes[node].capacity.meets(offer.requirements) else { return }
         assign(offer, of: build, to: node, &effects)
@@ -67,6 +69,10 @@ extension Scheduler {
 }
 
 extension BuildState {
+    fileprivate func hasEmulationCost(_ stage: Scheduler.StageIndex) -> Bool {
+        graph.works[Int(stage.raw)].emulationCost != nil
+    }
+
     /// Gives whether the build may still assign the stage there.
     fileprivate mutating func noteMove(of stage: Scheduler.StageIndex, to node: Int) -> Bool {
         avoid(-1, for: stage, wasRecalled: true)

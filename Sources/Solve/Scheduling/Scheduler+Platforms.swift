@@ -69,9 +69,8 @@ extension Scheduler {
     /// The shard for such a node. Stages that follow an emulated one must not miss a native node with it.
     mutating func offer(from stage: Int, of build: Int, to node: Int) -> ShardOffer {
         let needs = builds[build].graph.works[stage].requirements
-        guard dependsOnPlatform(needs), hosts(for: needs).closed.contains(node) else {
-            return builds[build].graph.offer(from: stage, common: commonPlatforms)
-        }
+        let isClosed = dependsOnPlatform(needs) && hosts(for: needs).closed.contains(node)
+        guard isClosed else { return builds[build].graph.offer(from: stage, common: commonPlatforms) }
         return builds[build].graph.offer(Shard(StageIndex(Int32(stage))))
     }
 }
