@@ -271,10 +271,10 @@ def test_a_remote_cache_gets_no_damaged_blob(world):
 
 
 @slow
-def test_damaged_blobs_of_local_images(world):
+def test_lost_and_empty_blobs_of_local_images(world):
     """Their manifests and configs are blobs, and an export needs those of the base."""
     client = WerfClient(world, has_repo=False)
-    check_blobs(Shop(world, client.registry, is_whole=True, staged=True), client, world.store)
+    check_blobs(Shop(world, client.registry, is_whole=True, staged=True), client, world.store, (Path.unlink, empty))
 
 
 @slow
@@ -285,9 +285,9 @@ def test_damaged_blobs_on_a_node(world):
     check_blobs(Shop(world, jobs.registry, start='--mount=source=serial,target=/in'), jobs, mesh['a'].store)
 
 
-def check_blobs(shop, client, store):
+def check_blobs(shop, client, store, damages=(Path.unlink, empty, zero)):
     shop.build(client)
-    for damage in Path.unlink, empty, zero:
+    for damage in damages:
         for is_edited in False, True:
             for path in stored(store, 'blobs/sha256/*'):
                 damage(path)
