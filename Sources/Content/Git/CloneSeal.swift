@@ -40,16 +40,10 @@ struct CloneSeal {
 
     /// git leaves its lock files when it is killed, and then refuses to update what they lock.
     func removeLockFiles() throws {
-        var pending = [(name: try FileName(directory.string), parent: Kernel.workingDirectory)]
-        while let (name, parent) = pending.popLast() {
-            let folder = try Kernel.openDirectory(name, at: parent)
-            for name in try Kernel.names(in: folder) where name != "lfs" {
-                if try Kernel.status(name, at: folder)?.kind == .directory {
-                    pending.append((name, folder))
-                } else if name.text.hasSuffix(".lock") {
-                    try Kernel.remove(name, at: folder)
-                }
-            }
+        var scan = try TreeScan(of: directory.string) { !$0.name.elementsEqual("lfs".utf8) }
+        while let entry = try scan.next() {
+            guard entry.status.kind != .directory, entry.name.text.hasSuffix(".lock") else { continue }
+            try Kernel.remove(entry.name, at: entry.parent)
         }
     }
 

@@ -20,18 +20,10 @@ enum SetIDFiles {
     /// Relative paths.
     static func find(in root: String) throws -> [[UInt8]] {
         var found: [[UInt8]] = []
-        var pending = [(name: try FileName(root), parent: Kernel.workingDirectory, path: [UInt8]())]
-        while let (name, parent, path) = pending.popLast() {
-            let directory = try Kernel.openDirectory(name, at: parent)
-            for entry in try Kernel.entries(in: directory) where entry.kind != .symbolicLink {
-                let name = try FileName(bytes: entry.name)
-                guard let status = try Kernel.status(name, at: directory) else { continue }
-                if status.kind == .directory {
-                    pending.append((name, directory, path + entry.name + "/".utf8))
-                } else if status.kind == .regular, droppableBits(of: status.permissions) != 0 {
-                    found.append(path + entry.name)
-                }
-            }
+        var scan = try TreeScan(of: root) { $0.kind != .symbolicLink }
+        while let entry = try scan.next() {
+            guard entry.status.kind == .regular, droppableBits(of: entry.status.permissions) != 0 else { continue }
+            found.append(entry.path)
         }
         return found
     }

@@ -20,15 +20,15 @@ package struct TreeChanges {
     }
 
     /// False also when the tree can't be read.
-    package var isEmpty: Bool { (try? allSatisfy { _, _, _ in false }) == true }
+    package var isEmpty: Bool { (try? allSatisfy { _ in false }) == true }
 
     /// Puts the changed entries on the disk.
     package func sync() throws(SystemError) {
         var changed: [Handle] = []
-        let isFew = try allSatisfy { name, parent, kind throws(SystemError) in
+        let isFew = try allSatisfy { entry throws(SystemError) in
             // A link or a device has no contents, and is synced with its directory.
-            guard kind == .regular || kind == .directory else { return true }
-            changed.append(try Kernel.open(name, at: parent, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK))
+            guard entry.status.kind == .regular || entry.status.kind == .directory else { return true }
+            changed.append(try Kernel.open(entry.name, at: entry.parent, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK))
             return changed.count <= Self.singleSyncsMax
         }
         guard isFew else { return try changed[0].syncFileSystem() }
@@ -37,26 +37,11 @@ package struct TreeChanges {
     }
 
     /// Calls `accept` with each changed entry, until it gives false.
-    private func allSatisfy(
-        _ accept: (FileName, _ parent: Handle, FileStatus.Kind) throws(SystemError) -> Bool
-    ) throws(SystemError) -> Bool {
-        let reader = DirectoryReader()
-        var pending = [(name: try FileName(root.string), parent: Kernel.workingDirectory)]
-        while let (name, parent) = pending.popLast() {
-            guard let status = try Kernel.status(name, at: parent) else {
-                throw SystemError(call: "stat", path: name.text, code: ENOENT)
-            }
-            let isDirectory = status.kind == .directory
-            if status.changed > limit, isDirectory || !skipsFiles, try !accept(name, parent, status.kind) {
-                return false
-            }
-            guard isDirectory else { continue }
-            let directory = try Kernel.open(name, at: parent, flags: O_RDONLY | O_DIRECTORY | O_NOFOLLOW)
-            while let entries = try reader.next(in: directory) {
-                for entry in entries where !skipsFiles || entry.kind == .directory || entry.kind == nil {
-                    pending.append((try FileName(bytes: entry.name), directory))
-                }
-            }
+    private func allSatisfy(_ accept: (TreeScan.Entry) throws(SystemError) -> Bool) throws(SystemError) -> Bool {
+        var scan = try TreeScan(of: root.string) { !skipsFiles || $0.kind == .directory || $0.kind == nil }
+        while let entry = try scan.next() {
+            guard entry.status.changed > limit, entry.status.kind == .directory || !skipsFiles else { continue }
+            if try !accept(entry) { return false }
         }
         return true
     }

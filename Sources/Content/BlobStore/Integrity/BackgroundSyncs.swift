@@ -5,46 +5,43 @@ import Synchronization
 
 final class BackgroundSyncs: Sendable {
     private let signal = Signal()
-    /// Changed only while `signal` is locked.
+    /// The counter changes only while `signal` is locked.
+    private let running = Atomic(0)
     private let syncing = Mutex<Set<BlobDigest>>([])
-    private let others = Atomic(0)
 
-    /// Calls `sync` on a new thread with those of the layers that no other thread is syncing; here when there is no thread.
+    /// Calls `sync` on a new thread. If none can be started, it gives false and calls nothing: the caller may hold a lock
+    /// that `sync` needs.
+    @discardableResult
+    func start(_ sync: @escaping @Sendable () -> Void) -> Bool {
+        count(1)
+        let hasStarted = WorkerThread.detach { [self] in
+            sync()
+            count(-1)
+        }
+        if !hasStarted { count(-1) }
+        return hasStarted
+    }
+
+    /// Calls `sync` with those of the layers that no other thread is syncing: on a new thread, or else on this one.
     func start(_ diffIDs: [BlobDigest], _ sync: @escaping @Sendable ([BlobDigest]) -> Void) {
-        signal.lock()
         let new = syncing.withLock { syncing in diffIDs.filter { syncing.insert($0).inserted } }
-        signal.unlock()
         guard !new.isEmpty else { return }
         let run: @Sendable () -> Void = { [self] in
             sync(new)
-            signal.lock()
             syncing.withLock { $0.subtract(new) }
-            signal.unlockAndWake()
         }
-        if !WorkerThread.detach(run) { run() }
-    }
-
-    /// The same for a sync that no other thread does. Without a thread it is left undone, since the caller may hold a lock
-    /// that it needs.
-    func start(_ sync: @escaping @Sendable () -> Void) {
-        signal.lock()
-        others.add(1, ordering: .relaxed)
-        signal.unlock()
-        let end: @Sendable () -> Void = { [self] in
-            signal.lock()
-            others.subtract(1, ordering: .relaxed)
-            signal.unlockAndWake()
-        }
-        let hasStarted = WorkerThread.detach {
-            sync()
-            end()
-        }
-        if !hasStarted { end() }
+        if !start(run) { run() }
     }
 
     func wait() {
         signal.lock()
-        while !syncing.withLock({ $0.isEmpty }) || others.load(ordering: .relaxed) > 0 { signal.wait() }
+        while running.load(ordering: .relaxed) > 0 { signal.wait() }
         signal.unlock()
+    }
+
+    private func count(_ change: Int) {
+        signal.lock()
+        running.add(change, ordering: .relaxed)
+        signal.unlockAndWake()
     }
 }

@@ -23,26 +23,36 @@ package struct LayerCheck {
 
     /// The same for one layer, however recent its last check is.
     func runNow(on diffID: BlobDigest, isBuilt: Bool = false) throws {
-        if let delta = DeltaLayer(diffID, in: layers) { try run(on: [delta.base], areBuilt: true) }
-        guard layers.hasFiles(diffID) else {
+        let delta = DeltaLayer(diffID, in: layers)
+        if let delta { try run(on: [delta.base], areBuilt: true) }
+        guard Disk.isDirectory(delta?.baseFiles ?? layers.files(of: diffID)) else {
             // Another process may have set them aside.
             layers.seen[diffID] = nil
             return
         }
-        let (repair, mark) = (LayerRepair(of: diffID, in: layers), LayerMark(in: layers.folder(of: diffID)))
-        try repair.run(checkpoint)
+        try LayerRepair(of: diffID, in: layers).run(checkpoint)
+        let mark = LayerMark(in: layers.folder(of: diffID))
         // A base layer of an early release whose blob is gone can't be compared with anything.
-        guard isBuilt || mark.exists, !layers.checks.run(diffID, { mark.covers(files(of: diffID)) }) else { return }
+        guard isBuilt || mark.exists else { return }
+        if layers.checks.run(diffID, { mark.covers(delta?.files ?? layers.files(of: diffID)) }) { return }
+        try compareContents(of: diffID, renewing: mark)
+    }
+
+    private func compareContents(of diffID: BlobDigest, renewing mark: LayerMark) throws {
         let lock = try layers.lock(diffID, checkpoint)
         defer { lock.removeFile() }
-        guard let record = layers.record(of: diffID), !mark.covers(files(of: diffID)) else { return }
+        // The last holder of the lock may have repaired the layer, or made it whole.
+        let delta = DeltaLayer(diffID, in: layers)
+        let files = delta?.files ?? layers.files(of: diffID)
+        guard let record = layers.record(of: diffID), !mark.covers(files) else { return }
         try layers.pins.leaseLayers([diffID])
+        let repair = LayerRepair(of: diffID, in: layers)
         var fresh: LayerRepair.Unpacked?
         let isRight = try mark.renew(in: layers.work) {
             if record.origin == .built, try givesDiffID(diffID, record) { return true }
-            fresh = DeltaLayer(diffID, in: layers) == nil ? try repair.unpack(record, checkpoint) : nil
+            fresh = delta == nil ? try repair.unpack(record, checkpoint) : nil
             guard let fresh else { return try record.origin == .base && givesDiffID(diffID, record) }
-            return try fresh.implied == layers.implied(diffID) && haveSameFiles(fresh.files, files(of: diffID))
+            return try fresh.implied == layers.implied(diffID) && haveSameFiles(fresh.files, files)
         }
         guard !isRight else { return }
         let cure = fresh == nil ? "will be fetched or built again" : "is unpacked again"
@@ -53,13 +63,11 @@ package struct LayerCheck {
     /// The layer counts as absent afterwards.
     package func setAside(_ diffID: BlobDigest) throws { try LayerRepair(of: diffID, in: layers).setFilesAside() }
 
-    private func files(of diffID: BlobDigest) -> FilePath {
-        DeltaLayer(diffID, in: layers)?.files ?? layers.files(of: diffID)
-    }
-
-    private func givesDiffID(_ diffID: BlobDigest, _ record: LayerRecord) throws -> Bool {
-        let base = DeltaLayer(diffID, in: layers)?.baseFiles
-        return try digest(of: files(of: diffID), times: record.times, over: base) == diffID
+    /// Packs the layer's files, and compares the hash of that tar.
+    func givesDiffID(_ diffID: BlobDigest, _ record: LayerRecord) throws -> Bool {
+        let delta = DeltaLayer(diffID, in: layers)
+        let files = delta?.files ?? layers.files(of: diffID)
+        return try digest(of: files, times: record.times, over: delta?.baseFiles) == diffID
     }
 
     /// Without times: implied directories have that of the unpacking.

@@ -1,4 +1,4 @@
-// Layers after a crash of the host: what is not known to be on the disk is looked at once before it is believed.
+// Layers after a crash of the host: one that was not synced is hashed before its first use.
 package import Digests
 import Layers
 import SystemPackage
@@ -9,8 +9,8 @@ extension LayerRecord {
 }
 
 extension LayerFolder {
-    /// Puts the layers' files on the disk, all with one call. A layer that was unpacked needs it: a stranger's tar
-    /// can't be made again of its files, so nobody could tell after a crash whether they are whole.
+    /// Puts the layers' files on the disk, all with one call. A layer that was unpacked needs it: another program's tar
+    /// can't be made again from its files, so they can't be verified after a crash.
     package func sync(_ diffIDs: [BlobDigest]) throws {
         let unsynced = diffIDs.filter { record(of: $0)?.unsyncedIn == Boot.current }
         guard !unsynced.isEmpty else { return }
@@ -30,7 +30,7 @@ extension LayerFolder {
     func survived(_ diffID: BlobDigest, _ known: LayerRecord) -> Bool {
         let folder = identity(of: diffID)
         do {
-            guard try summary(of: diffID, known).diffID == diffID else {
+            guard try LayerCheck(of: self, checkpoint: {}).givesDiffID(diffID, known) else {
                 log(
                     "the layer \(diffID) may have been corrupted by the last shutdown of this host: it will be "
                         + "fetched or built again")
@@ -48,11 +48,5 @@ extension LayerFolder {
         // A `StoreWatch` sees no change inside the layer's folder.
         Disk.noteUse(path.appending(diffID.hex))
         return true
-    }
-
-    private func summary(of diffID: BlobDigest, _ known: LayerRecord) throws -> LayerSummary {
-        let delta = DeltaLayer(diffID, in: self)
-        return try LayerWriter(times: known.times, over: delta?.baseFiles).summarize(
-            delta?.files ?? folder(of: diffID).appending(Self.filesName))
     }
 }
