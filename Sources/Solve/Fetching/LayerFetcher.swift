@@ -28,9 +28,12 @@ package struct LayerFetcher: Sendable {
     package var compression: CompressionSetting?
     package var remoteCaches: [any CachedLayers] = []
     private let copies = RegistryCopies()
-    private let syncsInBackground: Bool
+    private var unpacker: ImageUnpacker
     /// Builds of one process share it, so that a layer is fetched and unpacked once.
-    package var gate = KeyedFlights<BlobDigest>()
+    package var gate: KeyedFlights<BlobDigest> {
+        get { unpacker.gate }
+        set { unpacker.gate = newValue }
+    }
     package let broken = BrokenStages()
 
     /// - Parameter published: nil without a repo, as on a node and in a build by Docker's rules.
@@ -41,9 +44,9 @@ package struct LayerFetcher: Sendable {
         elsewhere: (any LayersElsewhere)? = nil, caches: CacheRepos? = nil, uploads: (any LayerUploads)? = nil,
         syncsInBackground: Bool = false
     ) {
-        self.syncsInBackground = syncsInBackground
         self.store = store
         blobs = BlobDownloader(store: store, registry: registry, caches: caches)
+        unpacker = ImageUnpacker(store: store, blobs: blobs, elsewhere: elsewhere, syncsInBackground: syncsInBackground)
         self.published = published
         self.elsewhere = elsewhere
         self.caches = caches
@@ -90,7 +93,7 @@ package struct LayerFetcher: Sendable {
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> BaseSource? {
         do {
-            let fetched = try await unpack(image, only: wanted, report: report)
+            let fetched = try await unpacker.unpack(image, only: wanted, report: report)
             guard !fetched.isEmpty else { return nil }
             guard let stage = stage(at: root) else { return .registry }
             caches?.note(stage)
@@ -111,7 +114,7 @@ package struct LayerFetcher: Sendable {
         guard !missing.isEmpty else { return }
         // The lowest, not the first to fail: rebuilding it rebuilds all above it.
         let lowestLost = Atomic(missing.count)
-        _ = try await mapBounded(Array(missing.enumerated()), atOnce: Self.layersAtOnce) { index, layer in
+        _ = try await mapBounded(Array(missing.enumerated()), atOnce: ImageUnpacker.layersAtOnce) { index, layer in
             guard index < lowestLost.load(ordering: .relaxed) else { return }
             let isHere = try await gate.run(layer.diffID) {
                 if store.layers.contains(layer.diffID) { return true }
@@ -152,7 +155,7 @@ package struct LayerFetcher: Sendable {
         // Another builder's stage that was adopted may have other layers.
         guard let place = image.config.diffIDs.firstIndex(of: layer) else { return false }
         do {
-            _ = try await unpack(image.manifest.layers[place], layer, of: image.reference, report: report)
+            _ = try await unpacker.unpack(image.manifest.layers[place], layer, of: image.reference, report: report)
             return true
         } catch {
             note(error, in: StageContent(root: .published(stage)))
@@ -167,7 +170,8 @@ package struct LayerFetcher: Sendable {
     ) async throws -> Bool {
         for push in PushHistory(store).pushes(of: layer) {
             do {
-                _ = try await unpack(push.blob, layer, of: ImageReference(push.repository.description), report: report)
+                _ = try await unpacker.unpack(
+                    push.blob, layer, of: ImageReference(push.repository.description), report: report)
                 return true
             } catch  where !BlobDownloader.isDiskFull(error) {
                 try Task.checkCancellation()
@@ -238,56 +242,6 @@ package struct LayerFetcher: Sendable {
         case .published(let stage): stage
         }
     }
-
-    /// Layers of one image that are fetched and unpacked at once: each holds a connection and a few descriptors.
-    private static let layersAtOnce = 4
-
-    /// Returns the blobs that were fetched for it.
-    private func unpack(
-        _ image: BaseImage, only wanted: Set<BlobDigest>?, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> [BlobDigest] {
-        let diffIDs = wanted.map { Array($0) } ?? image.config.diffIDs
-        try store.pins.leaseLayers(diffIDs)
-        let missing = zip(image.manifest.layers, image.config.diffIDs).filter {
-            wanted?.contains($0.1) != false && !store.layers.contains($0.1, as: $0.0.digest)
-        }
-        guard !missing.isEmpty else { return [] }
-        do {
-            let fetched = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer, diffID in
-                try await unpack(layer, diffID, of: image.reference, report: report) ? [layer.digest] : []
-            }
-            // All of them: an earlier try may have brought some and ended.
-            if syncsInBackground { store.layers.syncInBackground(diffIDs) } else { try store.layers.sync(diffIDs) }
-            return Array(fetched.joined())
-        } catch  where BlobDownloader.isDiskFull(error) {
-            // The layer that met the disk's end need not be the one that filled it: the others were only stopped.
-            for (layer, _) in missing { try? store.blobs.partial(layer.digest)?.discard() }
-            throw error
-        }
-    }
-
-    private func unpack(
-        _ layer: Descriptor, _ diffID: BlobDigest, of image: ImageReference,
-        report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool {
-        try await gate.run(diffID) {
-            guard !store.layers.contains(diffID, as: layer.digest) else { return false }
-            if image.repository.registry == RepositoryName.localStore {
-                let name = LayerName(diffID: diffID, byteCount: layer.size)
-                guard try await elsewhere?.bring(name, report: report) == true else { throw LostLayer(diffID) }
-                return true
-            }
-            try store.pins.leaseBlobs([layer.digest])
-            await store.evictor?.makeSpace(forUnpacking: layer.size)
-            if store.blobs.size(layer.digest) != layer.size, let elsewhere {
-                _ = try await elsewhere.bring(blob: layer, of: diffID, report: report)
-            }
-            return try await blobs.fetch(layer, of: image, report: report) {
-                try store.layers.add(layer.digest, expecting: diffID) { try Task.checkCancellation() }
-            }
-        }
-    }
-
 }
 
 /// What one build has learned about copies of its layers in registries.
