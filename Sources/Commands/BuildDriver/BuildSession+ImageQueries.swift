@@ -46,8 +46,9 @@ extension BuildSession {
         { [report = environment.report, store = environment.store] check, image in
             if let answer = try await remote(image, check) { return answer }
             guard mode == .build || image.config.diffIDs.allSatisfy({ store.layers.contains($0) }) else { return nil }
-            let layers = try await fetcher.layers(of: StageContent(root: .base(image)), report: report)
-            return try await runner.firstConflict(of: check, in: layers.diffIDs)
+            return try await fetcher.withLayers(of: image, report: report) {
+                try await runner.firstConflict(of: check, in: $0)
+            }
         }
     }
 }

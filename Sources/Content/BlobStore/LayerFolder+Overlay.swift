@@ -5,8 +5,7 @@ package import SystemPackage
 
 extension LayerFolder {
     /// Top first. `diffIDs` are bottom first.
-    package func overlayLowerPaths(_ diffIDs: [BlobDigest], checkpoint: @escaping Checkpoint = {}) throws -> [FilePath]
-    {
+    func overlayLowerPaths(_ diffIDs: [BlobDigest], checkpoint: @escaping Checkpoint = {}) throws -> [FilePath] {
         try LayerCheck(of: self, checkpoint: checkpoint).run(on: diffIDs)
         return try LayerStack(diffIDs, in: self).lowerPaths(checkpoint)
     }

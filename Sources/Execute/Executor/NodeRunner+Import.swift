@@ -61,18 +61,18 @@ extension NodeRunner {
         }
     }
 
-    /// Mounts the layers read-only while `body` runs.
+    /// Mounts the layers read-only while `body` runs. Throws `absentLayer` if one is damaged meanwhile.
     func withImage<Result>(
         _ layers: [BlobDigest], _ body: (RootDirectory) async throws -> Result
     ) async throws -> Result {
-        let hold = try store.layers.hold(layers)
-        defer { withExtendedLifetime(hold) {} }
-        let lower = try store.layers.overlayLowerPaths(layers) { try Task.checkCancellation() }.map(\.string)
+        let mounted = try MountedLayers(layers, of: store.layers)
         let point = try mountPoints.take(in: store)
         defer { mountPoints.giveBack(point) }
-        guard !lower.isEmpty else { return try await body(RootDirectory(path: point.string)) }
-        return try await withOverlay(Overlay(lower: lower), at: point.string) {
-            try await body(RootDirectory(path: $0))
+        guard !mounted.paths.isEmpty else { return try await body(RootDirectory(path: point.string)) }
+        return try await MountedLayers.confirming([mounted]) {
+            try await withOverlay(Overlay(lower: mounted.paths.map(\.string)), at: point.string) {
+                try await body(RootDirectory(path: $0))
+            }
         }
     }
 }

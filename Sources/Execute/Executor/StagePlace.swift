@@ -90,18 +90,7 @@ final class StagePlace: Sendable {
 
     /// Throws `absentLayer` in place of what `body` gives or throws, if one of those layers was damaged while it ran.
     func confirmingLayers<Value>(_ body: () async throws -> Value) async throws -> Value {
-        func confirm() throws { for mounted in layers.withLock({ $0 }) { try mounted.confirm() } }
-        let value: Value
-        do { value = try await body() } catch {
-            if !Task.isCancelled, case .failure(let damage as StoreError) = Result(catching: confirm),
-                case .absentLayer = damage
-            {
-                throw damage
-            }
-            throw error
-        }
-        try confirm()
-        return value
+        try await MountedLayers.confirming(layers.withLock { $0 }, after: body)
     }
 
     func hold(_ pins: any Sendable) { holds.withLock { $0.append(pins) } }

@@ -60,8 +60,9 @@ package struct ImportHashing: Sendable {
     private func hash(_ selection: ImportSelection, in image: BaseImage) async throws -> ImportChecksum {
         if let checksum = try await remote(image, selection) { return checksum }
         return try await localSlots.run(.any) {
-            let layers = try await fetcher.layers(of: StageContent(root: .base(image)), report: report)
-            let (md5, exact) = try await local(layers.diffIDs, selection)
+            let (md5, exact) = try await fetcher.withLayers(of: image, report: report) {
+                try await local($0, selection)
+            }
             return ImportChecksum(werf: md5, exact: exact)
         }
     }

@@ -80,6 +80,19 @@ package struct LayerFetcher: Sendable {
         return SuppliedLayers(diffIDs: diffIDs, pulledFrom: source)
     }
 
+    /// Calls `read` with the layers of `image`, lowest first, and once more if it finds one of them damaged.
+    package func withLayers<Value>(
+        of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void,
+        _ read: ([BlobDigest]) async throws -> Value
+    ) async throws -> Value {
+        let content = StageContent(root: .base(image))
+        do {
+            return try await read(layers(of: content, report: report).diffIDs)
+        } catch StoreError.absentLayer {
+            return try await read(layers(of: content, report: report).diffIDs)
+        }
+    }
+
     /// Makes sure that these layers of an image are here; its others are not fetched.
     package func bring(
         _ diffIDs: Set<BlobDigest>, of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void

@@ -168,10 +168,10 @@ struct RunCommand: AsyncParsableCommand {
         runtime.warn = { if setup.hasLimits { Failure.note("Warning: " + $0) } }
         let place = try RunPlace(in: environment.store)
         defer { place.remove() }
-        let hold = try environment.store.layers.hold(layers)
-        defer { withExtendedLifetime(hold) {} }
+        let mounted = try MountedLayers(layers, of: environment.store.layers)
+        defer { withExtendedLifetime(mounted) {} }
         let overlay = Overlay(
-            lower: try environment.store.layers.overlayLowerPaths(layers).map(\.string),
+            lower: mounted.paths.map(\.string),
             writable: Overlay.Writable(upper: place.upper.string, work: place.work.string))
         return try await withOverlay(overlay, at: place.merged.string) { [runtime] merged in
             var request = RunRequest(

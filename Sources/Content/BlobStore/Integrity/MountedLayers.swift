@@ -25,8 +25,27 @@ package struct MountedLayers: Sendable {
         paths.map { Disk.status($0).map { UInt64($0.st_ino) } }
     }
 
+    /// Throws `absentLayer` in place of what `body` gives or throws, if a layer was damaged while it ran.
+    ///
+    /// - Parameter mounts: is evaluated afterwards, since `body` may add some.
+    package static func confirming<Value>(
+        _ mounts: @autoclosure () -> [MountedLayers], after body: () async throws -> Value
+    ) async throws -> Value {
+        let value: Value
+        do { value = try await body() } catch let failure {
+            do {
+                for mount in mounts() where !Task.isCancelled { try mount.confirm() }
+            } catch {
+                if case StoreError.absentLayer = error { throw error }
+            }
+            throw failure
+        }
+        for mount in mounts() { try mount.confirm() }
+        return value
+    }
+
     /// Throws `absentLayer` if what was made on these layers must not be kept.
-    package func confirm() throws {
+    func confirm() throws {
         guard let top = diffIDs.last else { return }
         if !layers.checks.due(among: diffIDs).isEmpty {
             _ = try layers.overlayLowerPaths(diffIDs) { try Task.checkCancellation() }
