@@ -6,6 +6,8 @@ package import SystemPackage
 
 // Safety: buffers live for one call.
 
+/// Blobs are not synced, so a crash of the host can leave one with its size and without its bytes. `contains` and `size` cost
+/// one system call and do not see that. A caller whose bytes no receiver checks, or that can't retry, asks for `verifiedSize`.
 package struct BlobFolder: Sendable {
     let path: FilePath
     let partials: FilePath
@@ -55,7 +57,12 @@ package struct BlobFolder: Sendable {
     package func open(_ digest: BlobDigest) throws -> FileDescriptor {
         do {
             let file = try FileDescriptor.open(path(of: digest), .readOnly, options: [.closeOnExec, .noFollow])
-            if let status = try? Disk.status(file, path(of: digest)) { Disk.noteUse(file, status, UseInterval.usual) }
+            if let status = try? Disk.status(file, path(of: digest)), Disk.noteUse(file, status, UseInterval.usual),
+                verified.contains(digest, status)
+            {
+                // Setting the time of use has changed the ctime.
+                verified.insert(digest, try? Disk.status(file, path(of: digest)))
+            }
             return file
         } catch Errno.noSuchFileOrDirectory {
             throw StoreError.absentBlob(digest)
@@ -66,8 +73,9 @@ package struct BlobFolder: Sendable {
     package func openVerified(_ digest: BlobDigest) throws -> FileDescriptor {
         let file = try open(digest)
         do {
-            let inode = try Disk.status(file, path(of: digest)).st_ino
-            try require(digest, is: BlobDigest(finishing: Self.hash(file, path(of: digest))), in: inode)
+            let status = try Disk.status(file, path(of: digest))
+            try require(digest, is: BlobDigest(finishing: Self.hash(file, path(of: digest))), in: status.st_ino)
+            verified.insert(digest, status)
             return file
         } catch {
             try? file.close()
@@ -78,12 +86,22 @@ package struct BlobFolder: Sendable {
     /// Hashes the blob on the disk; a damaged one is removed and reported as `corrupt`.
     package func verify(_ digest: BlobDigest) throws { try openVerified(digest).close() }
 
-    /// The same, unless this process has written or verified the blob. Blobs are not synced, so a crash of the host may have
-    /// left one with its size and without its bytes.
+    /// The same, unless this process has written or verified the blob, and it has not changed since.
     package func verifyOnce(_ digest: BlobDigest) throws {
-        guard !verified.contains(digest) || !contains(digest) else { return }
+        if let status = Disk.status(of: digest.hex, in: path), verified.contains(digest, status) { return }
         try verify(digest)
-        verified.insert(digest)
+    }
+
+    /// Gives the size after `verifyOnce`; nil when the blob is absent, or was damaged and is removed now.
+    package func verifiedSize(_ digest: BlobDigest) throws -> Int64? {
+        do { try verifyOnce(digest) } catch let error as StoreError where error.isMissingBlob { return nil }
+        return size(digest)
+    }
+
+    /// Moves a file whose bytes the caller has verified into the store.
+    func place(_ file: FilePath, as digest: BlobDigest) throws {
+        try Disk.rename(file, to: path(of: digest))
+        verified.insert(digest, Disk.status(of: digest.hex, in: path))
     }
 
     /// `inode`: of the file that was read. Somebody may have put a good one in its place meanwhile.

@@ -64,8 +64,7 @@ package final class BlobWriter {
 
     /// For bytes that were hashed elsewhere.
     func finish(as digest: BlobDigest) throws {
-        try Disk.rename(path, to: folder.path(of: digest))
+        try folder.place(path, as: digest)
         isPlaced = true
-        folder.verified.insert(digest)
     }
 }

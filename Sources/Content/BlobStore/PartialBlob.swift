@@ -114,8 +114,7 @@ package final class PartialBlob {
         }
         let actual = hasher.finish()
         if actual == digest {
-            try Disk.rename(path, to: folder.path(of: digest))
-            folder.verified.insert(digest)
+            try folder.place(path, as: digest)
         } else {
             try Disk.remove(path)
         }

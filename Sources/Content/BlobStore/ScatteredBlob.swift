@@ -101,7 +101,7 @@ package final class ScatteredBlob: Sendable {
             return BlobDigest(finishing: &hashed.hasher)
         }
         if actual == digest {
-            try Disk.rename(path, to: folder.path(of: digest))
+            try folder.place(path, as: digest)
         } else {
             try Disk.remove(path)
         }

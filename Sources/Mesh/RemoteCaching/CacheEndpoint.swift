@@ -94,11 +94,7 @@ package final class CacheEndpoint: Sendable {
         let (store, digest, size) = (host.store, blob.descriptor.digest, blob.descriptor.size)
         try store.pins.leaseBlobs([digest])
         try await downloads.run(digest) {
-            if store.blobs.size(digest) == size,
-                (try? await host.threads.run { try store.blobs.verifyOnce(digest) }) != nil
-            {
-                return
-            }
+            if (try? await host.threads.run { try store.blobs.verifiedSize(digest) }) == size { return }
             guard size <= BlobDownloader.blobBytesMax else {
                 throw CacheError("a blob has more than \(BlobDownloader.blobBytesMax) bytes")
             }

@@ -38,8 +38,7 @@ extension CacheRepos {
         guard try await !hasTag(id, repository) else { return }
         var isWhole = true
         for blob in image.manifest.layers + [image.manifest.config] {
-            var isHere = store.blobs.size(blob.digest) == blob.size
-            isHere = isHere && (try? store.blobs.verifyOnce(blob.digest)) != nil
+            var isHere = try store.blobs.verifiedSize(blob.digest) == blob.size
             if !isHere, isMade(blob.digest) {
                 if try await client.blobExists(blob.digest, of: repository) { continue }
                 // That the repo does not give it is no fault of the cache.

@@ -41,13 +41,18 @@ struct LayerBlobs: Sendable {
     /// As `fetch`, for a reader that can't begin again. A blob that only a new delivery can make again counts as lost.
     @discardableResult
     func fetchVerified(_ layer: ImageLayer) async throws -> Descriptor {
-        func attempt() async throws -> Descriptor {
-            let blob = try await fetch(layer).blob
-            try store.blobs.verifyOnce(blob.digest)
-            return blob
-        }
+        do {
+            return try await retryingAfterDamage {
+                let blob = try await fetch(layer).blob
+                try store.blobs.verifyOnce(blob.digest)
+                return blob
+            }
+        } catch let error as StoreError where error.isMissingBlob { throw LostLayer(inStore: layer.diffID) }
+    }
+
+    /// The store removes a blob that an attempt finds damaged, so the second attempt fetches or makes it again.
+    func retryingAfterDamage<Value>(_ attempt: () async throws -> Value) async throws -> Value {
         do { return try await attempt() } catch let error as StoreError where error.isMissingBlob {
-            if case .stored = layer.source { throw LostLayer(inStore: layer.diffID) }
             return try await attempt()
         }
     }
@@ -80,16 +85,14 @@ struct LayerBlobs: Sendable {
         guard image.reference.repository.registry == RepositoryName.localStore else { return image.layers }
         let tars = Array(zip(image.manifest.layers, image.config.diffIDs))
         return try await mapBounded(tars, atOnce: ImageExport.layersAtOnce) { tar, diffID in
-            let blob = store.blobs.contains(diffID) ? tar : try await blob(ofLocal: diffID)
+            let blob = try store.blobs.verifiedSize(diffID) != nil ? tar : try await blob(ofLocal: diffID)
             return ImageLayer(diffID: diffID, source: .stored(blob))
         }
     }
 
     private func blob(ofLocal diffID: BlobDigest) async throws -> Descriptor {
         do {
-            let blob = try await compress(diffID, as: fetcher.compression)
-            guard (try? store.blobs.verifyOnce(blob.digest)) == nil else { return blob }
-            return try await compress(diffID, as: fetcher.compression)
+            return try await compress(diffID, as: fetcher.compression, verifies: true)
         } catch StoreError.notReproducible {
             // The blob of a base is gone, and a local image does not say where it came from. A new build fetches it.
             try LayerCheck(of: store.layers).setAside(diffID)
@@ -141,11 +144,9 @@ struct LayerBlobs: Sendable {
     func reading<Value>(_ layer: ImageLayer, fetched: Descriptor? = nil, _ read: (BlobDigest) async throws -> Value)
         async throws -> Value
     {
-        do {
-            if let fetched { return try await read(fetched.digest) }
-            return try await read(fetch(layer).blob.digest)
-        } catch StoreError.corrupt {
-            // The damaged blob was removed from the store, and is fetched or made again.
+        var fetched = fetched
+        return try await retryingAfterDamage {
+            if let blob = fetched.take() { return try await read(blob.digest) }
             return try await read(fetch(layer).blob.digest)
         }
     }
@@ -160,10 +161,13 @@ struct LayerBlobs: Sendable {
     }
 
     /// Of the tasks of this process that share a layer, one compresses it and the others find its blob.
-    private func compress(_ diffID: BlobDigest, as setting: CompressionSetting?) async throws -> Descriptor {
+    private func compress(_ diffID: BlobDigest, as setting: CompressionSetting?, verifies: Bool = false) async throws
+        -> Descriptor
+    {
         try await Self.packing.run([store.root.string, diffID.hex]) {
             do {
-                return try store.layers.compressed(diffID, as: setting, cores: compression.threads) {
+                return try store.layers.compressed(diffID, as: setting, cores: compression.threads, verifies: verifies)
+                {
                     try Task.checkCancellation()
                 }
                 .descriptor(in: store)

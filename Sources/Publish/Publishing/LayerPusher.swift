@@ -36,12 +36,7 @@ struct LayerPusher: Sendable {
         if let blob = try await blobs.fetcher.uploads?.upload(upload, with: client, report: blobs.report) {
             return (blob, false)
         }
-        do {
-            return try await send(layer, mountFrom: source)
-        } catch StoreError.corrupt {
-            // The damaged blob was removed from the store, and is fetched or made again.
-            return try await send(layer, mountFrom: source)
-        }
+        return try await blobs.retryingAfterDamage { try await send(layer, mountFrom: source) }
     }
 
     /// Pushes the config and the layers of a stage side by side.

@@ -23,7 +23,7 @@ struct StoredImage: Sendable {
     static func write(_ documents: [EncodedDocument], to store: Store) throws {
         let blobs = store.blobs
         try store.pins.leaseBlobs(documents.map(\.digest))
-        for document in documents where (try? blobs.verifyOnce(document.digest)) == nil {
+        for document in documents where (try? blobs.verifiedSize(document.digest)) == nil {
             try blobs.write(expecting: document.digest) { try $0.append(document.bytes) }
         }
     }

@@ -49,7 +49,7 @@ struct ProjectImages: Sendable {
             manifests.append(EncodedDocument(bytes: served.bytes, mediaType: served.mediaType).descriptor)
         }
         let (index, folder) = (stages.index(of: manifests).encoded(), RepoFolder(repo, in: files))
-        if !folder.hasManifest(index.digest) || !store.blobs.contains(index.digest) {
+        if try !folder.hasManifest(index.digest) || store.blobs.verifiedSize(index.digest) == nil {
             try keep(index, for: index.digest, in: folder)
         }
         return try StoredManifest(index.bytes, contentType: nil)
@@ -82,7 +82,9 @@ struct ProjectImages: Sendable {
     /// Nil when a part of the image is gone.
     private func packed(_ local: BlobDigest, of repo: RepoName) throws -> BlobDigest? {
         let folder = RepoFolder(repo, in: files)
-        if let known = try folder.packed(local), folder.hasManifest(known), store.blobs.contains(known) { return known }
+        if let known = try folder.packed(local), folder.hasManifest(known), try store.blobs.verifiedSize(known) != nil {
+            return known
+        }
         do {
             let source = try StoredManifest(store.blobs.read(local, atMost: Manifest.bytesMax), contentType: nil)
             guard case .image(let manifest) = source.document else { return nil }
@@ -111,11 +113,15 @@ struct ProjectImages: Sendable {
     }
 
     private func packed(_ layer: Descriptor, _ diffID: BlobDigest) throws -> Descriptor {
-        if (try? store.blobs.verifyOnce(layer.digest)) != nil, let size = store.blobs.size(layer.digest) {
+        if let size = try store.blobs.verifiedSize(layer.digest) {
             return Descriptor(mediaType: layer.mediaType, digest: layer.digest, size: size)
         }
-        let blob = try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }
+        let blob = try compressed(diffID)
         return Descriptor(mediaType: try type(of: blob.digest), digest: blob.digest, size: blob.byteCount)
+    }
+
+    private func compressed(_ diffID: BlobDigest) throws -> CompressedBlob {
+        try store.layers.compressed(diffID, cores: cores, verifies: true) { try Task.checkCancellation() }
     }
 
     private func type(of blob: BlobDigest) throws -> MediaType {
@@ -131,7 +137,7 @@ struct ProjectImages: Sendable {
         try await blob
             == flights.share(blob) {
                 do {
-                    let made = try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }.digest
+                    let made = try compressed(diffID).digest
                     if made == blob { return made }
                     return try store.layers.recompress(made, holding: diffID, as: .separateMembers, cores: cores) {
                         try Task.checkCancellation()

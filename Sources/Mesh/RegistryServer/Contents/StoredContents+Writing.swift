@@ -6,7 +6,7 @@ import Images
 extension StoredContents {
     package func beginBlob() throws -> sending BlobWriter { try store.blobs.begin() }
 
-    package func size(_ digest: BlobDigest) -> Int64? { store.blobs.size(digest) }
+    package func size(_ digest: BlobDigest) -> Int64? { try? store.blobs.verifiedSize(digest) }
 
     package func link(_ digest: BlobDigest, to repo: RepoName, isFetched: Bool) throws {
         // A file that was made just before the host went down may be empty afterwards, and would be believed.

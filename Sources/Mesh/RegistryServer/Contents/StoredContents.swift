@@ -3,11 +3,13 @@ package import BlobStore
 package import Digests
 import Images
 import SystemPackage
+import Tasks
 
 package struct StoredContents: RegistryContents {
     let store: Store
     let files: RegistryFiles
     let projects: ProjectImages
+    private let verifying = KeyedFlights<BlobDigest>()
 
     /// `cores`: threads that compress one layer.
     package init(store: Store, cores: Int) {
@@ -73,7 +75,9 @@ package struct StoredContents: RegistryContents {
     package func blob(_ digest: BlobDigest, of repo: RepoName) async throws -> StoredBlob? {
         let folder = folder(repo)
         guard folder.hasBlob(digest) || folder.hasManifest(digest) else { return nil }
-        if store.blobs.size(digest) == nil, let layer = try folder.layer(digest) {
+        // A client rejects wrong bytes without telling the registry, which would serve them again and again.
+        let stored = try await verifying.run(digest) { try store.blobs.verifiedSize(digest) }
+        if stored == nil, let layer = try folder.layer(digest) {
             guard try await projects.packAgain(layer, as: digest) else { return nil }
         }
         do {
