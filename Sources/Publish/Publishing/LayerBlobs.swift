@@ -85,20 +85,20 @@ struct LayerBlobs: Sendable {
         guard image.reference.repository.registry == RepositoryName.localStore else { return image.layers }
         let tars = Array(zip(image.manifest.layers, image.config.diffIDs))
         return try await mapBounded(tars, atOnce: ImageExport.layersAtOnce) { tar, diffID in
-            let blob = try store.blobs.verifiedSize(diffID) != nil ? tar : try await blob(ofLocal: diffID)
+            let blob = try store.blobs.verifiedSize(diffID) != nil ? tar : try await blob(of: diffID, inLocal: image)
             return ImageLayer(diffID: diffID, source: .stored(blob))
         }
     }
 
-    private func blob(ofLocal diffID: BlobDigest) async throws -> Descriptor {
+    private func blob(of diffID: BlobDigest, inLocal image: BaseImage) async throws -> Descriptor {
         do {
             return try await compress(diffID, as: fetcher.compression, verifies: true)
         } catch StoreError.notReproducible {
-            // The blob of a base is gone, and a local image does not say where it came from. A new build fetches it.
-            try LayerCheck(of: store.layers).setAside(diffID)
-            throw PublishingError(
-                "the blob of the base layer \(diffID) is missing from \(store.root): run the command again, which "
-                    + "fetches it")
+            // A local image does not say where its base came from, so only building it again can fetch the blob.
+            try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)
+            let reason = "the blob of the base layer \(diffID) is missing from \(store.root)"
+            if let stage = fetcher.stage(at: .base(image)) { fetcher.broken.note(stage, reason: reason) }
+            throw PublishingError("\(reason): build again, which fetches it")
         }
     }
 

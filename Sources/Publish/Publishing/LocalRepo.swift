@@ -20,6 +20,7 @@ package struct LocalRepo: AdoptingRepo {
     /// Unix milliseconds.
     private let now: @Sendable () -> Int64
     private let recentLayers = RecentLayers()
+    private let used: UsedLocalStages
 
     package init(
         store: Store, project: String, locks: any PublishLock, fetcher: LayerFetcher, platform: Platform,
@@ -30,6 +31,7 @@ package struct LocalRepo: AdoptingRepo {
         self.locks = locks
         self.fetcher = fetcher
         images = LocalImages(store: store, project: project)
+        used = UsedLocalStages(of: images, in: store)
         self.platform = platform
         self.now = now
         self.report = report
@@ -57,9 +59,20 @@ package struct LocalRepo: AdoptingRepo {
 
     /// A stage without a summary is rejected.
     private func published(_ id: StageID, _ summary: StageSummary?) async throws -> PublishedStage? {
-        if let summary { return summary.published(id, repo: project, isRemote: false, added: nil) }
-        try await reject(id, reason: "")
-        return nil
+        guard let summary else {
+            try await reject(id, reason: "")
+            return nil
+        }
+        used.insert(id)
+        return summary.published(id, repo: project, isRemote: false, added: nil)
+    }
+
+    /// Only an export that lacks the blob of a base notes a local stage as broken.
+    package func rejectBroken() async throws -> Bool {
+        let lacksBlob = try await rejectNoted()
+        let damaged = try used.takeDamaged(needsTars: lacksBlob)
+        for stage in damaged { try await reject(stage, reason: "") }
+        return lacksBlob || !damaged.isEmpty
     }
 
     package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
@@ -112,6 +125,7 @@ package struct LocalRepo: AdoptingRepo {
             if case .created = try store.tags.create(
                 id.description, of: project, Array(summary.text.utf8))
             {
+                used.insert(id)
                 let added = order.content.layers.last?.byteCount
                 return summary.published(id, repo: project, isRemote: false, added: added)
             }

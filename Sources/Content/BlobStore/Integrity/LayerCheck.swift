@@ -60,8 +60,14 @@ package struct LayerCheck {
         if let fresh { try repair.replaceFiles(with: fresh) } else { try repair.setFilesAside() }
     }
 
-    /// The layer counts as absent afterwards.
-    package func setAside(_ diffID: BlobDigest) throws { try LayerRepair(of: diffID, in: layers).setFilesAside() }
+    /// Makes a fetched layer absent if neither a stored blob nor its files give its tar. A build then fetches it again.
+    package func setAsideUnlessExportable(_ diffID: BlobDigest) throws {
+        guard let record = layers.record(of: diffID), record.origin == .base, layers.hasFiles(diffID),
+            try record.blobs.allSatisfy({ try layers.blobs.verifiedSize($0.digest) == nil }),
+            try !givesDiffID(diffID, record)
+        else { return }
+        try LayerRepair(of: diffID, in: layers).setFilesAside()
+    }
 
     /// Packs the layer's files, and compares the hash of that tar.
     func givesDiffID(_ diffID: BlobDigest, _ record: LayerRecord) throws -> Bool {

@@ -1,0 +1,38 @@
+// The local stages that one attempt of a build has used, and the search for damage among them after it has failed.
+import BlobStore
+import Digests
+import Synchronization
+
+/// Reusing a stage reads none of its blobs, so damage shows only when a step or an output fails on it. A power cut damages
+/// many stages, and a build has few attempts: one search must find them all.
+final class UsedLocalStages: Sendable {
+    private let store: Store
+    private let images: LocalImages
+    private let stages = Mutex<Set<StageID>>([])
+
+    init(of images: LocalImages, in store: Store) {
+        self.store = store
+        self.images = images
+    }
+
+    func insert(_ stage: StageID) { stages.withLock { _ = $0.insert(stage) } }
+
+    /// Gives the stages that have lost a document or a layer, and forgets all.
+    ///
+    /// - Parameter needsTars: a layer also counts as lost if it can't be exported. That check reads its blobs.
+    func takeDamaged(needsTars: Bool) throws -> [StageID] {
+        let used = stages.withLock { exchange(&$0, with: []) }
+        if needsTars {
+            let check = LayerCheck(of: store.layers)
+            for layer in Set(try used.flatMap { try images.summary($0)?.diffIDs ?? [] }) {
+                try check.setAsideUnlessExportable(layer)
+            }
+        }
+        return try used.filter { stage in
+            guard let summary = try images.summary(stage) else { return true }
+            return try [summary.manifestDigest, summary.configDigest].contains {
+                try store.blobs.verifiedSize($0) == nil
+            }
+        }
+    }
+}
