@@ -59,8 +59,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["whole", "wrong"]) func `a download is hashed after a reboot, and evicted`(_ text: String) throws
-    {
+    @Test(arguments: ["whole", "wrong"]) func `a download is verified, and evicted`(_ text: String) throws {
         let (stored, digest) = (
             StoredDownload(of: "http://host/file", in: scratch.store), BlobDigest(of: Array("whole".utf8))
         )
@@ -70,7 +69,8 @@ import Testing
         let record = SealedRecord(kind: "download", version: 1, bytesMax: 200) { _ in }
         try Disk.overwrite(
             scratch["store/downloads/\(directory)/record"], with: record.sealed(Array("earlier\0\(digest)".utf8)))
-        #expect(stored.take(as: scratch["taken"])?.digest == (text == "whole" ? digest : nil))
+        #expect(stored.take(as: scratch["taken"])?.digest == digest)
+        #expect(StoredDownload.isIntact(scratch["taken"], digest: digest) == (text == "whole"))
         try clean()
         #expect(try scratch.names(scratch["store/downloads"]).isEmpty)
     }

@@ -20,7 +20,10 @@ package struct StoredDownload: Sendable {
         )
     }
 
-    /// Links the file to `target`, and gives what was kept with it. Nil when there is none, or it is damaged.
+    /// Links the file to `target`, and gives what was kept with it. Nil when there is none.
+    ///
+    /// The digest can name a step as it is. The file is not synced, and each link changes its ctime: ask `isIntact` before
+    /// reading it.
     package func take(as target: FilePath) -> (digest: BlobDigest, size: Int64, notes: [String])? {
         let lines = (Self.record.read(path.appending(Self.recordName)) ?? []).split(
             separator: 0, omittingEmptySubsequences: false
@@ -30,15 +33,14 @@ package struct StoredDownload: Sendable {
             (try? Self.link(path.appending(digest.hex), to: target)) != nil,
             let size = Disk.size(target)
         else { return nil }
-        let notes = Array(lines[2...])
-        if lines[0] != Self.stamp(of: target) {
-            let file = try? FileDescriptor.open(target, .readOnly, options: .closeOnExec)
-            defer { try? file?.close() }
-            guard let file, (try? BlobFolder.digest(of: 0..<size, in: file, target)) == digest else { return nil }
-            try? keep(target, digest: digest, notes: notes)
-        }
         Disk.noteUse(path)
-        return (digest, size, notes)
+        return (digest, size, Array(lines[2...]))
+    }
+
+    package static func isIntact(_ path: FilePath, digest: BlobDigest) -> Bool {
+        guard let file = try? FileDescriptor.open(path, .readOnly, options: .closeOnExec) else { return false }
+        defer { try? file.close() }
+        return (try? BlobFolder.digest(of: 0..<Int64.max, in: file, path)) == digest
     }
 
     /// - Parameter notes: without zero bytes.
@@ -47,20 +49,14 @@ package struct StoredDownload: Sendable {
         defer { try? TreeRemoval.remove(draft) }
         for directory in [draft, path.removingLastComponent()] { try Disk.makeDirectory(directory) }
         try Self.link(file, to: draft.appending(digest.hex))
-        let text = ([Self.stamp(of: file), digest.description] + notes).joined(separator: "\0")
+        // Release 0.3.0 hashes the file unless the first field vouches for it.
+        let text = (["", digest.description] + notes).joined(separator: "\0")
         try Disk.write(Self.record.sealed(Array(text.utf8)), to: draft.appending(Self.recordName))
         remove()
         _ = try Disk.placeDirectory(draft, at: path)
     }
 
     package func remove() { try? TreeRemoval.remove(path) }
-
-    /// The file is hashed again when this changes: after a boot, as it is not synced, and after a write. The ctime is of no
-    /// use, since each new link changes it.
-    private static func stamp(of file: FilePath) -> String {
-        let status = Disk.status(file).map { "\($0.st_size) \($0.st_mtim.tv_sec) \($0.st_mtim.tv_nsec)" }
-        return "\(Boot.current) \(status ?? "")"
-    }
 
     private static func link(_ file: FilePath, to target: FilePath) throws {
         try Kernel.link(

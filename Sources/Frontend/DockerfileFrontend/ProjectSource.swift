@@ -120,7 +120,7 @@ package struct ProjectSource: Sendable {
         var contents: [String: BlobDigest] = [:]
         for use in first.unknownRemotes where contents[use.url] == nil {
             do {
-                contents[use.url] = try await images.inputs.downloads.file(use.url, checksum: nil).digest
+                contents[use.url] = try await images.inputs.downloads.digest(of: use.url)
             } catch  where !(error is CancellationError) {
                 throw BuildingError("\(use.place): \(error)")
             }

@@ -36,10 +36,13 @@ package final class RemoteFiles: Sendable {
         let checksum: BlobDigest?
     }
 
+    /// `isVerified`: this build has downloaded or hashed the bytes.
+    private typealias Download = (file: FetchedFile, isVerified: Bool)
+
     private let store: Store
     private let source: HTTPSource
     private let flights = KeyedFlights<Key>()
-    private let known = Mutex<[Key: FetchedFile]>([:])
+    private let known = Mutex<[Key: Download]>([:])
     private let directories = Mutex<[FilePath]>([])
     private let isCacheIgnored = Atomic(false)
 
@@ -48,14 +51,34 @@ package final class RemoteFiles: Sendable {
         source = HTTPSource(sharing: client)
     }
 
+    /// Names the URL's content, and reads no file that the store has.
+    package func digest(of url: String) async throws -> BlobDigest {
+        let key = Key(url: url, checksum: nil)
+        return try await flights.run(key) { try await download(key).file.digest }
+    }
+
+    /// The file has the bytes of its digest. A damaged one of the store is downloaded again.
     package func file(_ url: String, checksum: BlobDigest?) async throws -> FetchedFile {
         let key = Key(url: url, checksum: checksum)
         return try await flights.run(key) {
-            if let file = known.withLock({ $0[key] }) { return file }
-            let file = try await fetch(key)
-            known.withLock { $0[key] = file }
+            let (first, isVerified) = try await download(key)
+            let isIntact =
+                isVerified || StoredDownload.isIntact(first.folder.appending(first.name), digest: first.digest)
+            let file = isIntact ? first : try await fetch(key, usesStore: false).file
+            // The step's key has the first digest.
+            guard file.digest == first.digest else {
+                throw BuildingError("the file \(file.name) changed on its server during the build: build again")
+            }
+            known.withLock { $0[key] = (file, true) }
             return file
         }
+    }
+
+    private func download(_ key: Key) async throws -> Download {
+        if let download = known.withLock({ $0[key] }) { return download }
+        let download = try await fetch(key, usesStore: !isCacheIgnored.load(ordering: .relaxed))
+        known.withLock { $0[key] = download }
+        return download
     }
 
     /// From now on files are downloaded, whatever the store has.
@@ -74,14 +97,13 @@ package final class RemoteFiles: Sendable {
         for directory in directories.withLock({ exchange(&$0, with: []) }) { HostFolder.removeTree(directory) }
     }
 
-    private func fetch(_ key: Key) async throws -> FetchedFile {
+    private func fetch(_ key: Key, usesStore: Bool) async throws -> Download {
         let folder = try makeDirectory()
         do {
             let draft = folder.appending("file")
             let (stored, earlier) = (StoredDownload(of: key.url, in: store), store.work.temporaryPath("remote"))
             defer { HostFolder.removeTree(earlier) }
-            var known =
-                isCacheIgnored.load(ordering: .relaxed) ? nil : stored.take(as: earlier).flatMap(HTTPSource.File.init)
+            var known = usesStore ? stored.take(as: earlier).flatMap(HTTPSource.File.init) : nil
             if let checksum = key.checksum, checksum != known?.digest { known = nil }
             let fetched = try await source.fetch(key.url, into: draft, checksum: key.checksum, known: known)
             if fetched == known { try HostFolder.rename(earlier, to: draft) }
@@ -98,7 +120,8 @@ package final class RemoteFiles: Sendable {
                     stored.remove()
                 }
             }
-            return FetchedFile(folder: folder, name: fetched.name, digest: fetched.digest, modified: modified)
+            let file = FetchedFile(folder: folder, name: fetched.name, digest: fetched.digest, modified: modified)
+            return (file, isVerified: fetched != known)
         } catch {
             HostFolder.removeTree(folder)
             throw error
