@@ -1,6 +1,8 @@
 // What stat(2) tells of a file that cannot all stay as it was when the file's bytes change.
 import CLinux
+import Digests
 import Glibc
+import Linux
 
 /// Two equal identities, the first of them settled when it was taken, stand for the same bytes: no program can set a
 /// ctime, so that neither a kept size nor a restored mtime hides a change, and a freed inode number comes back with
@@ -50,11 +52,17 @@ extension FileIdentity {
         self.init(status)
     }
 
+    /// The mode as records hold it, with a hash of the boot ID in the upper half. An identity counts only within one boot: after
+    /// a power cut, a file that was overwritten in place can have its new times and its old bytes.
+    var modeAndBoot: UInt64 { Self.boot | UInt64(mode) }
+
+    private static let boot = ContentDigest(of: Array(Boot.current.utf8)).words[0] << 32
+
     /// All of it, 48 bytes.
     var bytes: [UInt8] {
         let words = [
             device, inode, UInt64(bitPattern: byteCount), UInt64(bitPattern: modified), UInt64(bitPattern: changed),
-            UInt64(mode),
+            modeAndBoot,
         ]
         return words.flatMap { word in (0..<8).map { UInt8(truncatingIfNeeded: word >> (8 * $0)) } }
     }

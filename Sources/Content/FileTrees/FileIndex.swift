@@ -3,8 +3,8 @@ import Digests
 import Synchronization
 package import SystemPackage
 
-/// Shared by all processes of a user. An entry counts only while device, inode, size, mtime, ctime and mode are what they
-/// were; it is made only when the file's times were settled before it was read (git's care about racy timestamps), and
+/// Shared by all processes of a user. An entry counts only while device, inode, size, mtime, ctime, mode and boot are
+/// the same; it is made only when the file's times were settled before it was read (git's care about racy timestamps), and
 /// not believed when the clock says that it was made in the future. Losing it costs time, nothing else.
 package final class FileIndex: Sendable {
     /// Records on disk: 48 MB.
@@ -72,7 +72,7 @@ package final class FileIndex: Sendable {
             let words = table.words
             guard words[place] == UInt64(bitPattern: identity.byteCount),
                 words[place + 1] == UInt64(bitPattern: identity.modified),
-                words[place + 2] == UInt64(bitPattern: identity.changed), words[place + 3] == UInt64(identity.mode),
+                words[place + 2] == UInt64(bitPattern: identity.changed), words[place + 3] == identity.modeAndBoot,
                 Int64(bitPattern: words[place + 4]) <= now
             else { return nil }
             return table.digest(at: place + 5)
@@ -93,7 +93,7 @@ package final class FileIndex: Sendable {
             found.filter { snapshot.isSettled($0.identity) }.map { identity, digest in
                 let value = [
                     UInt64(bitPattern: identity.byteCount), UInt64(bitPattern: identity.modified),
-                    UInt64(bitPattern: identity.changed), UInt64(identity.mode), UInt64(bitPattern: snapshot.now),
+                    UInt64(bitPattern: identity.changed), identity.modeAndBoot, UInt64(bitPattern: snapshot.now),
                 ]
                 return (Self.key(of: identity), value + (0..<4).map { digest.words[$0] })
             })

@@ -1,6 +1,7 @@
 // The small record by which a context mirror is chosen. A mirror without one is invalid.
 
 import Digests
+import Linux
 import SystemPackage
 
 struct MirrorSummary: Equatable {

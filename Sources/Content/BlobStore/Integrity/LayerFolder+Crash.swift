@@ -1,6 +1,7 @@
 // Layers after a crash of the host: one that was not synced is hashed before its first use.
 package import Digests
 import Layers
+import Linux
 import SystemPackage
 
 extension LayerRecord {
