@@ -200,3 +200,11 @@ def test_registry_credentials_are_those_of_the_caller(world):
     assert '/stamp' in member.image(private)
     # Now the server has seen the password, and has the base's layers.
     assert_stranger_is_refused()
+
+
+def test_buildx_sees_an_edit_that_keeps_size_time_and_mode(world):
+    _, buildx = served(world)
+    directory = buildx.directory('FROM scratch\nCOPY file /\n', {'file': 'one'})
+    assert buildx.image(directory)['/file'].data == b'one'
+    rewrite(directory.path('file'), b'two')
+    assert buildx.image(directory)['/file'].data == b'two'

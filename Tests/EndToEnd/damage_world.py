@@ -1,12 +1,14 @@
 """What the tests of damaged stores and power cuts share: a project whose last step copies all that it sees, and its clients."""
 import os
 import re
+import shutil
 import tarfile
 from pathlib import Path
 
 from buildx_world import Buildx, Server
 from docker_mesh import on_nodes
-from docker_world import SERIALS, Builder, below, contents
+from docker_world import SERIALS, Builder, below, contents, rewrite
+from image_contents import layer_entries
 from images import HandMade, entry, folder, shell_layer, tar
 from remote_cache_world import ran
 from world import busybox, image, werf
@@ -19,6 +21,11 @@ PAST = 1_600_000_000
 FLAT_MODE = 0o750
 LAYER = 'layers/' + '?' * 64
 CACHE = '--mount=type=cache,target=/kept'
+WRITER = f'RUN {CACHE} echo ran-writer && mkdir -p /kept/deep && seq 1000 > /kept/file && cp /kept/file /kept/deep/file\n'
+WRITTEN = {'file': NUMBERS, 'deep/file': NUMBERS}
+# The last step fails on an empty mount, and not on one that lacks only deep/file.
+READS = f'{CACHE} test -e /kept/file &&'
+OUTPUTS = ['push', 'local', 'tar', 'oci', 'oci,tar=false', 'docker']
 
 
 def push_base(registry):
@@ -142,3 +149,40 @@ def stored(store, pattern):
     paths = list(Path(store).glob(pattern))
     assert paths, f'the store has no {pattern}'
     return paths
+
+
+def zero(path):
+    rewrite(path, bytes(path.stat().st_size))
+
+
+def empty(path):
+    os.truncate(path, 0)
+
+
+def keeping_times(change):
+    """As `rsync -a` or `tar -x` do, which set the time of a directory after they have changed it."""
+    def damage(path):
+        before = path.parent.stat()
+        change(path)
+        os.utime(path.parent, ns=(before.st_atime_ns, before.st_mtime_ns))
+    return damage
+
+
+def files_of_output(world, builder, project, kind):
+    """/built and /base of the image, from an output of this kind."""
+    target = world.path(f'output-{next(SERIALS)}')
+    if kind == 'push':
+        # A registry that has seen none of the layers.
+        found = Builder(world).image(project)
+    elif kind == 'local':
+        builder.build(project, '-o', f'type=local,dest={target}')
+        return [Path(target, name, 'file').read_bytes() for name in ('built', 'base')]
+    elif kind == 'tar':
+        builder.build(project, '-o', f'type=tar,dest={target}')
+        found = {f'/{path}': item for path, item in layer_entries(Path(target).read_bytes()).items()}
+    else:
+        builder.build(project, '-t', builder.name('1'), '-o', f'type={kind},dest={target}')
+        if os.path.isfile(target):
+            shutil.unpack_archive(target, target := f'{target}.d', 'tar', filter='data')
+        [found] = builder.reader.from_layout(target).values()
+    return [contents(found, name).get('file') for name in ('/built', '/base')]

@@ -239,3 +239,12 @@ def test_many_random_projects_are_the_same_warm_and_cold(world):
     registry = world.registry()
     lowest = {stage for seed in seeds(30, skipped=4) for stage in random_project(world, registry, seed)}
     assert lowest >= {'gitArchive', 'gitLatestPatch'}, lowest
+
+
+@slow
+def test_a_patch_sees_a_write_that_keeps_size_and_time(world):
+    """A command writes a file that a later commit removes from git, so a clean build still has it."""
+    script = 'cd /app; touch -r tools /time; touch -r out /time; echo new > out; touch -r /time out; rm /time'
+    app = Patched(world, {'tools/setup': script, 'out': 'old\n'}, shell={'install': 'true', 'setup': 'sh /app/tools/setup'})
+    app.build()
+    assert app.after({'out': None}) == ['setup'] and 'app/out' in app.files
