@@ -99,9 +99,6 @@ class Shop:
         assert found['/seen/serial'].data == b'%d' % self.serial, f'{says}: the image of another commit'
 
 
-BASE_LAYERS_MAX = 3
-
-
 class WerfClient(Builder):
     """Runs `weft build`. Without a repo, `weft export` then pushes the image."""
 
@@ -113,12 +110,7 @@ class WerfClient(Builder):
         run, tag = self.world.run(project, 'build', *self.repo, *flags), f'build-{next(SERIALS)}'
         if run.code:
             return run, None
-        # A local image does not say where its base came from, so a run only makes the next one fetch a lost blob.
-        for _ in range(BASE_LAYERS_MAX + 1):
-            export = self.world.run(project, 'export', 'app', *self.repo, f'--tag={self.name(tag)}')
-            if self.repo or 'run the command again' not in export.errors:
-                break
-        assert export.code == 0, export
+        self.world.weft(project, 'export', 'app', *self.repo, f'--tag={self.name(tag)}')
         return run, self.read(tag)
 
 

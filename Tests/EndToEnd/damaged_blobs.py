@@ -1,11 +1,24 @@
 """Blobs of a store that are gone, empty, or filled with zeros: no build fails, and no output or cache gets their bytes."""
+import shutil
 from pathlib import Path
 
-from damage_world import NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, stored, zero
-from docker_world import Builder
+from damage_world import LAYER, NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, serve, stored, zero
+from docker_world import SERIALS, Builder
+from images import HandMade, entry, push_shell, tar
+from layout_contexts import COPIES, Layout
+from mesh_mirrors import got, mirror
 from mesh_world import Mesh
+from other_repos import two_registries
 from remote_cache_world import UNWRITABLE, both_kinds, ran
 from tiers import slow
+from world import busybox, image, werf
+
+DAMAGES = [Path.unlink, empty, zero]
+
+
+def damage_blobs(store, damage):
+    for path in stored(store, 'blobs/sha256/*'):
+        damage(path)
 
 
 @slow
@@ -13,10 +26,9 @@ def test_an_output_of_damaged_blobs(world):
     builder = Builder(world)
     shop = Shop(world, builder.registry, is_whole=True)
     files_of_output(world, builder, shop.project, 'oci')
-    for damage in empty, Path.unlink, zero:
+    for damage in DAMAGES:
         for kind in OUTPUTS:
-            for path in stored(world.store, 'blobs/sha256/*'):
-                damage(path)
+            damage_blobs(world.store, damage)
             assert files_of_output(world, builder, shop.project, kind) == [NUMBERS] * 2, (kind, damage.__name__)
 
 
@@ -26,8 +38,7 @@ def test_a_remote_cache_gets_no_damaged_blob(world):
     shop = Shop(world, builder.registry, is_whole=True)
     shop.build(builder)
     for cache in both_kinds(world):
-        for path in stored(world.store, 'blobs/sha256/*'):
-            zero(path)
+        damage_blobs(world.store, zero)
         run = builder.build(shop.project, cache.write, '-o', 'type=cacheonly')
         assert UNWRITABLE not in run.all, run
         cache.check_format()
@@ -35,10 +46,10 @@ def test_a_remote_cache_gets_no_damaged_blob(world):
 
 
 @slow
-def test_lost_and_empty_blobs_of_local_images(world):
+def test_damaged_blobs_of_local_images(world):
     """Their manifests and configs are blobs, and an export needs those of the base."""
     client = WerfClient(world, has_repo=False)
-    check_blobs(Shop(world, client.registry, is_whole=True, staged=True), client, world.store, (Path.unlink, empty))
+    check_blobs(Shop(world, client.registry, is_whole=True, staged=True), client, world.store)
 
 
 @slow
@@ -49,12 +60,89 @@ def test_damaged_blobs_on_a_node(world):
     check_blobs(Shop(world, jobs.registry, start='--mount=source=serial,target=/in'), jobs, mesh['a'].store)
 
 
-def check_blobs(shop, client, store, damages=(Path.unlink, empty, zero)):
+def check_blobs(shop, client, store):
     shop.build(client)
-    for damage in damages:
+    for damage in DAMAGES:
         for is_edited in False, True:
-            for path in stored(store, 'blobs/sha256/*'):
-                damage(path)
+            damage_blobs(store, damage)
             if is_edited:
                 shop.edit()
             shop.build(client, says=f'blobs: {damage.__name__}')
+
+
+def test_one_export_mends_all_local_images(world):
+    """There are more images, each with its own base, than a build has retries."""
+    builder, names = Builder(world), 'abcdef'
+    files = {'werf.yaml': werf(*(image(name, name, staged=True) for name in names)), 'file': NUMBERS}
+    for name in names:
+        base = HandMade([tar([entry('name', name.encode())])]).push(builder.registry, name, '1')
+        files[name] = f'FROM {base}\nCOPY file /\n'
+    project = world.project(files)
+    world.build(project)
+    for is_layer in True, False:
+        for path in stored(world.store, 'blobs/sha256/*'):
+            if path.read_bytes().startswith(b'{') != is_layer:
+                zero(path)
+        layout = world.path(f'layout-{next(SERIALS)}')
+        run = world.weft(project, 'export', f'--output=oci:{layout}')
+        assert 'local stages are damaged' in run.errors, run
+        found = {name: (each['/name'].data, each['/file'].data) for name, each in builder.reader.from_layout(layout).items()}
+        assert found == {name: (name.encode(), NUMBERS) for name in names}
+
+
+@slow
+def test_a_running_server_finds_damage_in_blobs_that_it_wrote(world):
+    _, buildx = serve(world)
+    shop = Shop(world, buildx.registry, is_whole=True)
+    files_of_output(world, buildx, shop.project, 'oci')
+    damage_blobs(world.store, zero)
+    assert files_of_output(world, buildx, shop.project, 'oci') == [NUMBERS] * 2
+
+
+def test_a_mirror_fetches_damaged_blobs_again(world):
+    mesh, registry = mirror(world, 'a')
+    push_shell(registry, busybox(), 'team/base')
+    first = got(mesh, 'a', 'base.example/team/base:1', 'first')
+    for damage in DAMAGES:
+        damage_blobs(mesh['a'].store, damage)
+        assert got(mesh, 'a', 'base.example/team/base:1', damage.__name__) == first
+
+
+@slow
+def test_a_node_s_registry_packs_a_damaged_blob_again(world):
+    mesh = Mesh(world, 'a')
+    project = world.project({'werf.yaml': werf(image('app')), 'Dockerfile': 'FROM scratch\nCOPY file /\n', 'file': NUMBERS})
+    name = world.build(project, store=mesh['a'].store).report['Images']['app']['DockerImageName']
+    built = set(stored(mesh['a'].store, 'blobs/sha256/*'))
+    first = got(mesh, 'a', name, 'first')
+    served = set(stored(mesh['a'].store, 'blobs/sha256/*')) - built
+    assert len(served) == 2, 'the registry makes a manifest and a layer blob'
+    for path in served:
+        zero(path)
+        assert got(mesh, 'a', name, path.name) == first
+
+
+@slow
+def test_a_cache_repo_gets_no_damaged_blob(world):
+    registry, near, project, repo = two_registries(world)
+    world.build(project, repo)
+    damage_blobs(world.store, zero)
+    project.write({'Dockerfile': Path(project.folder, 'Dockerfile').read_text() + '\nRUN touch /new\n'})
+    project.commit()
+    run = world.build(project, repo, f'--cache-repo={near.host}/near')
+    assert 'is skipped' not in run.all, run
+    # The damaged blob of the base comes before this one.
+    digest = registry.manifest('shop', run.report['Images']['app']['DockerTag'])[0]['layers'][-1]['digest']
+    assert near.blob('near', digest) == registry.blob('shop', digest)
+
+
+@slow
+def test_a_damaged_blob_of_a_layout_is_copied_again(world):
+    builder, layout = Builder(world), Layout(world)
+    layout.add('latest', b'one')
+    directory = builder.directory(COPIES)
+    builder.image(directory, layout.flag())
+    damage_blobs(world.store, zero)
+    for path in stored(world.store, LAYER):
+        shutil.rmtree(path)
+    assert builder.image(directory, layout.flag())['/copied'].data == b'one'

@@ -37,10 +37,9 @@ def test_a_server_and_a_node_find_a_damaged_cache_mount(world):
 
 @slow
 def test_a_damaged_download_is_fetched_again(world):
-    """Damage that keeps its size and mtime is not detected (Storage.md#changed-files)."""
     builder, web = Builder(world), Files(world)
     web.body, web.headers = NUMBERS, {'ETag': '"1"'}
-    for damage in None, Path.unlink, empty, lambda path: path.write_bytes(bytes(len(NUMBERS))):
+    for damage in None, Path.unlink, empty, zero, lambda path: path.write_bytes(bytes(len(NUMBERS))):
         for path in stored(world.store, 'downloads/*/' + '?' * 64) if damage else []:
             damage(path)
         name = f'/to-{next(SERIALS)}'

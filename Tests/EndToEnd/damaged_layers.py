@@ -1,6 +1,10 @@
 """Files of unpacked layers that another program removed, added or changed: the next build has the right files."""
+import contextlib
+import os
 import shutil
+import signal
 import subprocess
+import time
 from pathlib import Path
 
 from damage_world import (
@@ -22,10 +26,13 @@ from damage_world import (
     zero,
 )
 from docker_world import SERIALS, Builder
+from images import files
 from mesh_world import Mesh
 from remote_cache_world import both_kinds, ran
+from stapel_images import edit, sha, stapel, started, tag
 from step_keys import only_on
 from tiers import long, slow
+from world import finish, werf
 
 
 def with_mark(change):
@@ -231,3 +238,39 @@ def test_a_copied_store_keeps_its_cache_hits_and_is_checked(world):
     for place in 'built', 'base':
         harm(world.store, place, 'rewritten')
     shop.build(copied(builder), says='a copy of a damaged store')
+
+
+def stop_while_reading(process, suffix):
+    """Leaves the process stopped, with such a file open. False if it has ended before."""
+    while process.poll() is None:
+        process.send_signal(signal.SIGSTOP)
+        with contextlib.suppress(FileNotFoundError):
+            if any(os.readlink(path).endswith(suffix) for path in Path(f'/proc/{process.pid}/fd').iterdir()):
+                return True
+        process.send_signal(signal.SIGCONT)
+        time.sleep(0.002)
+    return False
+
+
+@slow
+def test_damage_while_an_import_reads_its_source(world):
+    """A new selection is read for its checksum first. With only a new destination, the copy is the first to read."""
+    registry, base, repo = started(world)
+    library = stapel('library', base, shell={'install': 'mkdir /out; head -c 200000000 /dev/zero > /out/a; seq 1000 > /out/z'})
+    project = world.project({'werf.yaml': werf(library)})
+    world.build(project, repo)
+    for to in 'hashed', 'copied':
+        item = {'image': 'library', 'add': '/out', 'to': f'/{to}', 'after': 'setup'}
+        edit(project, library, stapel('app', base, **{'import': [item]}))
+        process = world.start(project, 'build', repo)
+        assert stop_while_reading(process, '/out/a'), finish(process)
+        for path in stored(world.store, f'{LAYER}/fs/out/z'):
+            zero(path)
+        # The next check of the layer must be due when the import ends.
+        time.sleep(0.5)
+        process.send_signal(signal.SIGCONT)
+        assert (run := finish(process)).code == 0, run
+        found = tag(world.build(project, repo))
+        assert files(registry, 'shop', found)[f'{to}/z'][-1] == sha(NUMBERS.decode()), to
+        clean = tag(world.build(project, store=world.path('clean')))
+        assert found.partition('-')[0] == clean.partition('-')[0], f'{to}: the stage has a wrong digest'

@@ -2,12 +2,13 @@
 import contextlib
 import os
 import subprocess
+import time
 import uuid
 from pathlib import Path
 
 import git_servers
 from damage_world import CACHE, LARGE, LAYER, NUMBERS, Jobs, Shop, WerfClient, serve, states, stored
-from docker_world import SERIALS, Builder, WebServer
+from docker_world import SERIALS, SETTLE_SECONDS, Builder, Directory, WebServer, rewrite
 from mesh_world import NET, Mesh, within
 from released_changed_files import BOOT_ID
 from remote_cache_mounts import restored
@@ -310,3 +311,17 @@ def test_a_new_rootless_store_after_a_power_cut(world):
     builder.image(directory)
     disk.boot(disk.cut())
     assert builder.image(directory)['/file'].data == NUMBERS
+
+
+@slow
+def test_a_context_file_that_lost_its_last_write(world):
+    """ext4 commits the ctime of an overwritten file before its bytes. The store is on another disk, and loses nothing."""
+    disk, builder = Disk(world), Builder(world)
+    directory = Directory(f'{disk.place}/context', {'Dockerfile': 'FROM scratch\nCOPY file /\n', 'file': 'old'})
+    disk.sync()
+    rewrite(directory.path('file'), b'new')
+    image = disk.cut()
+    time.sleep(SETTLE_SECONDS)
+    assert builder.image(directory)['/file'].data == b'new'
+    disk.boot(image)
+    assert builder.image(directory)['/file'].data == Path(directory.path('file')).read_bytes()
