@@ -72,6 +72,11 @@ package struct LocalRepo: AdoptingRepo {
         let lacksBlob = try await rejectNoted()
         let damaged = try used.takeDamaged(needsTars: lacksBlob)
         for stage in damaged { try await reject(stage, reason: "") }
+        if !damaged.isEmpty {
+            report(
+                .warning(
+                    "local stages are damaged in \(store.root), and are marked as rejected: \(damaged.count) in all"))
+        }
         return lacksBlob || !damaged.isEmpty
     }
 
