@@ -1,11 +1,10 @@
 """Blobs of a store that are gone, empty, or filled with zeros: no build fails, and no output or cache gets their bytes."""
-import shutil
 from pathlib import Path
 
-from damage_world import LAYER, NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, serve, stored, zero
+from damage_world import NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, serve, stored, zero
 from docker_world import SERIALS, Builder
 from images import HandMade, entry, push_shell, tar
-from layout_contexts import COPIES, Layout
+from layout_contexts import ON_PARENT, Layout
 from mesh_mirrors import got, mirror
 from mesh_world import Mesh
 from other_repos import two_registries
@@ -138,11 +137,13 @@ def test_a_cache_repo_gets_no_damaged_blob(world):
 
 @slow
 def test_a_damaged_blob_of_a_layout_is_copied_again(world):
-    builder, layout = Builder(world), Layout(world)
-    layout.add('latest', b'one')
-    directory = builder.directory(COPIES)
+    """The second build records the large blob as verified, which must not outlast the damage."""
+    builder, layout, mark = Builder(world), Layout(world), world.random.randbytes(2 << 20)
+    layout.add('latest', mark)
+    directory = builder.directory(ON_PARENT)
+    first = builder.image(directory, layout.flag())
     builder.image(directory, layout.flag())
+    assert stored(world.store, 'verified-blobs/*/' + '?' * 64)
     damage_blobs(world.store, zero)
-    for path in stored(world.store, LAYER):
-        shutil.rmtree(path)
-    assert builder.image(directory, layout.flag())['/copied'].data == b'one'
+    # A new registry lacks all blobs.
+    assert Builder(world).image(directory, layout.flag())['/mark'] == first['/mark']

@@ -12,7 +12,7 @@ package struct BlobFolder: Sendable {
     let path: FilePath
     let partials: FilePath
     let work: WorkArea
-    let verified = VerifiedBlobs()
+    let verified: VerifiedBlobs
 
     /// Bytes that are read and hashed at a time.
     static let chunkBytes = 256 << 10
@@ -86,10 +86,12 @@ package struct BlobFolder: Sendable {
     /// Hashes the blob on the disk; a damaged one is removed and reported as `corrupt`.
     package func verify(_ digest: BlobDigest) throws { try openVerified(digest).close() }
 
-    /// The same, unless this process has written or verified the blob, and it has not changed since.
+    /// The same, unless the blob was verified and has not changed since.
     package func verifyOnce(_ digest: BlobDigest) throws {
-        if let status = Disk.status(of: digest.hex, in: path), verified.contains(digest, status) { return }
+        guard let status = Disk.status(of: digest.hex, in: path) else { throw StoreError.absentBlob(digest) }
+        guard !verified.contains(digest, status) else { return }
         try verify(digest)
+        verified.record(digest, size: status.st_size)
     }
 
     /// Gives the size after `verifyOnce`; nil when the blob is absent, or was damaged and is removed now.

@@ -4,7 +4,7 @@ import Layers
 import Linux
 import SystemPackage
 
-/// For records about things outside the store, which no cleanup could tie to a layer. Each of 256 subdirectories keeps
+/// It holds records that no cleanup ties to a layer. Each of 256 subdirectories keeps
 /// the records that were used last. Nothing is synced, and a damaged record counts as absent.
 package struct BoundedRecords: Sendable {
     static let recordsPerDirectoryMax = 64

@@ -42,8 +42,7 @@ package struct LayoutImport: Sendable {
         }
         let image = try await resolver.image(for: platform, at: manifest(root, type: nil), digest: root)
         try store.pins.leaseBlobs(image.manifest.layers.map(\.digest))
-        let layers = Array(zip(image.manifest.layers, image.config.diffIDs))
-        _ = try await mapBounded(layers, atOnce: Self.layersAtOnce) { try await copy($0, holding: $1) }
+        _ = try await mapBounded(image.manifest.layers, atOnce: Self.layersAtOnce) { try await copy($0) }
         return BaseImage(
             reference: reference, manifestDigest: image.manifestDigest, manifest: image.manifest, config: image.config)
     }
@@ -65,11 +64,8 @@ package struct LayoutImport: Sendable {
         return bytes
     }
 
-    private func copy(_ layer: Descriptor, holding diffID: BlobDigest) async throws {
-        // The blob of an unpacked layer was synced with it. Hashing it would slow down every build that has only cache hits.
-        let isUnpacked = store.layers.contains(diffID, as: layer.digest)
-        let size = try isUnpacked ? store.blobs.size(layer.digest) : store.blobs.verifiedSize(layer.digest)
-        guard size != layer.size else { return }
+    private func copy(_ layer: Descriptor) async throws {
+        guard try store.blobs.verifiedSize(layer.digest) != layer.size else { return }
         guard layer.size <= BlobDownloader.blobBytesMax else {
             throw BuildingError("the layer \(layer.digest) has more than \(BlobDownloader.blobBytesMax) bytes")
         }

@@ -1,9 +1,11 @@
-// The blobs whose bytes this process has hashed most recently.
+// The blobs whose bytes were hashed most recently.
 import Digests
 import Glibc
+import Linux
 import Synchronization
 
-/// A blob counts as verified while its file has the inode and the ctime that it had before it was hashed.
+/// A blob counts as verified while its file has the inode and the ctime that it had before it was hashed, and until the
+/// host reboots.
 final class VerifiedBlobs: Sendable {
     private struct Version: Equatable {
         let inode: ino_t
@@ -15,14 +17,33 @@ final class VerifiedBlobs: Sendable {
             seconds = status.st_ctim.tv_sec
             nanoseconds = status.st_ctim.tv_nsec
         }
+
+        var text: String { "\(Boot.current) \(inode) \(seconds) \(nanoseconds)" }
     }
 
+    /// A smaller blob is hashed about as fast as a record is written.
+    private static let recordedBytesMin = 1 << 20
+
     private let versions = Mutex(BoundedCache<BlobDigest, Version>(capacity: 8_192))
+    private let records: BoundedRecords
 
-    func contains(_ digest: BlobDigest, _ status: stat) -> Bool { versions.withLock { $0[digest] } == Version(status) }
+    init(records: BoundedRecords) { self.records = records }
 
+    func contains(_ digest: BlobDigest, _ status: stat) -> Bool {
+        let version = Version(status)
+        if versions.withLock({ $0[digest] }) == version { return true }
+        return status.st_size >= Self.recordedBytesMin && records.text(for: digest) == version.text
+    }
+
+    /// Only this process knows of it afterwards.
     func insert(_ digest: BlobDigest, _ status: stat?) {
         let version = status.map(Version.init)
         versions.withLock { $0[digest] = version }
+    }
+
+    /// Tells later processes of a blob that was inserted.
+    func record(_ digest: BlobDigest, size: Int) {
+        guard size >= Self.recordedBytesMin, let version = versions.withLock({ $0[digest] }) else { return }
+        _ = try? records.update(digest) { _ in version.text }
     }
 }
