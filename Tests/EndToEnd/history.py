@@ -23,7 +23,8 @@ HISTORIES_PER_SEED = 1000
 REQUIRED = ['cached steps', 'reused werf images', 'delta layers', 'mirrors', 'steps on nodes', 'files with attributes',
             *(f'{way} on {place}' for way in WAYS for place in ('one host', 'a mesh'))]
 REQUIRED_IN_LONG = [*REQUIRED, 'imported steps', 'warm cache mounts', 'evicted layers', 'damaged files', 'lost nodes',
-                    'returned nodes', 'delta layers on nodes', 'mirrors on nodes', 'hits above a rebuilt stage', 'hard links']
+                    'returned nodes', 'delta layers on nodes', 'mirrors on nodes', 'hits above a rebuilt stage', 'hard links',
+                    'damaged blobs']
 SPARE_HISTORIES = 3
 
 

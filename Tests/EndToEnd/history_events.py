@@ -10,6 +10,7 @@ import subprocess
 import time
 from pathlib import Path
 
+from damage_world import empty, zero
 from docker_world import SETTLE_SECONDS, rewrite
 from history_recipes import IDLE_SCRIPTS, IMAGES, SCRIPTS, SERVICES, STEPS, STORED_PATHS
 from history_sources import DIRECTORY, START_TIME, Checkout, File, filled
@@ -29,6 +30,7 @@ REQUIRED = ['config', 'deps.txt']
 EXISTING = [*REQUIRED, 'config', 'src/a0', 'src/a0', 'src/dir/x', 'src/tool', 'src/bulk/3']
 MODES = ['644', '600', '444', '755', '750', '4755', '2775', '1777']
 IGNORE_RULES = ['src/a', '**/skip', 'src/bulk/1*', 'src/dir/*', '!src/a/a', 'Dockerfile']
+BLOB_DAMAGES = {'remove': Path.unlink, 'empty': empty, 'zero': zero}
 
 
 def event(group, weight, **arguments):
@@ -95,6 +97,15 @@ def touch_all(play, second):
 @event('file', 6, image=image, path=PATHS)
 def remove(play, image, path):
     play.sources.remove(at(image, path))
+
+
+@event('file', 5, image=service)
+def toggle_covering_file(play, image):
+    """Without it, the base's file at its place must show again."""
+    if at(image, 'src/below') in play.sources.files:
+        remove(play, image, 'src/below')
+    else:
+        write(play, image, 'src/below', 'again', 5)
 
 
 @event('file', 4, image=image, path=PATHS, to=['src/a', 'src/dir', 'src/a.b', 'src/new'])
@@ -228,6 +239,16 @@ def change_stored_file(play, host, path, change):
             file.write_bytes(b'damaged')
         else:
             file.chmod(0o606)
+
+
+@event('host', 4, host=host, change=list(BLOB_DAMAGES), seed=number, share=[0.3, 1])
+def damage_blobs(play, host, change, seed, share):
+    """These are the states in which a power cut leaves a blob."""
+    draw = random.Random(seed).random
+    for file in sorted(Path(play.hosts.store(host)).glob('blobs/sha256/*')):
+        if draw() < share:
+            BLOB_DAMAGES[change](file)
+            play.counts['damaged blobs'] += 1
 
 
 @event('host', 2, kind=['registry', 'local'], seed=number, share=[0.2, 0.5])

@@ -48,8 +48,8 @@ class Generator:
                        'staged': self.chance(0.3)} for name in DOCKERFILE_IMAGES}
 
     def edited_image(self, among=None):
-        """Mostly one that is about to be built."""
-        images = ['lib'] if self.chance(0.08) else self.usual['images']
+        """Mostly one that is about to be built. Only an edit of `lib` changes what the Stapel image imports."""
+        images = ['lib'] if self.chance(0.35 if STAPEL_IMAGE in self.usual['images'] else 0.08) else self.usual['images']
         return self.random.choice([name for name in images if not among or name in among] or among)
 
     def used_server(self):
