@@ -3,7 +3,7 @@ from pathlib import Path
 
 from damage_world import NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, serve, stored, zero
 from docker_world import SERIALS, Builder
-from images import HandMade, entry, push_shell, tar
+from images import HandMade, entry, push_shell, shell_layer, tar
 from layout_contexts import ON_PARENT, Layout
 from mesh_mirrors import got, mirror
 from mesh_world import Mesh
@@ -15,9 +15,11 @@ from world import busybox, image, werf
 DAMAGES = [Path.unlink, empty, zero]
 
 
-def damage_blobs(store, damage):
+def damage_blobs(store, damage, are_layers=None):
+    """`are_layers` chooses the layers, or the manifests and configs."""
     for path in stored(store, 'blobs/sha256/*'):
-        damage(path)
+        if path.read_bytes().startswith(b'{') != are_layers:
+            damage(path)
 
 
 @slow
@@ -78,10 +80,8 @@ def test_one_export_mends_all_local_images(world):
         files[name] = f'FROM {base}\nCOPY file /\n'
     project = world.project(files)
     world.build(project)
-    for is_layer in True, False:
-        for path in stored(world.store, 'blobs/sha256/*'):
-            if path.read_bytes().startswith(b'{') != is_layer:
-                zero(path)
+    for are_layers in True, False:
+        damage_blobs(world.store, zero, are_layers)
         layout = world.path(f'layout-{next(SERIALS)}')
         run = world.weft(project, 'export', f'--output=oci:{layout}')
         assert 'local stages are damaged' in run.errors, run
@@ -137,13 +137,31 @@ def test_a_cache_repo_gets_no_damaged_blob(world):
 
 @slow
 def test_a_damaged_blob_of_a_layout_is_copied_again(world):
-    """The second build records the large blob as verified, which must not outlast the damage."""
+    """The first build records the large blob as verified, which must not outlast the damage."""
     builder, layout, mark = Builder(world), Layout(world), world.random.randbytes(2 << 20)
     layout.add('latest', mark)
     directory = builder.directory(ON_PARENT)
     first = builder.image(directory, layout.flag())
-    builder.image(directory, layout.flag())
     assert stored(world.store, 'verified-blobs/*/' + '?' * 64)
     damage_blobs(world.store, zero)
     # A new registry lacks all blobs.
     assert Builder(world).image(directory, layout.flag())['/mark'] == first['/mark']
+
+
+@slow
+def test_a_client_sends_no_damaged_blob_to_a_node(world):
+    """The client has built a local image by itself, so no node has its layers."""
+    mesh = Mesh(world, 'a')
+    registry = mesh.registry()
+    for damage in DAMAGES:
+        name = damage.__name__
+        base = HandMade([shell_layer(busybox()), tar([entry('name', name.encode())])]).push(registry, name, '1')
+        dockerfile = f'FROM {base}\nRUN cp /name /first\n'
+        project = world.project({'werf.yaml': werf(image('app', staged=True)), 'Dockerfile': dockerfile}, folder=name)
+        output = ['export', '--insecure-registry', f'--output=type=local,dest={world.path("output")}']
+        world.weft(project, *output)
+        damage_blobs(world.store, damage, are_layers=True)
+        project.write({'Dockerfile': dockerfile + 'RUN cat /name /first > /second\n'})
+        project.commit()
+        world.weft(project, *output, *mesh.flags(work={'here': 'never'}))
+        assert Path(world.path('output/second')).read_text() == name * 2

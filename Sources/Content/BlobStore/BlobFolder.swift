@@ -7,7 +7,7 @@ package import SystemPackage
 // Safety: buffers live for one call.
 
 /// Blobs are not synced, so a crash of the host can leave one with its size and without its bytes. `contains` and `size` cost
-/// one system call and do not see that. A caller whose bytes no receiver checks, or that can't retry, asks for `verifiedSize`.
+/// one system call and do not see that. Whoever decides not to fetch or make a blob because it is here asks for `verifiedSize`.
 package struct BlobFolder: Sendable {
     let path: FilePath
     let partials: FilePath
@@ -87,11 +87,10 @@ package struct BlobFolder: Sendable {
     package func verify(_ digest: BlobDigest) throws { try openVerified(digest).close() }
 
     /// The same, unless the blob was verified and has not changed since.
-    package func verifyOnce(_ digest: BlobDigest) throws {
+    private func verifyOnce(_ digest: BlobDigest) throws {
         guard let status = Disk.status(of: digest.hex, in: path) else { throw StoreError.absentBlob(digest) }
         guard !verified.contains(digest, status) else { return }
         try verify(digest)
-        verified.record(digest, size: status.st_size)
     }
 
     /// Gives the size after `verifyOnce`; nil when the blob is absent, or was damaged and is removed now.

@@ -14,18 +14,16 @@ extension LayerFolder {
         return made.summary.isEmpty ? nil : made
     }
 
-    /// A blob of the store that holds the layer in the format of `setting`, made now if there is none.
+    /// A verified blob of the store that holds the layer in the format of `setting`, made now if there is none.
     ///
     /// - Parameter setting: nil for the standard one, except that a fetched layer may keep the format it came in.
-    /// - Parameter verifies: a stored blob counts only after `verifyOnce`.
     package func compressed(
-        _ diffID: BlobDigest, as setting: CompressionSetting? = nil, cores: Int, verifies: Bool = false,
-        checkpoint: @escaping Checkpoint = {}
+        _ diffID: BlobDigest, as setting: CompressionSetting? = nil, cores: Int, checkpoint: @escaping Checkpoint = {}
     ) throws -> CompressedBlob {
         try pins.leaseLayers([diffID])
         guard let known = record(of: diffID) else { throw StoreError.absentLayer(diffID) }
         try pins.leaseBlobs(known.blobs.map(\.digest))
-        let stored = try storedBlobs(of: known).filter { try !verifies || blobs.verifiedSize($0.digest) != nil }
+        let stored = try storedBlobs(of: known).filter { try blobs.verifiedSize($0.digest) != nil }
         if setting == nil, known.origin == .base, let fetched = stored.last(where: { $0.setting == nil }) {
             return fetched
         }

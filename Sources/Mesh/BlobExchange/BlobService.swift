@@ -68,7 +68,7 @@ package struct BlobService: Sendable {
             do {
                 let hold = try store.pins.hold([.blob(digest)])
                 defer { withExtendedLifetime(hold) {} }
-                if store.blobs.size(digest) == size {
+                if try store.blobs.verifiedSize(digest) == size {
                     // An early answer closes the stream, which released clients take for a failed upload.
                     var left = size
                     while left >= 0, let piece = try await request.body.next() { left -= Int64(piece.count) }

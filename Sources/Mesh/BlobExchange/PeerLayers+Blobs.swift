@@ -96,7 +96,7 @@ extension PeerLayers {
     func inTurn<End: Sendable>(
         _ digest: BlobDigest, _ size: Int64, _ fetch: () async throws -> End?
     ) async throws -> End? {
-        while store.blobs.size(digest) != size {
+        while try store.blobs.verifiedSize(digest) != size {
             // What comes to this process in parts has an end, however seldom one is written.
             if arriving.answer(digest) == nil {
                 guard let end = try await turns.run("", fetch) else {

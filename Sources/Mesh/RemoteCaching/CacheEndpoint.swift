@@ -135,12 +135,11 @@ package final class CacheEndpoint: Sendable {
         }
     }
 
-    /// - Parameter source: a cache that has the blob, from which it is mounted or else downloaded; nil for a blob of the store.
+    /// - Parameter source: a cache that has the blob, from which it is mounted or else downloaded; nil for a verified blob of the store.
     func upload(_ blob: CacheBlob, from source: CacheEndpoint? = nil) async throws {
         let (host, descriptor, isDamaged) = (host, blob.descriptor, host.isDamaged(blob))
         let file = LazyBlob {
             try await source?.download(blob)
-            if source == nil { try await host.threads.run { try host.store.blobs.verifyOnce(descriptor.digest) } }
             return (OwnedBlob(try host.store.blobs.open(descriptor.digest)), false)
         }
         let transfer = Transfer(.push, subject: name, blob: descriptor.digest)

@@ -42,7 +42,9 @@ struct LayerOffers {
     private func blob(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
         if let blob = query.preferred, store.layers.contains(diffID, as: blob) {
             try? store.pins.leaseBlobs([blob])
-            if let size = store.blobs.size(blob) { return LayerBlob(diffID: diffID, blob: blob, byteCount: size) }
+            if let size = try? store.blobs.verifiedSize(blob) {
+                return LayerBlob(diffID: diffID, blob: blob, byteCount: size)
+            }
         }
         let asked = query.compression.flatMap { CompressionSetting($0) }
         for setting in [asked, .standard].compactMap(\.self) {

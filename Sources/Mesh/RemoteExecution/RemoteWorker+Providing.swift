@@ -132,7 +132,12 @@ extension RemoteWorker {
     func send(layer diffID: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void) async throws {
         let store = build.store
         let blob = try await withTaskExecutorPreference(build.threads) {
-            try store.layers.compressed(diffID, cores: 2) { try Task.checkCancellation() }
+            do {
+                return try store.layers.compressed(diffID, cores: 2) { try Task.checkCancellation() }
+            } catch StoreError.notReproducible {
+                try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)
+                throw LostLayer(inStore: diffID)
+            }
         }
         try await send(blob: blob.digest, blob.byteCount, of: diffID, report)
     }

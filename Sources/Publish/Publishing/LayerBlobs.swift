@@ -19,11 +19,14 @@ struct LayerBlobs: Sendable {
 
     var compression: CompressionSetting { fetcher.compression ?? .standard }
 
-    /// Afterwards the store has the blob. `isPulled`: it was downloaded from its registry for this call.
+    /// Afterwards the store has the blob, verified. `isPulled`: it was downloaded from its registry for this call.
     @discardableResult
     func fetch(_ layer: ImageLayer) async throws -> (blob: Descriptor, isPulled: Bool) {
         switch layer.source {
-        case .stored(let blob): return (blob, false)
+        case .stored(let blob):
+            // Only a new delivery can make it again.
+            guard try store.blobs.verifiedSize(blob.digest) != nil else { throw LostLayer(inStore: layer.diffID) }
+            return (blob, false)
         case .built(let byteCount):
             try await fetcher.bring([LayerName(diffID: layer.diffID, byteCount: byteCount)], report: report)
             if let evictor = store.evictor, store.layers.record(of: layer.diffID)?.blobs.isEmpty == true {
@@ -38,19 +41,8 @@ struct LayerBlobs: Sendable {
         }
     }
 
-    /// As `fetch`, for a reader that can't begin again. A blob that only a new delivery can make again counts as lost.
-    @discardableResult
-    func fetchVerified(_ layer: ImageLayer) async throws -> Descriptor {
-        do {
-            return try await retryingAfterDamage {
-                let blob = try await fetch(layer).blob
-                try store.blobs.verifyOnce(blob.digest)
-                return blob
-            }
-        } catch let error as StoreError where error.isMissingBlob { throw LostLayer(inStore: layer.diffID) }
-    }
-
-    /// The store removes a blob that an attempt finds damaged, so the second attempt fetches or makes it again.
+    /// A disk error changes no ctime, so a reader may be the first to find it. The store then removes the blob, and the second
+    /// attempt fetches or makes it again.
     func retryingAfterDamage<Value>(_ attempt: () async throws -> Value) async throws -> Value {
         do { return try await attempt() } catch let error as StoreError where error.isMissingBlob {
             return try await attempt()
@@ -92,7 +84,7 @@ struct LayerBlobs: Sendable {
 
     private func blob(of diffID: BlobDigest, inLocal image: BaseImage) async throws -> Descriptor {
         do {
-            return try await compress(diffID, as: fetcher.compression, verifies: true)
+            return try await compress(diffID, as: fetcher.compression)
         } catch StoreError.notReproducible {
             // A local image does not say where its base came from, so only building it again can fetch the blob.
             try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)
@@ -161,13 +153,12 @@ struct LayerBlobs: Sendable {
     }
 
     /// Of the tasks of this process that share a layer, one compresses it and the others find its blob.
-    private func compress(_ diffID: BlobDigest, as setting: CompressionSetting?, verifies: Bool = false) async throws
+    private func compress(_ diffID: BlobDigest, as setting: CompressionSetting?) async throws
         -> Descriptor
     {
         try await Self.packing.run([store.root.string, diffID.hex]) {
             do {
-                return try store.layers.compressed(diffID, as: setting, cores: compression.threads, verifies: verifies)
-                {
+                return try store.layers.compressed(diffID, as: setting, cores: compression.threads) {
                     try Task.checkCancellation()
                 }
                 .descriptor(in: store)

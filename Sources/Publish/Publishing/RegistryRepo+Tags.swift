@@ -101,7 +101,7 @@ extension RegistryRepo: StageTags {
 
     /// Makes sure that a blob of an image is here; false when nobody gives it.
     private func bring(_ blob: Descriptor, of manifest: BlobDigest) async throws -> Bool {
-        if store.blobs.contains(blob.digest) { return true }
+        if try store.blobs.verifiedSize(blob.digest) != nil { return true }
         guard let image = try? StoredImage.read(manifest, from: store.blobs),
             let place = image.manifest.layers.firstIndex(where: { $0.digest == blob.digest })
         else { return false }

@@ -73,13 +73,9 @@ package struct BlobDownloader: Sendable {
         return true
     }
 
-    /// A stored blob of another size than the manifest says is verified, which removes it if it is damaged.
     private func isHere(_ layer: Descriptor) throws -> Bool {
-        guard let size = store.blobs.size(layer.digest) else { return false }
+        guard let size = try store.blobs.verifiedSize(layer.digest) else { return false }
         guard size != layer.size else { return true }
-        do {
-            try store.blobs.verify(layer.digest)
-        } catch StoreError.corrupt { return false }
         throw StoreError.wrongSize(of: "blob \(layer.digest)", expected: layer.size, actual: size)
     }
 

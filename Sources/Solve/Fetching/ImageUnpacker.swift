@@ -64,7 +64,7 @@ struct ImageUnpacker: Sendable {
             }
             try store.pins.leaseBlobs([layer.digest])
             await store.evictor?.makeSpace(forUnpacking: layer.size)
-            if store.blobs.size(layer.digest) != layer.size, let elsewhere {
+            if let elsewhere, try store.blobs.verifiedSize(layer.digest) != layer.size {
                 _ = try await elsewhere.bring(blob: layer, of: diffID, report: report)
             }
             return try await blobs.fetch(layer, of: image, report: report) {

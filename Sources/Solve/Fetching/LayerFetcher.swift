@@ -123,6 +123,7 @@ package struct LayerFetcher: Sendable {
     ) async throws {
         guard !layers.isEmpty else { return }
         try store.pins.leaseLayers(layers.map(\.diffID))
+        try LayerCheck(of: store.layers).runOnPacked(layers.map(\.diffID))
         let missing = layers.filter { !store.layers.contains($0.diffID) }
         guard !missing.isEmpty else { return }
         // The lowest, not the first to fail: rebuilding it rebuilds all above it.
@@ -205,7 +206,7 @@ package struct LayerFetcher: Sendable {
         _ blob: Descriptor, near diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
         try store.pins.leaseBlobs([blob.digest])
-        if store.blobs.contains(blob.digest) { return true }
+        if try store.blobs.verifiedSize(blob.digest) != nil { return true }
         return try await elsewhere?.bring(blob: blob, of: diffID, report: report) ?? false
     }
 

@@ -17,11 +17,17 @@ package struct LayerCheck {
     ///
     /// - Parameter areBuilt: weft made them, on any host, so their files must give their diff IDs.
     package func run(on diffIDs: [BlobDigest], areBuilt: Bool = false) throws {
-        guard layers.form == .unpacked else { return }
+        guard layers.form == .unpacked else { return try runOnPacked(diffIDs) }
         for diffID in layers.checks.due(among: diffIDs) { try runNow(on: diffID, isBuilt: areBuilt) }
     }
 
-    /// The same for one layer, however recent its last check is.
+    /// Does the same in a store that keeps layers as blobs, and nothing in any other.
+    package func runOnPacked(_ diffIDs: [BlobDigest]) throws {
+        guard layers.form == .packed else { return }
+        for blob in diffIDs.flatMap(layers.packedBlobs) { _ = try layers.blobs.verifiedSize(blob.digest) }
+    }
+
+    /// Checks one layer, however recent its last check is.
     func runNow(on diffID: BlobDigest, isBuilt: Bool = false) throws {
         let delta = DeltaLayer(diffID, in: layers)
         if let delta { try run(on: [delta.base], areBuilt: true) }

@@ -21,7 +21,7 @@ final class VerifiedBlobs: Sendable {
         var text: String { "\(Boot.current) \(inode) \(seconds) \(nanoseconds)" }
     }
 
-    /// A smaller blob is hashed about as fast as a record is written.
+    /// Other processes learn only of large blobs: a smaller one is hashed about as fast as a record is written.
     private static let recordedBytesMin = 1 << 20
 
     private let versions = Mutex(BoundedCache<BlobDigest, Version>(capacity: 8_192))
@@ -35,15 +35,10 @@ final class VerifiedBlobs: Sendable {
         return status.st_size >= Self.recordedBytesMin && records.text(for: digest) == version.text
     }
 
-    /// Only this process knows of it afterwards.
     func insert(_ digest: BlobDigest, _ status: stat?) {
-        let version = status.map(Version.init)
+        guard let status else { return }
+        let version = Version(status)
         versions.withLock { $0[digest] = version }
-    }
-
-    /// Tells later processes of a blob that was inserted.
-    func record(_ digest: BlobDigest, size: Int) {
-        guard size >= Self.recordedBytesMin, let version = versions.withLock({ $0[digest] }) else { return }
-        _ = try? records.update(digest) { _ in version.text }
+        if status.st_size >= Self.recordedBytesMin { _ = try? records.update(digest) { _ in version.text } }
     }
 }

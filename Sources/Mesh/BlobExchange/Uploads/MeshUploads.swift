@@ -142,7 +142,7 @@ package final class MeshUploads: LayerUploads {
 
     private func source(of blob: Descriptor, at holder: NodePlace) -> BlobSource {
         let blobs = layers.store.blobs
-        if blobs.size(blob.digest) == blob.size, let file = try? OwnedBlob(blobs.open(blob.digest)) {
+        if (try? blobs.verifiedSize(blob.digest)) == blob.size, let file = try? OwnedBlob(blobs.open(blob.digest)) {
             return { try file.read($0, $1) }
         }
         let stream = PeerBlobStream(blob.digest, at: holder, layers.links)

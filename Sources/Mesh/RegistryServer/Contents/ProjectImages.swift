@@ -121,7 +121,7 @@ struct ProjectImages: Sendable {
     }
 
     private func compressed(_ diffID: BlobDigest) throws -> CompressedBlob {
-        try store.layers.compressed(diffID, cores: cores, verifies: true) { try Task.checkCancellation() }
+        try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }
     }
 
     private func type(of blob: BlobDigest) throws -> MediaType {

@@ -124,9 +124,7 @@ package final class CacheWriter: Sendable {
         if store.layers.record(of: layer.diffID)?.blobs.isEmpty == true {
             await store.evictor?.makeSpace(for: layer.byteCount)
         }
-        let made = try store.layers.compressed(layer.diffID, as: .standard, cores: 1, verifies: true) {
-            try Task.checkCancellation()
-        }
+        let made = try store.layers.compressed(layer.diffID, as: .standard, cores: 1) { try Task.checkCancellation() }
         let blob = CacheBlob(layer.diffID, digest: made.digest, size: made.byteCount)
         try await cache.upload(blob)
         host.note(blob, isDamaged: false)
