@@ -1,4 +1,5 @@
 """Blobs of a store that are gone, empty, or filled with zeros: no build fails, and no output or cache gets their bytes."""
+import itertools
 from pathlib import Path
 
 from damage_world import NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, serve, stored, zero
@@ -165,3 +166,17 @@ def test_a_client_sends_no_damaged_blob_to_a_node(world):
         project.commit()
         world.weft(project, *output, *mesh.flags(work={'here': 'never'}))
         assert Path(world.path('output/second')).read_text() == name * 2
+
+
+@slow
+def test_one_export_mends_a_chain_of_local_images(world):
+    """An image is looked up only when its parent is there, so no attempt meets more than one damaged image."""
+    builder, names = Builder(world), 'abcdef'
+    images = [image(name, dependencies=[{'image': parent, 'imports': [{'type': 'ImageName', 'targetBuildArg': 'PARENT'}]}],
+                    staged=True) for parent, name in itertools.pairwise(names)]
+    project = world.project({'werf.yaml': werf(image('a'), *images),
+                             'Dockerfile': f'ARG PARENT={builder.base}\nFROM $PARENT\nRUN echo line >> /lines\n'})
+    world.build(project)
+    damage_blobs(world.store, zero)
+    world.weft(project, 'export', 'f', f'--tag={builder.name("1")}')
+    assert builder.read('1')['/lines'].data == b'line\n' * len(names)

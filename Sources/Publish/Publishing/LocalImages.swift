@@ -18,11 +18,16 @@ package struct LocalImages: PublishedLayers, OwnStages {
         self.project = project
     }
 
+    /// Reads the stage's tag, and checks nothing.
+    func storedSummary(_ id: StageID) throws -> StageSummary? {
+        try store.tags.read(id.description, of: project).flatMap(StageSummary.init)
+    }
+
     /// Nil when the stage is not there, or a document or layer of it is gone.
     ///
     /// - Parameter recent: spares the disk; nil for a decision that is written down.
     func summary(_ id: StageID, recent: (layers: RecentLayers, now: Int64)? = nil) throws -> StageSummary? {
-        guard let summary = try store.tags.read(id.description, of: project).flatMap(StageSummary.init),
+        guard let summary = try storedSummary(id),
             // A crash of the host leaves empty files.
             store.blobs.size(summary.manifestDigest) ?? 0 > 0, store.blobs.size(summary.configDigest) ?? 0 > 0
         else { return nil }

@@ -57,9 +57,9 @@ package struct LocalRepo: AdoptingRepo {
         try await published(id, images.labeledSummary(id))
     }
 
-    /// A stage without a summary is rejected.
+    /// A stage without a summary, or with damaged documents, is rejected.
     private func published(_ id: StageID, _ summary: StageSummary?) async throws -> PublishedStage? {
-        guard let summary else {
+        guard let summary, try used.isUsable(summary) else {
             try await reject(id, reason: "")
             return nil
         }
