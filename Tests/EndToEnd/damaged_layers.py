@@ -274,3 +274,21 @@ def test_damage_while_an_import_reads_its_source(world):
         assert files(registry, 'shop', found)[f'{to}/z'][-1] == sha(NUMBERS.decode()), to
         clean = tag(world.build(project, store=world.path('clean')))
         assert found.partition('-')[0] == clean.partition('-')[0], f'{to}: the stage has a wrong digest'
+
+
+def test_a_damaged_layer_of_a_linked_target_is_built_again(world):
+    """The linked targets have only cache hits, so bake has returned them when a step or the output finds the damage."""
+    _, buildx = serve(world)
+    directory = buildx.bake_directory({
+        'base': ('RUN mkdir /built && seq 1000 > /built/file\n', None), 'middle': ('FROM parent\nRUN touch /middle\n', 'base'),
+        'app': ('FROM parent\nARG SERIAL\nRUN cp /built/file /seen\n', 'middle')})
+    for serial in 1, 2, 2:
+        layout = world.path(f'layout-{next(SERIALS)}')
+        run = buildx.start(directory, 'bake', f'--allow=fs.write={world.folder}', f'--set=app.args.SERIAL={serial}',
+                           f'--set=app.output=type=oci,tar=false,name={buildx.name("1")},dest={layout}', 'app').finish()
+        assert run.code == 0, run
+        [found] = buildx.reader.from_layout(layout).values()
+        assert found['/built/file'].data == found['/seen'].data == NUMBERS
+        harm(world.store, 'built', 'rewritten')
+        for path in stored(world.store, 'blobs/sha256/*'):
+            path.unlink()

@@ -3,7 +3,6 @@ import re
 
 from changed_files_world import deltas, mirrors
 from history_images import Entry, differences
-from history_jobs import SERVED_WAYS
 
 CHECKS = []
 
@@ -16,14 +15,13 @@ def check(function):
 
 @check
 def build_succeeds(play, job):
-    # A server may fail a build that loses a node (DockerBuild.md#a-builder-for-docker-buildx).
-    if job.run.code and not (job.run.code == 1 and play.is_losing_node and job.options['way'] in SERVED_WAYS):
+    if job.run.code:
         return [str(job.run)]
 
 
 @check
 def images_equal_clean_builds(play, job):
-    for name, image in (job.images or {}).items():
+    for name, image in job.images.items():
         if lines := differences(image, play.clean.image(job.sources, name, job.options['way'])):
             return [f'image {name}', *lines]
 
@@ -38,9 +36,6 @@ def logged_steps(log):
 
 def count_shortcuts(play, job):
     counts, on_mesh = play.counts, 'mesh' in job.options
-    if not job.images:
-        counts['failed builds'] += 1
-        return
     cached, ran = logged_steps(job.run.all)
     is_stage_rebuilt = any(re.search(r'\bbuild \d+/', title) for title in ran)
     entries = [entry for image in job.images.values() for entry in image.values() if isinstance(entry, Entry)]

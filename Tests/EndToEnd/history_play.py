@@ -27,7 +27,7 @@ class Play:
         self.checkout = Checkout(self.hosts.unique('checkout'), self.sources).init()
         self.branch, self.branches = 'main', {}
         self.built = [self.sources.copy()]
-        self.counted, self.damaged_caches, self.is_losing_node = set(), set(), False
+        self.counted, self.damaged_caches = set(), set()
 
     def earlier(self, back):
         """The sources of so many builds ago; 1 is the last build."""
@@ -54,7 +54,6 @@ class Play:
         offsets = {node: len(node.log) for node in nodes}
         for job in jobs:
             job.start()
-        self.is_losing_node = bool(during)
         if during:
             wait_until(lambda: any(node.titles(after=offsets[node]) for node in nodes)
                        or all(job.started.process.poll() is not None for job in jobs), 'a step starts', RUN_SECONDS_MAX)

@@ -86,6 +86,7 @@ final class ServedBuild: Sendable {
         guard plan.give(Plan(request: request, links: links)) else {
             throw UsageError("weft does not support a second frontend call in one build, as `buildx debug` makes it")
         }
+        for link in links.values { link.addDependents(1) }
     }
 
     private var isStarted: Bool { plan.current != nil }
@@ -141,6 +142,9 @@ final class ServedBuild: Sendable {
             end(failure: GRPCStatus(.cancelled, "context canceled"))
         }
         wasStopped.give(stop.isStopped && (plan.current ?? nil) != nil)
+        // A late call must not start the build: nothing would release its links.
+        plan.give(nil)
+        for (_, link) in plan.current??.links ?? [:] { link.addDependents(-1) }
         var failure: GRPCStatus?
         if case .failure(let error) = result { failure = error as? GRPCStatus ?? GRPCStatus(.unknown, "\(error)") }
         image.end(with: failure ?? GRPCStatus(.notFound, "the build has no result"))
@@ -219,7 +223,8 @@ final class ServedBuild: Sendable {
             if let failure = try await returned.value() { throw failure }
             return answer.metadata
         }
-        return try await build.run(pushingTo: outputs.pushRepositories) { [self] images, date, export in
+        let response: [String: String] = try await build.run(pushingTo: outputs.pushRepositories) {
+            [self] images, date, export in
             let facts = caller.facts.finished
             try await image.offer(
                 .built(images, facts, needsFetch: images.contains(where: export.hasLayersOfRemoteCache))
@@ -235,6 +240,28 @@ final class ServedBuild: Sendable {
                     threads: environment.host.threads)
                 for line in written.summary { progress.log(line, in: outputs.title) }
                 return written.response
+            }
+        }
+        // The build has succeeded, even if the client cancels those that link to it.
+        wasStopped.give(false)
+        try await serveDependents(of: wanted, for: caller, outputs, environment: environment)
+        return response
+    }
+
+    /// Builds the image again, from the cache and without outputs, whenever a build that links to it misses a layer.
+    private func serveDependents(
+        of request: DockerBuildRequest, for caller: SessionCaller, _ outputs: OutputPlan, environment: BuildEnvironment
+    ) async throws {
+        var request = request
+        request.noCache = false
+        request.noCacheFilter = []
+        request.caches = CacheOptions(clientImports: solve.caches.imports, exports: [])
+        let build = DockerBuild(request, namedBy: outputs, for: caller, facts: caller.facts, environment: environment)
+        while try await image.waitForCheckRequest() {
+            try await build.run(pushingTo: []) { [self] images, _, export in
+                func check() async throws { for image in images { try await export.fetchBuiltLayers(of: image) } }
+                try await check()
+                try await image.offer(.built(images, caller.facts.finished), check: check)
             }
         }
     }

@@ -7,8 +7,8 @@ import Stages
 import Synchronization
 import Tasks
 
-/// Only the build that made a layer can make it again. So while bake keeps that build open, which it does until the targets
-/// on top of it are built, those can have it check its layers.
+/// Only the build that made a layer can make it again. bake may return that build as soon as it is evaluated, so the server
+/// keeps it open until the builds that link to it have ended. Until then they can have it check its layers.
 final class SharedResult: Sendable {
     enum Value: Sendable {
         /// `needsFetch`: some layers are only in a remote cache of that build until it has checked them.
@@ -20,19 +20,23 @@ final class SharedResult: Sendable {
     private struct State {
         /// Has no answer while the images are being built or checked.
         var answer = SharedAnswer<Value>()
-        /// Ends the wait of `offer`.
+        /// Ends the wait of `offer` or of `waitForCheckRequest`.
         var wakeup = SharedAnswer<Void>()
+        /// The client has returned the build.
         var isClosed = false
+        /// Nobody answers a request for a check any more.
+        var isFinal = false
+        var dependents = 0
     }
 
     private let state = Mutex(State())
 
     func value() async throws -> Value { try await state.withLock { $0.answer }.value() }
 
-    /// The value after the build has checked its layers, and rebuilt lost ones. After `close` nothing is checked.
+    /// The value after the build has checked its layers, and rebuilt lost ones.
     func checkedValue() async throws -> Value {
         state.withLock { state in
-            guard !state.isClosed, state.answer.current != nil else { return }
+            guard !state.isFinal, case .built? = state.answer.current else { return }
             state.answer = SharedAnswer()
             state.wakeup.give(())
         }
@@ -41,6 +45,7 @@ final class SharedResult: Sendable {
 
     /// Gives the result, and returns after `close`. When `check` throws, the build must offer another result or fail.
     func offer(_ value: Value, check: () async throws -> Void) async throws {
+        var value = value
         while true {
             let wakeup = state.withLock { state -> SharedAnswer<Void>? in
                 if state.answer.current != nil { state.answer = SharedAnswer() }
@@ -51,6 +56,30 @@ final class SharedResult: Sendable {
             try await wakeup?.value()
             guard state.withLock({ $0.answer.current == nil }) else { return }
             try await check()
+            if case .built(let images, let facts, _) = value { value = .built(images, facts) }
+        }
+    }
+
+    /// Counts a build that links to this one: 1 at its start, and -1 at its end.
+    func addDependents(_ count: Int) {
+        state.withLock { state in
+            state.dependents += count
+            if state.isClosed { state.wakeup.give(()) }
+        }
+    }
+
+    /// Is called after the outputs are written. True: the build must offer a checked result. False: no dependent is left.
+    func waitForCheckRequest() async throws -> Bool {
+        while true {
+            let wakeup = SharedAnswer<Void>()
+            let isRequested = state.withLock { state -> Bool? in
+                if state.answer.current == nil { return true }
+                state.isFinal = state.dependents <= 0
+                state.wakeup = wakeup
+                return state.isFinal ? false : nil
+            }
+            if let isRequested { return isRequested }
+            try await wakeup.value()
         }
     }
 
@@ -64,6 +93,7 @@ final class SharedResult: Sendable {
     /// Called when the build has ended. A result that was given stays.
     func end(with status: GRPCStatus) {
         close()
+        state.withLock { $0.isFinal = true }
         state.withLock { $0.answer }.give(.failed(status))
     }
 }
