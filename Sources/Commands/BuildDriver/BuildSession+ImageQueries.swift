@@ -46,9 +46,8 @@ extension BuildSession {
         { [report = environment.report, store = environment.store] check, image in
             if let answer = try await remote(image, check) { return answer }
             guard mode == .build || image.config.diffIDs.allSatisfy({ store.layers.contains($0) }) else { return nil }
-            return try await fetcher.withLayers(of: image, report: report) {
-                try await runner.firstConflict(of: check, in: $0)
-            }
+            let probe = { try await runner.firstConflict(of: check, in: $0) }
+            return try await fetcher.withLayers(of: image, report: report, probe)
         }
     }
 }

@@ -153,9 +153,7 @@ struct LayerBlobs: Sendable {
     }
 
     /// Of the tasks of this process that share a layer, one compresses it and the others find its blob.
-    private func compress(_ diffID: BlobDigest, as setting: CompressionSetting?) async throws
-        -> Descriptor
-    {
+    private func compress(_ diffID: BlobDigest, as setting: CompressionSetting?) async throws -> Descriptor {
         try await Self.packing.run([store.root.string, diffID.hex]) {
             do {
                 return try store.layers.compressed(diffID, as: setting, cores: compression.threads) {
