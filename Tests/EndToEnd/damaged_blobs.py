@@ -1,9 +1,11 @@
 """Blobs of a store that are gone, empty, or filled with zeros: no build fails, and no output or cache gets their bytes."""
-import itertools
+import collections
 from pathlib import Path
 
 from damage_world import NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, serve, stored, zero
 from docker_world import SERIALS, Builder
+from history import check_history
+from history_recipes import DOCKERFILE_IMAGES
 from images import HandMade, entry, push_shell, shell_layer, tar
 from layout_contexts import ON_PARENT, Layout
 from mesh_mirrors import got, mirror
@@ -170,13 +172,10 @@ def test_a_client_sends_no_damaged_blob_to_a_node(world):
 
 @slow
 def test_one_export_mends_a_chain_of_local_images(world):
-    """An image is looked up only when its parent is there, so no attempt meets more than one damaged image."""
-    builder, names = Builder(world), 'abcdef'
-    images = [image(name, dependencies=[{'image': parent, 'imports': [{'type': 'ImageName', 'targetBuildArg': 'PARENT'}]}],
-                    staged=True) for parent, name in itertools.pairwise(names)]
-    project = world.project({'werf.yaml': werf(image('a'), *images),
-                             'Dockerfile': f'ARG PARENT={builder.base}\nFROM $PARENT\nRUN echo line >> /lines\n'})
-    world.build(project)
-    damage_blobs(world.store, zero)
-    world.weft(project, 'export', 'f', f'--tag={builder.name("1")}')
-    assert builder.read('1')['/lines'].data == b'line\n' * len(names)
+    """A stage is looked up only when its parent is there, so each attempt would meet further damaged ones."""
+    recipes = {name: {'steps': ['mount_stage'], 'script': 'true', 'version': 0, 'staged': name == 'a'}
+               for name in DOCKERFILE_IMAGES}
+    build = {'do': 'build', 'jobs': [{'way': 'werf', 'images': ['c'], 'host': 'client'}]}
+    events = [build, {'do': 'damage_blobs', 'host': 'client', 'change': 'zero', 'seed': 0, 'share': 1}, build]
+    report = check_history(world, {'recipes': recipes, 'settings': [], 'events': events}, collections.Counter(), shrink_seconds=0)
+    assert not report, report
