@@ -33,6 +33,22 @@ import Testing
         try blobs.sync([digest])
     }
 
+    @Test func `stay verified for the next process after a lease, and not after a write`() async throws {
+        let scratch = try Scratch()
+        let large = try scratch.store.blobs.write { try $0.append([UInt8](repeating: 1, count: 1 << 20)) }.digest
+        let path = scratch.store.blobs.path(of: large)
+        for isDamaged in [false, true] {
+            // The ctime moves only with a tick of the clock.
+            try await Task.sleep(for: .milliseconds(20))
+            if isDamaged { try Data(count: 1 << 20).write(to: URL(filePath: path.string)) }
+            try Store(root: scratch.store.root).pins.leaseBlobs([large])
+            let next = try Store(root: scratch.store.root).blobs
+            let status = try #require(Disk.status(path))
+            #expect(next.verified.contains(large, status) == !isDamaged)
+            #expect(try next.verifiedSize(large) == (isDamaged ? nil : 1 << 20))
+        }
+    }
+
     @Test func `with another digest or size than promised are not kept`() throws {
         let scratch = try Scratch()
         let (blobs, other) = (scratch.store.blobs, BlobDigest(of: [1]))

@@ -33,6 +33,13 @@ package struct BlobFolder: Sendable {
     /// Unix seconds at which the blob was read last, or came; nil when it is absent.
     package func lastUse(of digest: BlobDigest) -> Int64? { Disk.modified(path(of: digest)) }
 
+    /// Sets that time to now. This changes the ctime too, which must not cost a verified blob another hash.
+    func noteUse(_ digest: BlobDigest) {
+        guard let before = Disk.status(of: digest.hex, in: path), Disk.noteUse(path(of: digest)) else { return }
+        let after = Disk.status(of: digest.hex, in: path)
+        if after?.st_ino == before.st_ino, verified.contains(digest, before) { verified.insert(digest, after) }
+    }
+
     /// The whole blob, verified. A damaged one is removed and reported as `corrupt`.
     package func read(_ digest: BlobDigest, atMost bytesMax: Int) throws -> [UInt8] {
         try read(digest, atMost: bytesMax, noting: UseInterval.usual)
@@ -57,12 +64,7 @@ package struct BlobFolder: Sendable {
     package func open(_ digest: BlobDigest) throws -> FileDescriptor {
         do {
             let file = try FileDescriptor.open(path(of: digest), .readOnly, options: [.closeOnExec, .noFollow])
-            if let status = try? Disk.status(file, path(of: digest)), Disk.noteUse(file, status, UseInterval.usual),
-                verified.contains(digest, status)
-            {
-                // Setting the time of use has changed the ctime.
-                verified.insert(digest, try? Disk.status(file, path(of: digest)))
-            }
+            if let last = lastUse(of: digest), UnixTime.seconds - last > UseInterval.usual { noteUse(digest) }
             return file
         } catch Errno.noSuchFileOrDirectory {
             throw StoreError.absentBlob(digest)

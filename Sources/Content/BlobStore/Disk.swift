@@ -183,10 +183,10 @@ enum Disk {
     }
 
     /// Sets the time of the file to now, unless it is newer than `interval` seconds. A store that can't be written to
-    /// is read all the same. Returns whether the time was set.
-    @discardableResult
-    static func noteUse(_ file: FileDescriptor, _ status: stat, _ interval: Int64) -> Bool {
-        UnixTime.seconds - modified(status) > interval && futimens(file.rawValue, nil) == 0
+    /// is read all the same.
+    static func noteUse(_ file: FileDescriptor, _ status: stat, _ interval: Int64) {
+        guard UnixTime.seconds - modified(status) > interval else { return }
+        _ = futimens(file.rawValue, nil)
     }
 
     /// The same by name; false when there is nothing.

@@ -39,12 +39,12 @@ package final class Store: Sendable {
         }
         work = try WorkArea.make(in: root.appending("run"))
         try idMap?.write(in: root, work: work)
-        pins = Pins(root: root, work: work)
         let verified = BoundedRecords(path: root.appending("verified-blobs"), kind: "verified-blob", work: work) { _ in
         }
         blobs = BlobFolder(
             path: root.appending("blobs/sha256"), partials: root.appending("partial"), work: work,
             verified: VerifiedBlobs(records: verified))
+        pins = Pins(root: root, work: work, blobs: blobs)
         layers = LayerFolder(path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins, log: log)
         steps = StepFolder(path: root.appending("steps"), work: work, log: log)
         cacheHistories = CacheHistories(path: root.appending("caches"), work: work, log: log)

@@ -20,6 +20,7 @@ package final class Pins: Sendable {
 
     private let root: FilePath
     private let work: WorkArea
+    private let blobs: BlobFolder
     private let state = Mutex(State())
     let owned = OwnedLeases()
 
@@ -36,9 +37,10 @@ package final class Pins: Sendable {
     /// Bytes of one process's file that are read.
     static let fileBytesMax = 256 << 20
 
-    init(root: FilePath, work: WorkArea) {
+    init(root: FilePath, work: WorkArea, blobs: BlobFolder) {
         self.root = root
         self.work = work
+        self.blobs = blobs
     }
 
     /// The lock of all pins of a store.
@@ -77,8 +79,19 @@ package final class Pins: Sendable {
             let names = new.map(name)
             try write(names.map { PinLine.lease($0, until: end) }, &state)
             state[keyPath: table].lease(new, until: end)
-            for marker in names.compactMap(StorePlaces(root: root).marker) { Disk.noteUse(marker) }
+            setTimesOfUse(names)
             try shorten(&state, now)
+        }
+    }
+
+    private func setTimesOfUse(_ items: some Sequence<ItemName>) {
+        let places = StorePlaces(root: root)
+        for item in items {
+            if item.kind == .blob, let digest = BlobDigest(hex: item.text) {
+                blobs.noteUse(digest)
+            } else if let marker = places.marker(of: item) {
+                Disk.noteUse(marker)
+            }
         }
     }
 
@@ -104,7 +117,7 @@ package final class Pins: Sendable {
     package func withBuildScope<Value>(_ body: () async throws -> Value) async rethrows -> Value {
         let scope = PinScope(owner: nil, isWholeBuild: true)
         defer {
-            for marker in scope.names.compactMap(StorePlaces(root: root).marker) { Disk.noteUse(marker) }
+            setTimesOfUse(scope.names)
             scope.end()
             try? settle()
         }
@@ -119,7 +132,7 @@ package final class Pins: Sendable {
         if let scope = PinScope.current, scope.isWholeBuild { try? scope.hold(layers, others, in: self) }
         guard let owner = PinScope.current?.owner else { return }
         let new = owned.add(layers, others, to: owner)
-        for marker in new.compactMap(StorePlaces(root: root).marker) { Disk.noteUse(marker) }
+        setTimesOfUse(new)
     }
 
     /// Gives whether the items need a lease as well.
