@@ -2,10 +2,11 @@
 import Dispatch
 import MeshProtocol
 import MeshSimulation
-import RPC
 import Reports
 import TestSupport
 import Testing
+
+@testable import RPC
 
 @Suite(.tags(.io)) struct `Calls on many threads` {
     private final class LinkThread: TaskExecutor {
@@ -72,13 +73,18 @@ import Testing
     private static let callers = 32
     private static let callsEach = 50
 
-    @Test func `run on the link's thread only when they are inline and small`() async throws {
+    private static func pair() -> (systems: [MeshSystem], links: (left: SimulatedLink, right: SimulatedLink)) {
         let systems = ["left", "right"].map {
             MeshSystem(name: $0, program: "1", clock: MeshClock(ContinuousClock()))
         }
         let identities = systems.map { PeerIdentity(name: $0.name, role: .node, classes: []) }
         let links = SimulatedLink.pair(
             identities[0], identities[1], clock: ContinuousClock(), seed: 1, longestDelay: .zero)
+        return (systems, links)
+    }
+
+    @Test func `run on the link's thread only when they are inline and small`() async throws {
+        let (systems, links) = Self.pair()
         let (places, ready) = (Diary(), Ready())
         let served = NodeDesk.open(Echo(places: places), on: systems[1])
         try await withThrowingDiscardingTaskGroup { group in
@@ -95,14 +101,26 @@ import Testing
         #expect(places.lines == ["gossip true", "gossip false", "remembered false"])
     }
 
+    @Test func `lose a link that ends while they choose it`() async {
+        let otherThread = DispatchQueue(label: "leaving")
+        for _ in 0..<200 {
+            let (systems, links) = Self.pair()
+            let ready = Ready()
+            await withDiscardingTaskGroup { group in
+                group.addTask { _ = await systems[0].serve(links.left) { _ in ready.set() } }
+                group.addTask { _ = await systems[1].serve(links.right) }
+                await ready.wait()
+                let session = try? systems[0].session(to: "right")
+                #expect(session != nil)
+                otherThread.async { session?.end(.closed) }
+                #expect(throws: LinkLost.self) { while true { _ = try systems[0].session(to: "right") } }
+            }
+        }
+    }
+
     @Test(arguments: [false, true], [false, true])
     func `all end, and answers go to those who asked`(isCut: Bool, hasThread: Bool) async {
-        let systems = ["left", "right"].map {
-            MeshSystem(name: $0, program: "1", clock: MeshClock(ContinuousClock()))
-        }
-        let identities = systems.map { PeerIdentity(name: $0.name, role: .node, classes: []) }
-        let links = SimulatedLink.pair(
-            identities[0], identities[1], clock: ContinuousClock(), seed: 1, longestDelay: .zero)
+        let (systems, links) = Self.pair()
         let desks = systems.map { NodeDesk.open(Echo(), on: $0) }
         let (wrong, lost) = (Diary(), Diary())
         await withDiscardingTaskGroup { group in

@@ -70,6 +70,29 @@ import Testing
         #expect(given(memory, to: Self.ci)?.statement == own)
     }
 
+    /// A lookup calls its witness after it has read the record. This one then removes the record, as an eviction may.
+    private struct EvictingWitness: StepWitness {
+        let evict: @Sendable () -> Void
+
+        func statement(of step: RememberedStep, as digest: StageDigest, for buildClass: String) -> StepStatement? {
+            nil
+        }
+
+        func stillBelieves(_ statement: StepStatement) -> Bool {
+            evict()
+            return true
+        }
+    }
+
+    @Test func `may be evicted during a lookup`() throws {
+        let (stated, store) = (stated, temporary.store)
+        let witness = EvictingWitness { try? store.steps.remove(Self.ci.key(of: Self.digest)) }
+        let memory = StepMemory(store: store, witness: witness)
+        try memory.remember(stated, as: Self.digest, by: Self.ci)
+        #expect(given(memory, to: Self.ci) == stated)
+        #expect(given(memory, to: Self.ci) == nil)
+    }
+
     @Test func `that nobody signed are of use to a host that builds for itself`() throws {
         try temporary.store.steps.write(Self.ci.key(of: Self.digest), Array("empty any none".utf8))
         #expect(given(try memory("taker"), to: Self.ci) == nil)

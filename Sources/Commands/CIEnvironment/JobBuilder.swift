@@ -74,7 +74,7 @@ package struct JobBuilder {
         if let authorityFile { return try CertificateFiles.certificates(in: FilePath(authorityFile)) }
         if let named = login.builder?.authority { return named }
         let bundles = [environment["SSL_CERT_FILE"]].compactMap(\.self) + CertificatePlaces.systemBundles
-        return login.authority.pem + (bundles.lazy.compactMap { try? CertificateFiles.read(FilePath($0)) }.first ?? "")
+        return login.authority.pem + (bundles.compactMap { try? CertificateFiles.read(FilePath($0)) }.first ?? "")
     }
 
     private func run(_ arguments: [String], advice: String = "") async throws {

@@ -23,7 +23,7 @@ package struct StepMemory: Sendable {
     package func remembered(_ steps: [StageDigest], by scope: StepScope) -> [StageDigest: StatedStep] {
         var found: [StageDigest: StatedStep] = [:]
         for step in steps {
-            found[step] = scope.keys(of: step).lazy.compactMap { kept($0, for: scope) }.first
+            for key in scope.keys(of: step) where found[step] == nil { found[step] = kept(key, for: scope) }
         }
         noteUse(found.keys.flatMap(scope.keys))
         // The lease comes before the check: a step whose layer was evicted is a cache miss.

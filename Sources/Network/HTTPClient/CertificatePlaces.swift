@@ -50,8 +50,10 @@ package struct CertificatePlaces: Sendable {
         guard file == nil || folders.isEmpty else { return nil }
         return ClientTLS.SystemCAs(hashedDirectory: Self.systemFolders[0].string) {
             var files = Self.files(in: Self.systemFolders)
-            if file == nil, let bundle = Self.systemBundles.lazy.compactMap({ Self.contents(FilePath($0)) }).first {
+            for path in Self.systemBundles where file == nil {
+                guard let bundle = Self.contents(FilePath(path)) else { continue }
                 files.insert(bundle)
+                break
             }
             return files.flatMap(ParsedCertificate.valid(inBundle:))
         }

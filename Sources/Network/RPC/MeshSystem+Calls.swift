@@ -59,10 +59,11 @@ extension MeshSystem {
 
     /// The link on which the caller called, when the call goes back to it. Otherwise the newest one to a node of that
     /// name: clients are only called back. A link that the peer dialed comes last, as the peer may be closing it.
-    private func session(to node: String) throws -> LinkSession {
+    func session(to node: String) throws -> LinkSession {
         if let session = IncomingCall.current?.session, session.peer.name == node { return session }
         let session = state.withLock { state in
-            let open = state.sessions.lazy.filter { $0.peer.name == node && $0.peer.role == .node && $0.ended == nil }
+            // A session can end meanwhile, under its own lock. A lazy filter would ask it twice, and trap.
+            let open = state.sessions.filter { $0.peer.name == node && $0.peer.role == .node && $0.ended == nil }
             return open.last(where: \.link.isDialed) ?? open.last
         }
         guard let session else { throw LinkLost(peer: node, reason: "not connected") }
