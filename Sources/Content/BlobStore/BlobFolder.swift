@@ -35,9 +35,11 @@ package struct BlobFolder: Sendable {
 
     /// Sets that time to now. This changes the ctime too, which must not cost a verified blob another hash.
     func noteUse(_ digest: BlobDigest) {
-        guard let before = Disk.status(of: digest.hex, in: path), Disk.noteUse(path(of: digest)) else { return }
+        guard let before = Disk.status(of: digest.hex, in: path), Disk.noteUse(path(of: digest)),
+            verified.contains(digest, before)
+        else { return }
         let after = Disk.status(of: digest.hex, in: path)
-        if after?.st_ino == before.st_ino, verified.contains(digest, before) { verified.insert(digest, after) }
+        if after?.st_ino == before.st_ino { verified.insert(digest, after) }
     }
 
     /// The whole blob, verified. A damaged one is removed and reported as `corrupt`.

@@ -72,16 +72,17 @@ package final class Pins: Sendable {
     private func lease<Key>(
         _ keys: [Key], _ table: WritableKeyPath<State, PinTable<Key>>, _ name: (Key) -> ItemName, now: Int64
     ) throws {
-        try state.withLock { state in
+        let leased: [ItemName] = try state.withLock { state in
             let new = state[keyPath: table].unleased(keys, until: now + Self.leaseSeconds / 2)
-            guard !new.isEmpty else { return }
+            guard !new.isEmpty else { return [] }
             let end = now + Self.leaseSeconds
             let names = new.map(name)
             try write(names.map { PinLine.lease($0, until: end) }, &state)
             state[keyPath: table].lease(new, until: end)
-            setTimesOfUse(names)
             try shorten(&state, now)
+            return names
         }
+        setTimesOfUse(leased)
     }
 
     private func setTimesOfUse(_ items: some Sequence<ItemName>) {
