@@ -82,7 +82,7 @@ package struct BuildEnvironment: Sendable {
         repos = BuildRepos(
             flags: flags, others: others, lockPlace: lockPlace, client: client, store: host.store, report: report)
         if !isReadOnly { repos.expectPushes() }
-        remotes = RemoteFiles(store: host.store, sharing: client)
+        remotes = RemoteFiles(store: host.store, sharing: client, threads: host.threads)
     }
 
     /// The environment of one of a server's builds. Its registry client must be shut down.
@@ -109,7 +109,7 @@ package struct BuildEnvironment: Sendable {
             lockPlace: try LockPlace(flags, variables),
             client: RegistryClient(caller.isConfined ? configuration : configuration.withIdentity(ofMesh: flags.mesh)),
             store: host.store, report: report)
-        remotes = RemoteFiles(store: host.store, sharing: repos.client)
+        remotes = RemoteFiles(store: host.store, sharing: repos.client, threads: host.threads)
     }
 
     package var store: Store { host.store }

@@ -4,6 +4,7 @@ import Digests
 import Gossip
 import HTTPMessages
 import HTTPTypes
+import Linux
 import MeshProtocol
 import NodeState
 import PeerConnections
@@ -96,7 +97,7 @@ extension PeerLayers {
     func inTurn<End: Sendable>(
         _ digest: BlobDigest, _ size: Int64, _ fetch: () async throws -> End?
     ) async throws -> End? {
-        while try store.blobs.verifiedSize(digest) != size {
+        while try await threads.run({ try store.blobs.verifiedSize(digest) }) != size {
             // What comes to this process in parts has an end, however seldom one is written.
             if arriving.answer(digest) == nil {
                 guard let end = try await turns.run("", fetch) else {

@@ -1,6 +1,7 @@
 // Files that ADD fetches from the web: each once in a build, for the name of its step and for the step itself.
 package import BlobStore
 package import Digests
+package import Linux
 package import Registry
 import Stages
 import Synchronization
@@ -40,13 +41,15 @@ package final class RemoteFiles: Sendable {
     private typealias Download = (file: FetchedFile, isVerified: Bool)
 
     private let store: Store
+    private let threads: BlockingThreads
     private let source: HTTPSource
     private let flights = KeyedFlights<Key>()
     private let known = Mutex<[Key: Download]>([:])
     private let directories = Mutex<[FilePath]>([])
     private let isCacheIgnored = Atomic(false)
 
-    package init(store: Store, sharing client: RegistryClient) {
+    package init(store: Store, sharing client: RegistryClient, threads: BlockingThreads) {
+        self.threads = threads
         self.store = store
         source = HTTPSource(sharing: client)
     }
@@ -62,8 +65,9 @@ package final class RemoteFiles: Sendable {
         let key = Key(url: url, checksum: checksum)
         return try await flights.run(key) {
             let (first, isVerified) = try await download(key)
-            let isIntact =
+            let isIntact = try await threads.run {
                 isVerified || StoredDownload.isIntact(first.folder.appending(first.name), digest: first.digest)
+            }
             let file = isIntact ? first : try await fetch(key, usesStore: false).file
             // The step's key has the first digest.
             guard file.digest == first.digest else {

@@ -6,6 +6,7 @@ import HTTPMessages
 import HTTPTypes
 package import Images
 package import Layers
+import Linux
 import MeshProtocol
 import NodeState
 import PeerConnections
@@ -140,9 +141,10 @@ package final class MeshUploads: LayerUploads {
         }
     }
 
-    private func source(of blob: Descriptor, at holder: NodePlace) -> BlobSource {
+    private func source(of blob: Descriptor, at holder: NodePlace) async -> BlobSource {
         let blobs = layers.store.blobs
-        if (try? blobs.verifiedSize(blob.digest)) == blob.size, let file = try? OwnedBlob(blobs.open(blob.digest)) {
+        let size = try? await layers.threads.run { try blobs.verifiedSize(blob.digest) }
+        if size == blob.size, let file = try? OwnedBlob(blobs.open(blob.digest)) {
             return { try file.read($0, $1) }
         }
         let stream = PeerBlobStream(blob.digest, at: holder, layers.links)
