@@ -23,14 +23,14 @@ extension LayerFolder {
         try pins.leaseLayers([diffID])
         guard let known = record(of: diffID) else { throw StoreError.absentLayer(diffID) }
         try pins.leaseBlobs(known.blobs.map(\.digest))
-        let stored = try storedBlobs(of: known).filter { try blobs.verifiedSize($0.digest) != nil }
-        if setting == nil, known.origin == .base, let fetched = stored.last(where: { $0.setting == nil }) {
+        let stored = StoredForms(storedBlobs(of: known), in: blobs)
+        if setting == nil, known.origin == .base, let fetched = try stored.last(where: { $0.setting == nil }) {
             return fetched
         }
         let setting = setting ?? .standard
-        if let blob = try choose(among: stored, for: setting) { return blob }
+        if let blob = try stored.last(for: setting) { return blob }
         // The files of a fetched layer seldom give its tar again.
-        if known.origin == .base || !hasFiles(diffID), let source = stored.last {
+        if known.origin == .base || !hasFiles(diffID), let source = try stored.last() {
             return try recompress(source.digest, holding: diffID, as: setting, cores: cores, checkpoint: checkpoint)
         }
         let repair = LayerRepair(of: diffID, in: self)
@@ -86,12 +86,27 @@ extension LayerFolder {
         let blob = CompressedBlob(digest: stream.blob, byteCount: stream.blobByteCount, compressor: setting.compressor)
         return (stream.content, blob)
     }
+}
+
+/// Chooses among the blobs of one layer. It gives only a verified blob, and hashes none that it does not need.
+private struct StoredForms {
+    private let forms: [CompressedBlob]
+    private let blobs: BlobFolder
+
+    init(_ forms: [CompressedBlob], in blobs: BlobFolder) {
+        self.forms = forms
+        self.blobs = blobs
+    }
+
+    func last(where fits: (CompressedBlob) -> Bool = { _ in true }) throws -> CompressedBlob? {
+        try forms.last { try fits($0) && blobs.verifiedSize($0.digest) != nil }
+    }
 
     /// The level of a fetched blob is unknown: if it is gzip, it does for the standard setting only.
-    private func choose(among stored: [CompressedBlob], for setting: CompressionSetting) throws -> CompressedBlob? {
-        if let made = stored.last(where: { $0.setting == setting }) { return made }
+    func last(for setting: CompressionSetting) throws -> CompressedBlob? {
+        if let made = try last(where: { $0.setting == setting }) { return made }
         guard setting == .standard else { return nil }
-        return try stored.last { try $0.setting == nil && blobs.format(of: $0.digest) == .gzip }
+        return try last { $0.setting == nil && (try? blobs.format(of: $0.digest)) == .gzip }
     }
 }
 
