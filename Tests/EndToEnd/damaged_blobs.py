@@ -1,5 +1,6 @@
 """Blobs of a store that are gone, empty, or filled with zeros: no build fails, and no output or cache gets their bytes."""
 import collections
+import hashlib
 from pathlib import Path
 
 from damage_world import NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, serve, stored, zero
@@ -11,6 +12,7 @@ from layout_contexts import ON_PARENT, Layout
 from mesh_mirrors import got, mirror
 from mesh_world import Mesh
 from other_repos import two_registries
+from power_cuts import Disk
 from remote_cache_world import UNWRITABLE, both_kinds, ran
 from tiers import slow
 from world import busybox, image, werf
@@ -168,6 +170,24 @@ def test_a_client_sends_no_damaged_blob_to_a_node(world):
         project.commit()
         world.weft(project, *output, *mesh.flags(work={'here': 'never'}))
         assert Path(world.path('output/second')).read_text() == name * 2
+
+
+@slow
+def test_a_blob_with_a_disk_error_is_made_again_for_a_node(world):
+    """The blob keeps its ctime and so counts as verified: the node is the first to see its bytes."""
+    mesh = Mesh(world, 'a')
+    disk, data = Disk(world), world.random.randbytes(4 << 20)
+    dockerfile = f'FROM {push_shell(mesh.registry(), busybox())}\nCOPY data /\n'
+    project = world.project({'werf.yaml': werf(image('app', staged=True)), 'Dockerfile': dockerfile, 'data': data})
+    output = ['export', '--insecure-registry', f'--output=type=local,dest={world.path("output")}']
+    world.weft(project, *output, store=disk.store)
+    blob = max(stored(disk.store, 'blobs/sha256/*'), key=lambda path: path.stat().st_size)
+    disk.lose_block(blob)
+    assert hashlib.sha256(blob.read_bytes()).hexdigest() != blob.name
+    project.write({'Dockerfile': dockerfile + 'RUN cp /data /copy\n'})
+    project.commit()
+    world.weft(project, *output, *mesh.flags(work={'here': 'never'}), store=disk.store)
+    assert Path(world.path('output/copy')).read_bytes() == data
 
 
 @slow

@@ -93,6 +93,13 @@ class Disk:
         assert not (problem := self.mount()), problem
         self.boot_id.write_text(f'{uuid.uuid4()}\n')
 
+    def lose_block(self, path):
+        """Fills a block of the file with zeros behind the kernel's back, so that its inode stays as it is."""
+        subprocess.run(['umount', self.place], check=True)
+        request = f'zap_block -f /{path.relative_to(self.place)} 1'
+        subprocess.run([need('debugfs'), '-w', '-R', request, self.image], check=True, capture_output=True)
+        assert not (problem := self.mount()), problem
+
 
 def is_record(path):
     """Not the content of a layer, mirror, blob, clone, download or cache mount, but what may vouch for one."""

@@ -103,6 +103,14 @@ package struct BlobFolder: Sendable {
         return size(digest)
     }
 
+    /// A disk error changes no ctime, so a reader may be the first to find it. The store then removes the blob, and the second
+    /// attempt fetches or makes it again.
+    package static func retryingAfterDamage<Value>(_ attempt: () async throws -> Value) async throws -> Value {
+        do { return try await attempt() } catch let error as StoreError where error.isMissingBlob {
+            return try await attempt()
+        }
+    }
+
     /// Moves a file whose bytes the caller has verified into the store.
     func place(_ file: FilePath, as digest: BlobDigest) throws {
         try Disk.rename(file, to: path(of: digest))

@@ -130,18 +130,20 @@ extension RemoteWorker {
     }
 
     func send(layer diffID: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void) async throws {
-        let store = build.store
-        let blob = try await withTaskExecutorPreference(build.threads) {
-            do {
-                return try store.layers.compressed(diffID, cores: 2) { try Task.checkCancellation() }
-            } catch StoreError.notReproducible {
-                try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)
-                throw LostLayer(inStore: diffID)
+        try await BlobFolder.retryingAfterDamage {
+            let blob = try await build.threads.run { [store = build.store] in
+                do {
+                    return try store.layers.compressed(diffID, cores: 2) { try Task.checkCancellation() }
+                } catch StoreError.notReproducible {
+                    try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)
+                    throw LostLayer(inStore: diffID)
+                }
             }
+            try await send(blob: blob.digest, blob.byteCount, of: diffID, report)
         }
-        try await send(blob: blob.digest, blob.byteCount, of: diffID, report)
     }
 
+    /// Throws `StoreError.corrupt` when the node rejects the bytes and the store's blob is damaged.
     func send(
         blob: BlobDigest, _ byteCount: Int64, of diffID: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
@@ -158,7 +160,12 @@ extension RemoteWorker {
         } catch is Body.Failure {
             // The node stopped reading. Its answer says why: it has the blob already, or no space for it.
         }
-        try await check(try await answer, "the layer \(diffID)")
+        let response: (head: HTTPResponse, body: Body) = try await answer
+        defer { response.body.abandon() }
+        if response.head.status == .unprocessableContent {
+            try await build.threads.run { [blobs = build.store.blobs] in try blobs.verify(blob) }
+        }
+        try await check(response, "the layer \(diffID)")
         try await unpack(ShippedLayer(diffID: diffID, blob: blob, byteCount: byteCount, holders: []))
     }
 

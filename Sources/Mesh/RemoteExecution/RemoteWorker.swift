@@ -114,8 +114,10 @@ package struct RemoteWorker: WorkerLink {
             if isLocal {
                 try await send(layer: diffID, report)
             } else {
-                try await build.fetcher.blobs.fetch(blob, of: image.reference, report: report)
-                try await send(blob: blob.digest, blob.size, of: diffID, report)
+                try await BlobFolder.retryingAfterDamage {
+                    try await build.fetcher.blobs.fetch(blob, of: image.reference, report: report)
+                    try await send(blob: blob.digest, blob.size, of: diffID, report)
+                }
             }
         }
         return source

@@ -41,14 +41,6 @@ struct LayerBlobs: Sendable {
         }
     }
 
-    /// A disk error changes no ctime, so a reader may be the first to find it. The store then removes the blob, and the second
-    /// attempt fetches or makes it again.
-    func retryingAfterDamage<Value>(_ attempt: () async throws -> Value) async throws -> Value {
-        do { return try await attempt() } catch let error as StoreError where error.isMissingBlob {
-            return try await attempt()
-        }
-    }
-
     /// The blob that `fetch` gives. Only a built layer is fetched for that.
     func localDescriptor(of layer: ImageLayer) async throws -> Descriptor {
         if let blob = layer.blob { return blob }
@@ -137,7 +129,7 @@ struct LayerBlobs: Sendable {
         async throws -> Value
     {
         var fetched = fetched
-        return try await retryingAfterDamage {
+        return try await BlobFolder.retryingAfterDamage {
             if let blob = fetched.take() { return try await read(blob.digest) }
             return try await read(fetch(layer).blob.digest)
         }
