@@ -151,6 +151,9 @@ def empty(path):
     os.truncate(path, 0)
 
 
+BLOB_DAMAGES = {'remove': Path.unlink, 'empty': empty, 'zero': zero}
+
+
 def keeping_times(change):
     """As `rsync -a` or `tar -x` do, which set the time of a directory after they have changed it."""
     def damage(path):

@@ -3,7 +3,7 @@ import collections
 import hashlib
 from pathlib import Path
 
-from damage_world import NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, empty, files_of_output, serve, stored, zero
+from damage_world import BLOB_DAMAGES, NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, files_of_output, serve, stored, zero
 from docker_world import SERIALS, Builder
 from history import check_history
 from history_recipes import DOCKERFILE_IMAGES
@@ -16,8 +16,6 @@ from power_cuts import Disk
 from remote_cache_world import UNWRITABLE, both_kinds, ran
 from tiers import slow
 from world import busybox, image, werf
-
-DAMAGES = [Path.unlink, empty, zero]
 
 
 def damage_blobs(store, damage, are_layers=None):
@@ -32,7 +30,7 @@ def test_an_output_of_damaged_blobs(world):
     builder = Builder(world)
     shop = Shop(world, builder.registry, is_whole=True)
     files_of_output(world, builder, shop.project, 'oci')
-    for damage in DAMAGES:
+    for damage in BLOB_DAMAGES.values():
         for kind in OUTPUTS:
             damage_blobs(world.store, damage)
             assert files_of_output(world, builder, shop.project, kind) == [NUMBERS] * 2, (kind, damage.__name__)
@@ -68,7 +66,7 @@ def test_damaged_blobs_on_a_node(world):
 
 def check_blobs(shop, client, store):
     shop.build(client)
-    for damage in DAMAGES:
+    for damage in BLOB_DAMAGES.values():
         for is_edited in False, True:
             damage_blobs(store, damage)
             if is_edited:
@@ -107,7 +105,7 @@ def test_a_mirror_fetches_damaged_blobs_again(world):
     mesh, registry = mirror(world, 'a')
     push_shell(registry, busybox(), 'team/base')
     first = got(mesh, 'a', 'base.example/team/base:1', 'first')
-    for damage in DAMAGES:
+    for damage in BLOB_DAMAGES.values():
         damage_blobs(mesh['a'].store, damage)
         assert got(mesh, 'a', 'base.example/team/base:1', damage.__name__) == first
 
@@ -158,7 +156,7 @@ def test_a_client_sends_no_damaged_blob_to_a_node(world):
     """The client has built a local image by itself, so no node has its layers."""
     mesh = Mesh(world, 'a')
     registry = mesh.registry()
-    for damage in DAMAGES:
+    for damage in BLOB_DAMAGES.values():
         name = damage.__name__
         base = HandMade([shell_layer(busybox()), tar([entry('name', name.encode())])]).push(registry, name, '1')
         dockerfile = f'FROM {base}\nRUN cp /name /first\n'

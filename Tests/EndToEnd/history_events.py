@@ -10,7 +10,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from damage_world import empty, zero
+from damage_world import BLOB_DAMAGES
 from docker_world import SETTLE_SECONDS, rewrite
 from history_recipes import IDLE_SCRIPTS, IMAGES, SCRIPTS, SERVICES, STEPS, STORED_PATHS
 from history_sources import DIRECTORY, START_TIME, Checkout, File, filled
@@ -30,7 +30,6 @@ REQUIRED = ['config', 'deps.txt']
 EXISTING = [*REQUIRED, 'config', 'src/a0', 'src/a0', 'src/dir/x', 'src/tool', 'src/bulk/3']
 MODES = ['644', '600', '444', '755', '750', '4755', '2775', '1777']
 IGNORE_RULES = ['src/a', '**/skip', 'src/bulk/1*', 'src/dir/*', '!src/a/a', 'Dockerfile']
-BLOB_DAMAGES = {'remove': Path.unlink, 'empty': empty, 'zero': zero}
 
 
 def event(group, weight, **arguments):

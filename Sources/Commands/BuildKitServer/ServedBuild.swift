@@ -229,7 +229,7 @@ final class ServedBuild: Sendable {
             try await image.offer(
                 .built(images, facts, needsFetch: images.contains(where: export.hasLayersOfRemoteCache))
             ) {
-                for image in images { try await export.fetchBuiltLayers(of: image) }
+                try await export.fetchBuiltLayers(of: images)
             }
             // bake returns a failure for this target when another one fails.
             if let failure = try await returned.value() { throw failure }
@@ -259,9 +259,10 @@ final class ServedBuild: Sendable {
         let build = DockerBuild(request, namedBy: outputs, for: caller, facts: caller.facts, environment: environment)
         while try await image.waitForCheckRequest() {
             try await build.run(pushingTo: []) { [self] images, _, export in
-                func check() async throws { for image in images { try await export.fetchBuiltLayers(of: image) } }
-                try await check()
-                try await image.offer(.built(images, caller.facts.finished), check: check)
+                try await export.fetchBuiltLayers(of: images)
+                try await image.offer(.built(images, caller.facts.finished)) {
+                    try await export.fetchBuiltLayers(of: images)
+                }
             }
         }
     }

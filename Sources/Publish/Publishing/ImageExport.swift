@@ -59,8 +59,8 @@ package struct ImageExport: Sendable {
     }
 
     /// Throws `LostLayer` for one that no host has.
-    package func fetchBuiltLayers(of image: FinishedImage) async throws {
-        try await blobs.fetcher.bring(image.builtLayers, report: blobs.report)
+    package func fetchBuiltLayers(of images: [FinishedImage]) async throws {
+        for image in images { try await blobs.fetcher.bring(image.builtLayers, report: blobs.report) }
     }
 
     /// Only this build knows where such layers are.

@@ -67,17 +67,17 @@ package struct LocalRepo: AdoptingRepo {
         return summary.published(id, repo: project, isRemote: false, added: nil)
     }
 
-    /// Only an export that lacks the blob of a base notes a local stage as broken.
+    /// A stage is noted as broken when the tar of one of its layers can't be had. The other stages are then checked for that too.
     package func rejectBroken() async throws -> Bool {
-        let lacksBlob = try await rejectNoted()
-        let damaged = try used.takeDamaged(needsTars: lacksBlob)
+        let wasNoted = try await rejectNoted()
+        let damaged = try used.takeDamaged(needsTars: wasNoted)
         for stage in damaged { try await reject(stage, reason: "") }
         if !damaged.isEmpty {
             report(
                 .warning(
                     "local stages are damaged in \(store.root), and are marked as rejected: \(damaged.count) in all"))
         }
-        return lacksBlob || !damaged.isEmpty
+        return wasNoted || !damaged.isEmpty
     }
 
     package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
