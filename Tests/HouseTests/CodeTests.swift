@@ -97,6 +97,23 @@ import Testing
         #expect(Set(readers.map(\.name)) == Set((ofHost + neverServed).map { $0 + ".swift" }))
     }
 
+    /// `first`, `last` and subscripts of a lazily filtered collection run its closure twice for one element, and trap if the
+    /// answers differ. So that closure must not read a lock or a disk, unless the collection is only iterated.
+    @Test func `filters lazily only where the answers can't change`() {
+        let purePaths = Set(Self.pure.map(\.path))
+        let users = SourceTree.sources.filter {
+            !purePaths.contains($0.path) && !Self.places(of: [".lazy.filter", ".lazy.compactMap"], in: [$0]).isEmpty
+        }
+        let ofValues = [
+            "CallRunner", "Command", "GitPolicy", "ImageState+Records", "JobLogin", "LayerPlaces", "ListMerge",
+            "MeshOutage",
+            "PartPlan", "RebuildExplanation", "RecordIndex", "Refusal", "RegistryService+Lists", "SessionCaller",
+            "StapelWork+Message", "StoreCleaner",
+        ]
+        let onlyIterated = ["RemoteClone"]
+        #expect(Set(users.map(\.name)) == Set((ofValues + onlyIterated).map { $0 + ".swift" }))
+    }
+
     @Test func `says how many events a stream keeps`() {
         for file in SourceTree.sources where file.isSwift {
             for (number, text) in file.code where text.contains("AsyncStream.makeStream(") {
