@@ -8,7 +8,7 @@ import Testing
     /// The types that are above the limit, with their sizes. Do not add one or raise a size.
     static let oversized: [String: Int] = [
         "BlobExchange.PeerLayers": 497,
-        "BlobStore.LayerFolder": 385,
+        "BlobStore.LayerFolder": 380,
         "BuildDriver.BuildSession": 465,
         "DockerfileStages.DockerfileLowering": 865,
         "Executor.NodeRunner": 540,

@@ -1,13 +1,9 @@
 // What a remote worker gives its node before the order: layers and files of contexts that nobody there has.
 import BlobExchange
-import BlobStore
 import BuildInputs
 import Digests
 import Fetching
-import HTTPMessages
-import HTTPTypes
 import Images
-import Linux
 import MeshProtocol
 import NodeState
 import PeerConnections
@@ -18,6 +14,8 @@ package import Stages
 import Transport
 
 extension RemoteWorker {
+    var sender: InputSender { InputSender(to: address, for: build) }
+
     /// The order with bases in place of stages of the repo, which the node may not be able to read, and every layer that no
     /// registry has.
     func rooted(_ order: StageOrder) async throws -> (StageOrder, [ShippedLayer]) {
@@ -57,7 +55,7 @@ extension RemoteWorker {
         for part in shipment.files.parts(of: Self.queryMax) {
             try await supply(try await lacking(part), mayBeSent: { !build.claims.takers(of: $0).isEmpty }, lacking) {
                 wanted in
-                try await send(wanted, of: shipment)
+                try await sender.send(wanted, of: shipment)
                 build.claims.note(wanted, wereSentTo: try await build.links.node(at: address).name)
             }
         }
@@ -79,7 +77,7 @@ extension RemoteWorker {
             let names = layers.filter { wanted.contains($0.diffID) }
                 .map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }
             try await build.fetcher.bring(names, report: report)
-            for diffID in wanted { try await send(layer: diffID, report) }
+            for diffID in wanted { try await sender.send(layer: diffID, report) }
         }
     }
 
@@ -104,81 +102,6 @@ extension RemoteWorker {
             await build.claims.waitForChange(of: wanted)
             wanted = try await ask(wanted)
         }
-    }
-
-    private func send(_ wanted: [BlobDigest], of shipment: OrderShipment) async throws {
-        let connection = try await build.links.stream(to: address)
-        let body = Body()
-        async let answer = connection.exchange(.peer(.post, PeerPath.files), body: body)
-        do {
-            try await withTaskExecutorPreference(build.threads) {
-                for reading in shipment.readings(of: wanted) {
-                    var sink = FileStreamSink(body, reading.digests) {
-                        try Task.checkCancellation()
-                        BlockingThreads.pause()
-                    }
-                    try reading.read(into: &sink)
-                    try sink.flush()
-                }
-            }
-            body.finish()
-        } catch {
-            body.fail(error)
-            throw error
-        }
-        try await check(try await answer, "files")
-    }
-
-    func send(layer diffID: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void) async throws {
-        try await BlobFolder.retryingAfterDamage {
-            let blob = try await build.threads.run { [store = build.store] in
-                do {
-                    return try store.layers.compressed(diffID, cores: 2) { try Task.checkCancellation() }
-                } catch StoreError.notReproducible {
-                    try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)
-                    throw LostLayer(inStore: diffID)
-                }
-            }
-            try await send(blob: blob.digest, blob.byteCount, of: diffID, report)
-        }
-    }
-
-    /// Throws `StoreError.corrupt` when the node rejects the bytes and the store's blob is damaged.
-    func send(
-        blob: BlobDigest, _ byteCount: Int64, of diffID: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
-        let connection = try await build.links.stream(to: address)
-        var head = HTTPRequest.peer(.put, PeerPath.blob(blob))
-        head.headerFields[.weftSize] = String(byteCount)
-        let body = Body()
-        async let answer = connection.exchange(head, body: body)
-        do {
-            try await BlobSender(store: build.store, threads: build.threads).send(blob, byteCount, into: body) {
-                report(
-                    .transferred(Transfer(.push, subject: "\(address)", blob: blob), byteCount: $0, total: byteCount))
-            }
-        } catch is Body.Failure {
-            // The node stopped reading. Its answer says why: it has the blob already, or no space for it.
-        }
-        let response: (head: HTTPResponse, body: Body) = try await answer
-        defer { response.body.abandon() }
-        if response.head.status == .unprocessableContent {
-            try await build.threads.run { [blobs = build.store.blobs] in try blobs.verify(blob) }
-        }
-        try await check(response, "the layer \(diffID)")
-        try await unpack(ShippedLayer(diffID: diffID, blob: blob, byteCount: byteCount, holders: []))
-    }
-
-    /// The node has the blob: from now on it has the layer, too.
-    private func unpack(_ layer: ShippedLayer) async throws {
-        let desk = try await build.links.node(at: address).desk
-        let lacking = try await desk.lacking(NeedsQuery(objects: [], layers: [layer]))
-        guard lacking.layers.isEmpty else { throw NodeTrouble("\(address) did not accept the layer \(layer.diffID)") }
-    }
-
-    private func check(_ answer: (head: HTTPResponse, body: Body), _ what: String) async throws {
-        guard answer.head.status.kind != .successful else { return answer.body.abandon() }
-        throw NodeTrouble("\(address) did not accept \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
     }
 }
 

@@ -112,12 +112,9 @@ package struct RemoteWorker: WorkerLink {
         var sent: Set<BlobDigest> = []
         for (blob, diffID) in layers where lacking.contains(diffID) && sent.insert(blob.digest).inserted {
             if isLocal {
-                try await send(layer: diffID, report)
+                try await sender.send(layer: diffID, report)
             } else {
-                try await BlobFolder.retryingAfterDamage {
-                    try await build.fetcher.blobs.fetch(blob, of: image.reference, report: report)
-                    try await send(blob: blob.digest, blob.size, of: diffID, report)
-                }
+                try await sender.send(blob, holding: diffID, of: image, report)
             }
         }
         return source
