@@ -170,6 +170,35 @@ def test_a_client_sends_no_damaged_blob_to_a_node(world):
         assert Path(world.path('output/second')).read_text() == name * 2
 
 
+def spoil_largest_blob(disk):
+    blob = max(stored(disk.store, 'blobs/sha256/*'), key=lambda path: path.stat().st_size)
+    disk.lose_block(blob)
+    assert hashlib.sha256(blob.read_bytes()).hexdigest() != blob.name
+
+
+@slow
+def test_a_node_packs_a_blob_with_a_disk_error_again(world):
+    """The node takes the blob for verified, so the client must reject it and say so."""
+    disk, data = Disk(world), world.random.randbytes(4 << 20)
+    mesh = Mesh(world, 'a', start=False)
+    node = mesh['a']
+    node.store = disk.store
+    mesh.start()
+    project = world.project({'werf.yaml': werf(image('app')), 'Dockerfile': 'FROM scratch\nCOPY data /\n', 'data': data})
+
+    def exported(name):
+        output = f'--output=type=local,dest={world.path(name)}'
+        world.weft(project, 'export', output, *mesh.flags(work={'here': 'never'}), store=world.path(f'store-{name}'))
+        return Path(world.path(name, 'data')).read_bytes()
+
+    assert exported('first') == data
+    node.stop()
+    spoil_largest_blob(disk)
+    mesh.start()
+    assert exported('second') == data
+    assert 'corrupt blob' in node.log, node.log
+
+
 @slow
 def test_a_blob_with_a_disk_error_is_made_again_for_a_node(world):
     """The blob keeps its ctime and so counts as verified: the node is the first to see its bytes."""
@@ -179,9 +208,7 @@ def test_a_blob_with_a_disk_error_is_made_again_for_a_node(world):
     project = world.project({'werf.yaml': werf(image('app', staged=True)), 'Dockerfile': dockerfile, 'data': data})
     output = ['export', '--insecure-registry', f'--output=type=local,dest={world.path("output")}']
     world.weft(project, *output, store=disk.store)
-    blob = max(stored(disk.store, 'blobs/sha256/*'), key=lambda path: path.stat().st_size)
-    disk.lose_block(blob)
-    assert hashlib.sha256(blob.read_bytes()).hexdigest() != blob.name
+    spoil_largest_blob(disk)
     project.write({'Dockerfile': dockerfile + 'RUN cp /data /copy\n'})
     project.commit()
     world.weft(project, *output, *mesh.flags(work={'here': 'never'}), store=disk.store)
