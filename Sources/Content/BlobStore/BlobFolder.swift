@@ -90,17 +90,19 @@ package struct BlobFolder: Sendable {
     /// Hashes the blob on the disk; a damaged one is removed and reported as `corrupt`.
     package func verify(_ digest: BlobDigest) throws { try openVerified(digest).close() }
 
-    /// The same, unless the blob was verified and has not changed since.
-    private func verifyOnce(_ digest: BlobDigest) throws {
+    /// The same, unless the blob was verified and has not changed since. Gives its size.
+    @discardableResult
+    private func verifyOnce(_ digest: BlobDigest) throws -> Int64 {
         guard let status = Disk.status(of: digest.hex, in: path) else { throw StoreError.absentBlob(digest) }
-        guard !verified.contains(digest, status) else { return }
-        try verify(digest)
+        if verified.contains(digest, status) { return Int64(status.st_size) }
+        let file = try openVerified(digest)
+        defer { try? file.close() }
+        return Int64(try Disk.status(file, path(of: digest)).st_size)
     }
 
     /// Gives the size after `verifyOnce`; nil when the blob is absent, or was damaged and is removed now.
     package func verifiedSize(_ digest: BlobDigest) throws -> Int64? {
-        do { try verifyOnce(digest) } catch let error as StoreError where error.isMissingBlob { return nil }
-        return size(digest)
+        do { return try verifyOnce(digest) } catch let error as StoreError where error.isMissingBlob { return nil }
     }
 
     /// A disk error changes no ctime, so a reader may be the first to find it. The store then removes the blob, and the second
