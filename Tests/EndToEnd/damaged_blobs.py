@@ -176,6 +176,23 @@ def spoil_largest_blob(disk):
     assert hashlib.sha256(blob.read_bytes()).hexdigest() != blob.name
 
 
+def test_no_output_or_cache_gets_a_blob_with_a_disk_error(world):
+    """An earlier process has recorded the blob as verified."""
+    disk = Disk(world)
+    world.store = disk.store
+    builder = Builder(world)
+    shop = Shop(world, builder.registry, 'RUN echo ran-large && head -c 8000000 /dev/urandom > /large\n', is_whole=True)
+    files_of_output(world, builder, shop.project, 'oci')
+    for kind in OUTPUTS:
+        spoil_largest_blob(disk)
+        assert files_of_output(world, builder, shop.project, kind) == [NUMBERS] * 2, kind
+    for cache in both_kinds(world):
+        spoil_largest_blob(disk)
+        builder.build(shop.project, cache.write, '-o', 'type=cacheonly')
+        run, found = builder.with_empty_store().attempt(shop.project, cache.read)
+        assert found and not ran(run), run
+
+
 @slow
 def test_a_node_packs_a_blob_with_a_disk_error_again(world):
     """The node takes the blob for verified, so the client must reject it and say so."""

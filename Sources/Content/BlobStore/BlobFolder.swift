@@ -36,10 +36,14 @@ package struct BlobFolder: Sendable {
     /// Sets that time to now. This changes the ctime too, which must not cost a verified blob another hash.
     func noteUse(_ digest: BlobDigest) {
         guard let before = Disk.status(of: digest.hex, in: path), Disk.noteUse(path(of: digest)),
-            verified.contains(digest, before)
+            verified.contains(digest, before), let after = Disk.status(of: digest.hex, in: path),
+            after.st_ino == before.st_ino
         else { return }
-        let after = Disk.status(of: digest.hex, in: path)
-        if after?.st_ino == before.st_ino { verified.insert(digest, after) }
+        if verified.isHashedHere(digest, before) {
+            verified.insert(digest, after)
+        } else {
+            verified.record(digest, after)
+        }
     }
 
     /// The whole blob, verified. A damaged one is removed and reported as `corrupt`.
@@ -91,19 +95,26 @@ package struct BlobFolder: Sendable {
     package func verify(_ digest: BlobDigest) throws { try openVerified(digest).close() }
 
     /// The same, unless the blob was verified and has not changed since. Gives its size.
-    @discardableResult
-    private func verifyOnce(_ digest: BlobDigest) throws -> Int64 {
+    private func verifyOnce(_ digest: BlobDigest, inProcess: Bool) throws -> Int64 {
         guard let status = Disk.status(of: digest.hex, in: path) else { throw StoreError.absentBlob(digest) }
-        if verified.contains(digest, status) { return Int64(status.st_size) }
+        let isVerified = inProcess ? verified.isHashedHere(digest, status) : verified.contains(digest, status)
+        if isVerified { return Int64(status.st_size) }
         let file = try openVerified(digest)
         defer { try? file.close() }
         return Int64(try Disk.status(file, path(of: digest)).st_size)
     }
 
     /// Gives the size after `verifyOnce`; nil when the blob is absent, or was damaged and is removed now.
-    package func verifiedSize(_ digest: BlobDigest) throws -> Int64? {
-        do { return try verifyOnce(digest) } catch let error as StoreError where error.isMissingBlob { return nil }
+    /// - Parameter inProcess: only a hash by this process counts, as in `verifyInProcess`.
+    package func verifiedSize(_ digest: BlobDigest, inProcess: Bool = false) throws -> Int64? {
+        do {
+            return try verifyOnce(digest, inProcess: inProcess)
+        } catch let error as StoreError where error.isMissingBlob { return nil }
     }
+
+    /// Hashes the blob unless this process has. A reader that can't start over calls it first: the record of another process
+    /// may be older than a disk error.
+    package func verifyInProcess(_ digest: BlobDigest) throws { _ = try verifyOnce(digest, inProcess: true) }
 
     /// A disk error changes no ctime, so a reader may be the first to find it. The store then removes the blob, and the second
     /// attempt fetches or makes it again.
@@ -235,7 +246,7 @@ package struct BlobFolder: Sendable {
     /// Makes the blobs outlive a crash of the machine: one call for all that a publication names.
     package func sync(_ digests: [BlobDigest]) throws {
         for digest in digests {
-            try verifyOnce(digest)
+            try verifyInProcess(digest)
             try Disk.sync(path(of: digest))
         }
         try Disk.sync(path)

@@ -94,7 +94,8 @@ package final class CacheEndpoint: Sendable {
         let (store, digest, size) = (host.store, blob.descriptor.digest, blob.descriptor.size)
         try store.pins.leaseBlobs([digest])
         try await downloads.run(digest) {
-            if (try? await host.threads.run { try store.blobs.verifiedSize(digest) }) == size { return }
+            let stored = try? await host.threads.run { try store.blobs.verifiedSize(digest, inProcess: true) }
+            if stored == size { return }
             guard size <= BlobDownloader.blobBytesMax else {
                 throw CacheError("a blob has more than \(BlobDownloader.blobBytesMax) bytes")
             }
@@ -135,11 +136,12 @@ package final class CacheEndpoint: Sendable {
         }
     }
 
-    /// - Parameter source: a cache that has the blob, from which it is mounted or else downloaded; nil for a verified blob of the store.
+    /// - Parameter source: a cache that has the blob, from which it is mounted or else downloaded; nil for a blob of the store.
     func upload(_ blob: CacheBlob, from source: CacheEndpoint? = nil) async throws {
         let (host, descriptor, isDamaged) = (host, blob.descriptor, host.isDamaged(blob))
         let file = LazyBlob {
             try await source?.download(blob)
+            try await host.threads.run { try host.store.blobs.verifyInProcess(descriptor.digest) }
             return (OwnedBlob(try host.store.blobs.open(descriptor.digest)), false)
         }
         let transfer = Transfer(.push, subject: name, blob: descriptor.digest)

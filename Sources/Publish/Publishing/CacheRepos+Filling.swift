@@ -38,7 +38,7 @@ extension CacheRepos {
         guard try await !hasTag(id, repository) else { return }
         var isWhole = true
         for blob in image.manifest.layers + [image.manifest.config] {
-            var isHere = try store.blobs.verifiedSize(blob.digest) == blob.size
+            var isHere = try store.blobs.verifiedSize(blob.digest, inProcess: true) == blob.size
             if !isHere, isMade(blob.digest) {
                 if try await client.blobExists(blob.digest, of: repository) { continue }
                 // That the repo does not give it is no fault of the cache.

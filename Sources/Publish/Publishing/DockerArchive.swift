@@ -35,7 +35,7 @@ package struct DockerArchive: Sendable {
             }
             let layers = try await export.documents(of: .image(entry.image), style: .standard).layers
             for (blob, layer) in layers where written.insert(Self.name(blob)).inserted {
-                try await export.blobs.fetch(layer)
+                try await export.blobs.fetchVerified(layer)
                 try archive.begin(Self.name(blob), size: blob.size)
                 try PackedBlob.copy(blob, from: export.store.blobs) { try archive.append($0) }
             }

@@ -70,7 +70,7 @@ package struct ImageExport: Sendable {
 
     /// The blob of a step's layer, which the store has afterwards.
     package func storedBlob(of layer: LayerName) async throws -> Descriptor {
-        try await blobs.fetch(ImageLayer(layer)).blob
+        try await blobs.fetchVerified(ImageLayer(layer))
     }
 
     /// Pushes a step's layer alone.
@@ -103,7 +103,7 @@ package struct ImageExport: Sendable {
     package func documents(of content: ExportedContent, style: ImageStyle) async throws -> ImageDocuments {
         try await ImageDocuments(content, style: style) {
             if let blob = $0.blob { return (blob, $0) }
-            let blob = try await blobs.fetch($0).blob
+            let blob = try await blobs.fetchVerified($0)
             return (blob, ImageLayer(diffID: $0.diffID, source: .stored(blob)))
         }
     }

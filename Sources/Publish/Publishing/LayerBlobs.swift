@@ -41,6 +41,16 @@ struct LayerBlobs: Sendable {
         }
     }
 
+    /// Does what `fetch` does, for a reader that can't start over when it meets a disk error.
+    @discardableResult
+    func fetchVerified(_ layer: ImageLayer) async throws -> Descriptor {
+        try await BlobFolder.retryingAfterDamage {
+            let blob = try await fetch(layer).blob
+            try store.blobs.verifyInProcess(blob.digest)
+            return blob
+        }
+    }
+
     /// The blob that `fetch` gives. Only a built layer is fetched for that.
     func localDescriptor(of layer: ImageLayer) async throws -> Descriptor {
         if let blob = layer.blob { return blob }
@@ -76,7 +86,11 @@ struct LayerBlobs: Sendable {
 
     private func blob(of diffID: BlobDigest, inLocal image: BaseImage) async throws -> Descriptor {
         do {
-            return try await compress(diffID, as: fetcher.compression)
+            return try await BlobFolder.retryingAfterDamage {
+                let blob = try await compress(diffID, as: fetcher.compression)
+                try store.blobs.verifyInProcess(blob.digest)
+                return blob
+            }
         } catch StoreError.notReproducible {
             // A local image does not say where its base came from, so only building it again can fetch the blob.
             try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)

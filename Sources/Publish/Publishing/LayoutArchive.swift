@@ -24,7 +24,7 @@ package struct LayoutArchive: Sendable {
     {
         (self.export, self.image, self.names, self.isForDocker) = (export, image, names, isForDocker)
         _ = try await mapBounded(image.layers, atOnce: ImageExport.layersAtOnce) {
-            try await export.blobs.fetch($0.layer)
+            try await export.blobs.fetchVerified($0.layer)
         }
     }
 

@@ -79,7 +79,7 @@ package struct OCILayout: Sendable {
 
     private func writeBlobs(of content: ImageDocuments) async throws {
         for (blob, layer) in content.layers where !directory.contains(blob) {
-            try await export.blobs.fetch(layer)
+            try await export.blobs.fetchVerified(layer)
             let output = try OutputFile(directory.path(of: blob.digest))
             try PackedBlob.copy(blob, from: export.store.blobs) { try output.append($0) }
             try output.finish()

@@ -30,15 +30,24 @@ final class VerifiedBlobs: Sendable {
     init(records: BoundedRecords) { self.records = records }
 
     func contains(_ digest: BlobDigest, _ status: stat) -> Bool {
-        let version = Version(status)
-        if versions.withLock({ $0[digest] }) == version { return true }
-        return status.st_size >= Self.recordedBytesMin && records.text(for: digest) == version.text
+        if isHashedHere(digest, status) { return true }
+        return status.st_size >= Self.recordedBytesMin && records.text(for: digest) == Version(status).text
     }
 
+    /// Whether this process has hashed the file.
+    func isHashedHere(_ digest: BlobDigest, _ status: stat) -> Bool {
+        versions.withLock { $0[digest] } == Version(status)
+    }
+
+    /// The caller has hashed the file.
     func insert(_ digest: BlobDigest, _ status: stat?) {
         guard let status else { return }
-        let version = Version(status)
-        versions.withLock { $0[digest] = version }
-        if status.st_size >= Self.recordedBytesMin { _ = try? records.update(digest) { _ in version.text } }
+        versions.withLock { $0[digest] = Version(status) }
+        record(digest, status)
+    }
+
+    /// Writes only the record that all processes read.
+    func record(_ digest: BlobDigest, _ status: stat) {
+        if status.st_size >= Self.recordedBytesMin { _ = try? records.update(digest) { _ in Version(status).text } }
     }
 }

@@ -113,7 +113,7 @@ struct ProjectImages: Sendable {
     }
 
     private func packed(_ layer: Descriptor, _ diffID: BlobDigest) throws -> Descriptor {
-        if let size = try store.blobs.verifiedSize(layer.digest) {
+        if let size = try store.blobs.verifiedSize(layer.digest, inProcess: true) {
             return Descriptor(mediaType: layer.mediaType, digest: layer.digest, size: size)
         }
         let blob = try compressed(diffID)
