@@ -92,6 +92,18 @@ def test_one_export_mends_all_local_images(world):
         assert found == {name: (name.encode(), NUMBERS) for name in names}
 
 
+def test_a_build_with_only_cache_hits_reads_no_blob(world):
+    """A reader would find the damage, and remove the blob."""
+    project = world.project({'werf.yaml': werf(image('app', staged=True)), 'Dockerfile': 'FROM scratch\nCOPY file /\n',
+                             'file': NUMBERS})
+    first = world.build(project).report['Images']['app']['DockerImageName']
+    damage_blobs(world.store, zero)
+    blobs = set(stored(world.store, 'blobs/sha256/*'))
+    run = world.weft(project, 'build')
+    assert ') reused' in run.all and first.split(':')[-1] in run.all and 'damaged' not in run.all, run
+    assert set(stored(world.store, 'blobs/sha256/*')) == blobs
+
+
 @slow
 def test_a_running_server_finds_damage_in_blobs_that_it_wrote(world):
     _, buildx = serve(world)
