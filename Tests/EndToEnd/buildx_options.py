@@ -10,7 +10,7 @@ from buildx_world import Buildx, Server, both_ways
 from docker_world import Builder, build_at_once
 from images import HandMade, entry, tar
 from mesh_world import Mesh
-from released_world import older_binary, running
+from released_world import binary_before_protocol_7, running
 from tiers import long, slow
 
 CROSS = ('FROM --platform=$BUILDPLATFORM {} AS build\nARG TARGETOS\nRUN echo $TARGETOS > /tool\n'
@@ -51,7 +51,7 @@ def test_other_systems_and_limits_on_a_mesh(world):
 
 @long
 def test_an_older_node_gets_no_step_with_a_ulimit(world):
-    older, mesh = older_binary(), Mesh(world, 'a', start=False)
+    older, mesh = binary_before_protocol_7(world), Mesh(world, 'a', start=False)
     registry = mesh.registry()
     with running(world, older):
         mesh['a'].start()

@@ -15,7 +15,7 @@ from docker_world import Builder, build_at_once, contents
 from image_contents import ImageReader
 from images import HandMade, shell_layer
 from mesh_world import Mesh
-from released_world import older_binary, running
+from released_world import binary_before_protocol_7, running
 from services import wait_until
 from stapel_images import stapel
 from stapel_mesh import ALLOWED, served
@@ -279,7 +279,7 @@ def test_no_cache_empties_a_mount_on_every_node(world):
 @long
 def test_beside_an_older_node_steps_go_to_their_data(world):
     mesh = Mesh(world, 'ab', start=False)
-    with running(world, older_binary()):
+    with running(world, binary_before_protocol_7(world)):
         mesh['a'].start()
     mesh.start()
     registry, base, repo = served(mesh)

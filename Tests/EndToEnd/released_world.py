@@ -99,6 +99,14 @@ def first_release_binary(world):
     return path
 
 
+def binary_before_protocol_7(world):
+    """For tests of what 0.2.0 and earlier releases lack: transfers of cache mounts, and resource limits."""
+    with running(world, path := older_binary()):
+        if not answer(world, '--version').startswith(('0.1.', '0.2.')):
+            raise Skipped('set WEFT_OLDER_BINARY to weft 0.2.0 or earlier')
+    return path
+
+
 @contextlib.contextmanager
 def running(world, program):
     """Whatever is started meanwhile is this binary."""
