@@ -158,8 +158,8 @@ package struct BuildSession {
         if let terminal {
             await flags.introspection.conclude(&outcome, coordinator, terminal, backend.fetcher, environment)
         }
-        // A build may succeed although it met broken stages. The search for more reads every stage, so it needs a cause.
-        if outcome.failure != nil || !backend.fetcher.broken.isEmpty { _ = try await backend.repo?.rejectBroken() }
+        // A build may succeed although it met broken stages.
+        _ = try await outcome.failure == nil ? backend.repo?.rejectNoted() : backend.repo?.rejectBroken()
         return outcome
     }
 

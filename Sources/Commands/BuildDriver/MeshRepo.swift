@@ -34,6 +34,7 @@ struct MeshRepo: RejectingRepo {
     {
         try await repo.adopt(id, from: place, selection: selection, isAncestor: isAncestor)
     }
+    func rejectNoted() async throws -> Bool { try await repo.rejectNoted() }
     func rejectBroken() async throws -> Bool { try await repo.rejectBroken() }
     func index(_ request: IndexRequest) async throws -> IndexOutcome? { try await repo.index(request) }
     func keep(_ images: [KeptImage]) async throws { try await repo.keep(images) }

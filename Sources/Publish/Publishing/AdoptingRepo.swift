@@ -22,7 +22,7 @@ package protocol AdoptingRepo: RejectingRepo {
 extension AdoptingRepo {
     package func rejectBroken() async throws -> Bool { try await rejectNoted() }
 
-    func rejectNoted() async throws -> Bool {
+    package func rejectNoted() async throws -> Bool {
         let stages = broken.take()
         for (stage, reason) in stages { try await reject(stage, reason: reason) }
         return !stages.isEmpty

@@ -44,8 +44,13 @@ struct LayerBlobs: Sendable {
     /// Does what `fetch` does, for a reader that can't start over when it meets a disk error.
     @discardableResult
     func fetchVerified(_ layer: ImageLayer) async throws -> Descriptor {
+        try await verified { try await fetch(layer).blob }
+    }
+
+    /// Hashes the blob in this process, and calls `obtain` again if it was damaged.
+    private func verified(_ obtain: () async throws -> Descriptor) async throws -> Descriptor {
         try await BlobFolder.retryingAfterDamage {
-            let blob = try await fetch(layer).blob
+            let blob = try await obtain()
             try store.blobs.verifyInProcess(blob.digest)
             return blob
         }
@@ -86,11 +91,7 @@ struct LayerBlobs: Sendable {
 
     private func blob(of diffID: BlobDigest, inLocal image: BaseImage) async throws -> Descriptor {
         do {
-            return try await BlobFolder.retryingAfterDamage {
-                let blob = try await compress(diffID, as: fetcher.compression)
-                try store.blobs.verifyInProcess(blob.digest)
-                return blob
-            }
+            return try await verified { try await compress(diffID, as: fetcher.compression) }
         } catch StoreError.notReproducible {
             // A local image does not say where its base came from, so only building it again can fetch the blob.
             try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)

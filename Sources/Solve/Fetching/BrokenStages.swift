@@ -9,8 +9,6 @@ package final class BrokenStages: Sendable {
 
     package func note(_ stage: StageID, reason: String) { found.withLock { $0[stage] = $0[stage] ?? reason } }
 
-    package var isEmpty: Bool { found.withLock { $0.isEmpty } }
-
     /// Each stage with the reason, as a sentence; none of them is given a second time.
     package func take() -> [StageID: String] {
         found.withLock { found in

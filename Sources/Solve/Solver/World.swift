@@ -76,7 +76,9 @@ package protocol StageRepo: Sendable {
     /// that was published meanwhile.
     func adopt(_ id: StageID, from repo: Int, selection: Selection, isAncestor: @escaping AncestryCheck) async throws
         -> PublishedStage?
-    /// Marks the stages that were found broken since the last call; false when there is none.
+    /// Rejects the stages that readers have found broken since the last call, and reads no other. False when there is none.
+    func rejectNoted() async throws -> Bool
+    /// For a failed build: does the same, and may read all the stages that the build used to find more.
     func rejectBroken() async throws -> Bool
     func publish(_ order: PublishOrder) async throws -> PublishOutcome
     /// The index of published stages, written unless the repo has it. Nil when a check finds none, or a wrong one.
@@ -86,8 +88,9 @@ package protocol StageRepo: Sendable {
     func keep(_ images: [KeptImage]) async throws
 }
 
-/// For a repo without secondary ones.
+/// For a repo without secondary ones, whose readers note no broken stages.
 extension StageRepo {
+    package func rejectNoted() async throws -> Bool { false }
     package func secondaryTags() async throws -> [[String]] { [] }
     package func adopt(_ id: StageID, from repo: Int, selection: Selection, isAncestor: @escaping AncestryCheck)
         async throws -> PublishedStage?
