@@ -1,5 +1,6 @@
 // Which builds of a server share a step that ignores the cache.
 import Digests
+import Reports
 import Stages
 import Tasks
 import Testing
@@ -8,7 +9,8 @@ import Testing
 
 @Suite struct `A step that ignores the cache` {
     private let steps = FreshSteps()
-    private let key = FreshSteps.Key(digest: StageDigest(of: ["a"]), inputs: RememberedStep(layer: nil, on: .anything))
+    private let result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)
+    private let key = FreshSteps.Key(digest: StageDigest(of: ["a"]), inputs: StepRecord(layer: nil, on: .anything))
 
     private func turns(_ builds: Int...) -> [String] {
         builds.map { build in
@@ -28,7 +30,7 @@ import Testing
         let (first, second) = (steps.begin(), steps.begin())
         #expect(turns(first, second) == ["run", "wait"])
         let signal = signal(for: second)
-        steps.finish(key, of: first, with: nil, on: "n1")
+        steps.finish(key, of: first, with: result, on: "n1")
         #expect(signal?.current != nil)
         #expect(turns(second, second) == ["take from n1", "run"])
     }
@@ -36,7 +38,7 @@ import Testing
     @Test func `is shared only with builds that began before its build ended`() {
         let first = steps.begin()
         #expect(turns(first) == ["run"])
-        steps.finish(key, of: first, with: nil, on: "n1")
+        steps.finish(key, of: first, with: result, on: "n1")
         let overlapping = steps.begin()
         steps.end(first)
         #expect(turns(overlapping, steps.begin()) == ["take from n1", "run"])

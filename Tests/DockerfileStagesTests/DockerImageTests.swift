@@ -88,6 +88,6 @@ import Testing
             chains.begin(stage)
             if isImageCached, number == lowered.last.number { chains.add(layer) }
         }
-        #expect(chains.fits(RememberedStep(layer: nil, on: .anything, reading: [layer.diffID])) == isImageCached)
+        #expect(chains.fits(StepRecord(layer: nil, on: .anything, reading: [layer.diffID])) == isImageCached)
     }
 }

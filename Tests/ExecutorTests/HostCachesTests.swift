@@ -14,7 +14,7 @@ import Testing
 
 @Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root"), .timeLimit(.minutes(5))) struct `Copies of a cache` {
     /// The sender's side of the exchange, without a network.
-    private struct Peer: CachePeers {
+    private struct Peer: CacheMountPeers {
         let source: HostCaches
 
         func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {

@@ -10,7 +10,7 @@ struct QueueingWorker: WorkerLink {
     let worker: any WorkerLink
     let world: SimulatedWorld
 
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
         try await worker.remembered(steps)
     }
 

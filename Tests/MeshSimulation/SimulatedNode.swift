@@ -9,7 +9,7 @@ import Synchronization
 
 package final class SimulatedNode: StageRunner {
     private struct State {
-        var steps: [StageDigest: RememberedStep] = [:]
+        var steps: [StageDigest: StepRecord] = [:]
         var runs: [String: Int] = [:]
         /// By stage of a staged image, the key in `runs` of its latest run.
         var latestRuns: [StageIndex: String] = [:]
@@ -73,7 +73,7 @@ package final class SimulatedNode: StageRunner {
     /// Its disk is gone.
     package func forget() { state.withLock { ($0.steps, $0.caches) = ([:], [:]) } }
 
-    package func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep] {
+    package func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord] {
         try? await project.ask("remember", failing: 0) { try await world.pass(longest: 20) }
         guard mesh?.isDead(id) != true else { return [:] }
         return state.withLock { state in state.steps.filter { steps.contains($0.key) } }
@@ -131,9 +131,8 @@ package final class SimulatedNode: StageRunner {
         try world.mayFail(world.faults.failingRuns, "run of \(order.title)")
         let layer = world.chance(15) ? nil : world.makeLayer(order)
         if order.isRemembered, let digest = order.digest {
-            let refreshedAt = order.ignoresCache && mounts != nil ? world.milliseconds : 0
-            var step = RememberedStep(
-                layer: layer, on: order.base, reading: order.sourceChains ?? [], refreshedAt: refreshedAt)
+            var step = StepRecord(
+                layer: layer, on: order.base, reading: order.sourceChains ?? [], refreshedAt: order.refreshedAt)
             step.cacheWrite = write
             state.withLock { $0.steps[digest] = step }
         }

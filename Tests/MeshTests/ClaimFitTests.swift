@@ -17,7 +17,7 @@ import Testing
     }
 
     private static func accepts(_ parent: StageContent, _ base: StepBase) -> Bool {
-        order(on: parent).order.accepts(RememberedStep(layer: nil, on: base))
+        order(on: parent).order.accepts(StepRecord(layer: nil, on: base))
     }
 
     @Test func `fits on the layers that it was made on, and on no others`() {

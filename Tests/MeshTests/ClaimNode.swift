@@ -78,7 +78,7 @@ final class ClaimNode: NodeServices {
     // MARK: Calls
 
     func remembered(_ query: StepQuery) async -> RememberedSteps {
-        let stated = StatedStep(RememberedStep(layer: nil, on: .anything), nil)
+        let stated = StepRecord(layer: nil, on: .anything)
         let steps = query.steps.filter { has($0) }.map { ($0, stated) }
         return RememberedSteps(steps: Dictionary(uniqueKeysWithValues: steps))
     }

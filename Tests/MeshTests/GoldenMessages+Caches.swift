@@ -17,7 +17,7 @@ extension GoldenMessages {
         (order.cacheNeeds, order.cacheSalt) = ([need], other)
         var copy = CacheCopy(writes: [blob], missing: [other], generation: 1)
         (copy.untrackedUntil, copy.moveTime) = (2, 3)
-        var step = RememberedStep(layer: nil, on: .anything)
+        var step = StepRecord(layer: nil, on: .anything)
         step.cacheWrite = blob
         var result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)
         (result.cacheWrite, result.cacheMoveTime) = (blob, 4)
@@ -29,13 +29,28 @@ extension GoldenMessages {
                 ShippedOrder(
                     build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", buildClass: "ci")
             ),
-            ("cache.step", RememberedSteps(steps: [digest: StatedStep(step, nil)])),
+            ("cache.step", RememberedSteps(steps: [digest: step])),
             ("cache.result", StageOutcome.made(result)),
             ("cache.query", StepQuery(steps: [], buildClass: "ci", caches: query)),
             ("cache.report", RememberedSteps(steps: [:], caches: report)),
             ("cache.outcome", StageOutcome.lacksCache(message: "a")),
             ("cache.transfer", CacheTransfer(buildClass: "ci", directory: blob, need: need, history: [5])),
         ]
+    }
+
+    static var stepRecords: [(String, any Message)] {
+        var record = StepRecord(layer: nil, on: .anything, refreshedAt: 1)
+        record.createdAt = 2
+        record.keys = [digest]
+        var result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)
+        result.record = record
+        var order = StageOrder(
+            stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "a", name: "", text: "", place: ""),
+            digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
+            origins: nil)
+        order.refreshedAt = 3
+        order.hasCacheImports = true
+        return [("record.result", result), ("record.order", order)]
     }
 
     static var deltaLayers: [(String, any Message)] {

@@ -167,10 +167,9 @@ enum GoldenMessages {
         name: "n1", peerAddress: "h:1", zone: "z", state: .suspect, incarnation: .max, slots: 4)
 
     static let remembered = RememberedSteps(steps: [
-        digest: StatedStep(RememberedStep(layer: layer, on: .chain(blob)), nil),
-        StageDigest(of: ["b"]): StatedStep(RememberedStep(layer: nil, on: .anything), nil),
-        StageDigest(of: ["c"]): StatedStep(
-            RememberedStep(layer: layer, on: .chain(nil), reading: [nil, blob]), nil),
+        digest: StepRecord(layer: layer, on: .chain(blob)),
+        StageDigest(of: ["b"]): StepRecord(layer: nil, on: .anything),
+        StageDigest(of: ["c"]): StepRecord(layer: layer, on: .chain(nil), reading: [nil, blob]),
     ])
 
     static func statement(by maker: UInt8) -> StepStatement {
@@ -182,8 +181,8 @@ enum GoldenMessages {
     static let stated = RememberedSteps(
         steps: Dictionary(
             uniqueKeysWithValues: makers.indices.map { number in
-                let step = RememberedStep(layer: layer, on: .chain(nil), reading: [blob])
-                return (StageDigest(of: ["\(number)"]), StatedStep(step, makers[number].map { statement(by: $0) }))
+                let step = StepRecord(layer: layer, on: .chain(nil), reading: [blob])
+                return (StageDigest(of: ["\(number)"]), step.signed(makers[number].map { statement(by: $0) }))
             }))
 
     static let want = ClaimWant(

@@ -47,10 +47,13 @@ extension MessageDrawing {
         }
     }
 
-    mutating func rememberedStep() -> RememberedStep {
-        RememberedStep(
+    mutating func rememberedStep() -> StepRecord {
+        var record = StepRecord(
             layer: optional { $0.layer() }, on: flag() ? .anything : .chain(optional { $0.blob() }),
             reading: list { $0.optional { $0.blob() } })
+        record.createdAt = flag() ? nil : 1_800_000_000_000
+        record.keys = list(max: 4) { $0.digest() }
+        return record
     }
 
     mutating func statement() -> StepStatement {
@@ -63,7 +66,7 @@ extension MessageDrawing {
     mutating func rememberedSteps() -> RememberedSteps {
         RememberedSteps(
             steps: Dictionary(
-                list(max: 8) { ($0.digest(), StatedStep($0.rememberedStep(), $0.optional { $0.statement() })) }
+                list(max: 8) { ($0.digest(), $0.rememberedStep().signed($0.optional { $0.statement() })) }
             ) { first, _ in first })
     }
 

@@ -37,8 +37,8 @@ import Testing
             StageResult(layer: nil, pulledFrom: nil, duration: .seconds(1), isCached: true),
             is: StageResult(layer: nil, pulledFrom: nil, duration: .seconds(1)), with: [0x28, 1])
         try expect(
-            RememberedStep(layer: nil, on: .chain(nil), refreshedAt: 5),
-            is: RememberedStep(layer: nil, on: .chain(nil)),
+            StepRecord(layer: nil, on: .chain(nil), refreshedAt: 5),
+            is: StepRecord(layer: nil, on: .chain(nil)),
             with: [0x20, 5])
         guard case .run(let host) = Self.order(wantsHostNetwork: true).work, case .run(let own) = Self.order().work
         else { throw CancellationError() }

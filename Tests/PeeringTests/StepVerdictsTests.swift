@@ -8,7 +8,7 @@ import Testing
 @testable import RemoteExecution
 
 @Suite(.tags(.io)) struct `A result of a step` {
-    static let step = RememberedStep(
+    static let step = StepRecord(
         layer: LayerName(diffID: BlobDigest(of: [1]), byteCount: 9), on: .chain(BlobDigest(of: [2])),
         reading: [nil, BlobDigest(of: [3])])
     static let digest = StageDigest(of: ["step"])
@@ -24,12 +24,12 @@ import Testing
         taker = try makers.verdicts(makers.signer("taker"))
     }
 
-    private func made(by signer: StepVerdicts.Signer, of step: RememberedStep = step) -> StatedStep {
-        StatedStep(step, makers.verdicts(signer).statement(of: step, as: Self.digest, for: "ci"))
+    private func made(by signer: StepVerdicts.Signer, of step: StepRecord = step) -> StepRecord {
+        step.signed(makers.verdicts(signer).statement(of: step, as: Self.digest, for: "ci"))
     }
 
     private func refusal(
-        of stated: StatedStep, as digest: StageDigest = digest, for classes: [String]? = ["ci"]
+        of stated: StepRecord, as digest: StageDigest = digest, for classes: [String]? = ["ci"]
     ) -> String? {
         taker.refusal(of: stated, as: digest, for: classes, from: "giver")
     }
@@ -70,15 +70,15 @@ import Testing
         #expect(refusal(of: renamed, for: ["release"])?.contains("does not match it") == true)
         let (layer, sources) = (Self.step.layer, Self.step.sources)
         for other in [
-            RememberedStep(layer: nil, on: Self.step.base, reading: sources),
-            RememberedStep(
+            StepRecord(layer: nil, on: Self.step.base, reading: sources),
+            StepRecord(
                 layer: LayerName(diffID: BlobDigest(of: [1]), byteCount: 8), on: Self.step.base, reading: sources),
-            RememberedStep(layer: layer, on: .anything, reading: sources),
-            RememberedStep(layer: layer, on: .chain(nil), reading: sources),
-            RememberedStep(layer: layer, on: Self.step.base, reading: sources.reversed()),
-            RememberedStep(layer: layer, on: Self.step.base),
+            StepRecord(layer: layer, on: .anything, reading: sources),
+            StepRecord(layer: layer, on: .chain(nil), reading: sources),
+            StepRecord(layer: layer, on: Self.step.base, reading: sources.reversed()),
+            StepRecord(layer: layer, on: Self.step.base),
         ] {
-            #expect(refusal(of: StatedStep(other, stated.statement))?.contains("does not match it") == true)
+            #expect(refusal(of: other.signed(stated.statement))?.contains("does not match it") == true)
             #expect(refusal(of: made(by: maker, of: other)) == nil)
         }
     }
@@ -86,7 +86,7 @@ import Testing
     @Test func `is nobody's without the whole of a statement`() throws {
         let stated = made(by: maker)
         let statement = try #require(stated.statement)
-        #expect(refusal(of: StatedStep(Self.step, nil)) == "it is not signed")
+        #expect(refusal(of: Self.step) == "it is not signed")
         for count in [0, 1, 32, 63] {
             let cut = Array(statement.signature.prefix(count))
             #expect(refusal(of: stated.changed(signature: cut))?.contains("does not match it") == true)
@@ -108,7 +108,7 @@ import Testing
     @Test func `is not believed of a stranger or a client`() throws {
         let strangers = try Makers()
         let stranger = strangers.verdicts(try strangers.signer("maker"))
-        let stated = StatedStep(Self.step, stranger.statement(of: Self.step, as: Self.digest, for: "ci"))
+        let stated = Self.step.signed(stranger.statement(of: Self.step, as: Self.digest, for: "ci"))
         #expect(refusal(of: stated) == "the signer's certificate was not issued by the mesh CA")
         #expect(refusal(of: made(by: try makers.signer("ann", role: .client))) == "the signer `ann` is not a node")
     }
@@ -118,7 +118,7 @@ import Testing
         let newer = try makers.signer("maker")
         let renewed = makers.verdicts(maker)
         renewed.replace(by: newer)
-        let later = StatedStep(Self.step, renewed.statement(of: Self.step, as: Self.digest, for: "ci"))
+        let later = Self.step.signed(renewed.statement(of: Self.step, as: Self.digest, for: "ci"))
         #expect(later.statement?.certificate == newer.certificate)
         #expect(refusal(of: stated) == nil)
         #expect(taker.stillBelieves(statement))
@@ -140,9 +140,9 @@ import Testing
         let expired = made(by: maker)
         #expect(refusal(of: expired) == "the certificate of `maker` was not valid at build time")
         let signer = try makers.signer("maker")
-        func fresh(ahead seconds: Int64) -> StatedStep {
+        func fresh(ahead seconds: Int64) -> StepRecord {
             let maker = makers.verdicts(signer, ahead: seconds)
-            return StatedStep(Self.step, maker.statement(of: Self.step, as: Self.digest, for: "ci"))
+            return Self.step.signed(maker.statement(of: Self.step, as: Self.digest, for: "ci"))
         }
         #expect(refusal(of: fresh(ahead: -2 * Self.day))?.contains("was not valid") == true)
         #expect(refusal(of: fresh(ahead: 31 * Self.day))?.contains("was not valid") == true)
@@ -153,7 +153,7 @@ import Testing
 
     @Test func `that is refused is counted, and logged once for a node`() {
         for giver in ["a", "b", "a", "a"] {
-            #expect(taker.refusal(of: StatedStep(Self.step, nil), as: Self.digest, from: giver) != nil)
+            #expect(taker.refusal(of: Self.step, as: Self.digest, from: giver) != nil)
         }
         #expect(taker.refusedCount == 4)
         #expect(makers.log.lines == ["a: it is not signed", "b: it is not signed"])
@@ -165,13 +165,11 @@ import Testing
     }
 }
 
-extension StatedStep {
+extension StepRecord {
     fileprivate func changed(
         certificate: [UInt8]? = nil, buildClass: String? = nil, madeAt: Int64? = nil, signature: [UInt8]? = nil
-    ) -> StatedStep {
-        StatedStep(
-            step,
-            statement.map {
+    ) -> StepRecord {
+        signed(statement.map {
                 StepStatement(
                     certificate: certificate ?? $0.certificate, buildClass: buildClass ?? $0.buildClass,
                     madeAt: madeAt ?? $0.madeAt, signature: signature ?? $0.signature)

@@ -9,14 +9,17 @@ import Testing
 @Suite struct `An entry of a remote cache` {
     /// Has every field that an entry of steps can have.
     private var full: CacheEntry {
-        var step = RememberedStep(
+        var step = StepRecord(
             layer: Sample.step("b").layer, on: .chain(Sample.digest("a")), reading: [nil, Sample.digest("source")],
             refreshedAt: 7)
         step.cacheWrite = Sample.digest("write")
+        step.createdAt = 6
+        step.keys = [Sample.key("b"), Sample.key("content"), Sample.key("output")]
         let statement = StepStatement(certificate: [1], buildClass: "ci", madeAt: 2, signature: [3])
-        let top = CachedResult(keys: [Sample.key("b"), Sample.key("content")], stated: StatedStep(step, statement))
+        let top = CachedResult(keys: [Sample.key("b"), Sample.key("content")], record: step.signed(statement))
         return CacheEntry(
-            buildClass: "ci", results: [top] + Sample.entry().results, blobs: [Sample.blob("b"), Sample.blob("a")],
+            buildClass: "ci", results: [top] + Sample.entry().results,
+            omitted: Sample.entry(of: Sample.step("source")).results, blobs: [Sample.blob("b"), Sample.blob("a")],
             usedAt: 9, seal: statement)
     }
 
@@ -27,7 +30,7 @@ import Testing
     }
 
     @Test func `is read as it was written, from an image with a layer`() throws {
-        for entry in [full, Sample.mount, Sample.entry(), Sample.entry(of: RememberedStep(layer: nil, on: .anything))] {
+        for entry in [full, Sample.mount, Sample.entry(), Sample.entry(of: StepRecord(layer: nil, on: .anything))] {
             let manifest = try Sample.manifest(of: entry)
             #expect(CacheEntry(manifest) == entry)
             #expect(!manifest.layers.isEmpty)
@@ -51,6 +54,14 @@ import Testing
         }
     }
 
+    @Test func `is refused with changed details, and read without any`() throws {
+        let manifest = try Sample.manifest(of: full)
+        let details = manifest.annotations["weft.cache.details", default: ""]
+        #expect(read(manifest, with: "weft.cache.details", as: details.replacing("created 6", with: "created 7")) == nil)
+        let bare = read(manifest, with: "weft.cache.details", as: nil)
+        #expect(bare?.results.map(\.record.text) == full.results.map(\.record.text) && bare?.omitted == [])
+    }
+
     @Test func `is refused with other layers`() throws {
         let manifest = try Sample.manifest(of: full)
         let (first, second) = (manifest.layers[0], manifest.layers[1])
@@ -64,17 +75,17 @@ import Testing
 
     @Test func `is refused with a right checksum of impossible contents`() throws {
         let (result, blobs) = (Sample.entry().results[0], Sample.entry().blobs)
-        let keys = (0...CacheEntry.keysMax).map { Sample.key("\($0)") }
+        let keys = (0...StepRecord.keysMax).map { Sample.key("\($0)") }
         let entries: [CacheEntry] = [
             CacheEntry(buildClass: "", blobs: blobs),
             CacheEntry(buildClass: "", results: [result]),
             CacheEntry(buildClass: "", results: [result], mount: Sample.summary, blobs: blobs),
             CacheEntry(
                 buildClass: "", results: Array(repeating: result, count: CacheEntry.resultsMax + 1), blobs: blobs),
-            CacheEntry(buildClass: "", results: [CachedResult(keys: keys, stated: result.stated)], blobs: blobs),
-            CacheEntry(buildClass: "", results: [CachedResult(keys: [], stated: result.stated)], blobs: blobs),
-            Sample.entry(of: RememberedStep(layer: nil, on: .anything, refreshedAt: -1)),
-            Sample.entry(of: RememberedStep(layer: LayerName(diffID: blobs[0].diffID, byteCount: -1), on: .anything)),
+            CacheEntry(buildClass: "", results: [CachedResult(keys: keys, record: result.record)], blobs: blobs),
+            CacheEntry(buildClass: "", results: [CachedResult(keys: [], record: result.record)], blobs: blobs),
+            Sample.entry(of: StepRecord(layer: nil, on: .anything, refreshedAt: -1)),
+            Sample.entry(of: StepRecord(layer: LayerName(diffID: blobs[0].diffID, byteCount: -1), on: .anything)),
         ]
         for entry in entries {
             let manifest = try Sample.manifest(of: entry)

@@ -10,7 +10,7 @@ import Testing
 private struct PlainWitness: StepWitness {
     let name: String
 
-    func statement(of step: RememberedStep, as digest: StageDigest, for buildClass: String) -> StepStatement? {
+    func statement(of step: StepRecord, as digest: StageDigest, for buildClass: String) -> StepStatement? {
         let text = StepStatement.text(of: step, as: digest, buildClass: buildClass, maker: name, madeAt: 0)
         return StepStatement(certificate: Array(name.utf8), buildClass: buildClass, madeAt: 0, signature: text)
     }
@@ -19,8 +19,8 @@ private struct PlainWitness: StepWitness {
 }
 
 @Suite struct `Trust in a remote cache` {
-    private static let check: CacheTrust.Check = { stated, key, buildClass in
-        stated.statement == PlainWitness(name: "node").statement(of: stated.step, as: key, for: buildClass)
+    private static let check: CacheTrust.Check = { record, key, buildClass in
+        record.statement == PlainWitness(name: "node").statement(of: record, as: key, for: buildClass)
     }
 
     private var client: CacheTrust { .client(Self.check) }
@@ -29,7 +29,7 @@ private struct PlainWitness: StepWitness {
 
     private func result(by name: String = "node", for buildClass: String = "ci") -> CachedResult {
         let statement = PlainWitness(name: name).statement(of: Sample.step("a"), as: Sample.key("a"), for: buildClass)
-        return CachedResult(keys: [Sample.key("a")], stated: StatedStep(Sample.step("a"), statement))
+        return CachedResult(keys: [Sample.key("a")], record: Sample.step("a").signed(statement))
     }
 
     private func sealed(_ entry: CacheEntry, by name: String = "node") -> CacheEntry {
@@ -56,7 +56,7 @@ private struct PlainWitness: StepWitness {
     }
 
     @Test func `needs each result signed for each of its keys and for the class`() {
-        let aliased = CachedResult(keys: [Sample.key("a"), Sample.key("b")], stated: result().stated)
+        let aliased = CachedResult(keys: [Sample.key("a"), Sample.key("b")], record: result().record)
         for bad in [Sample.entry().results[0], result(by: "revoked"), result(for: "forks"), aliased] {
             for results in [[bad], [result(), bad]] {
                 let entry = sealed(CacheEntry(buildClass: "ci", results: results, blobs: signed.blobs))

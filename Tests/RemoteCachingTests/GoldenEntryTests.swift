@@ -36,7 +36,7 @@ import Testing
     @Test func `has a step and the one below it`() throws {
         let entry = try read("steps-1")
         try #require(entry.results.count == 2)
-        let step = entry.results[0].step
+        let step = entry.results[0].record
         #expect(step.layer == LayerName(diffID: entry.blobs[0].diffID, byteCount: 3_584))
         #expect(step.base == StepBase.chain(entry.blobs[1].diffID))
         #expect(step.cacheWrite != nil)

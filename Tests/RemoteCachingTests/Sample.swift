@@ -12,12 +12,12 @@ enum Sample {
 
     static func blob(_ name: String) -> CacheBlob { CacheBlob(digest(name), digest: digest(name + ".gz"), size: 10) }
 
-    static func step(_ name: String) -> RememberedStep {
-        RememberedStep(layer: LayerName(diffID: digest(name), byteCount: 1_024), on: .chain(nil))
+    static func step(_ name: String) -> StepRecord {
+        StepRecord(layer: LayerName(diffID: digest(name), byteCount: 1_024), on: .chain(nil))
     }
 
-    static func entry(of step: RememberedStep = Sample.step("a")) -> CacheEntry {
-        let result = CachedResult(keys: [key("a")], stated: StatedStep(step, nil))
+    static func entry(of step: StepRecord = Sample.step("a")) -> CacheEntry {
+        let result = CachedResult(keys: [key("a")], record: step)
         return CacheEntry(buildClass: "", results: [result], blobs: step.layer == nil ? [] : [blob("a")])
     }
 

@@ -20,7 +20,7 @@ import Testing
     }
 
     private func plan(
-        _ project: DrawnProject, _ registry: Registry = Registry(), steps: [StageDigest: RememberedStep] = [:],
+        _ project: DrawnProject, _ registry: Registry = Registry(), steps: [StageDigest: StepRecord] = [:],
         expandsAll: Bool = false
     ) -> [SolvedImage] {
         var story = Teller(project, registry, mode: .plan(expandsAll: expandsAll))
@@ -32,7 +32,7 @@ import Testing
         return story.outcome?.images ?? []
     }
 
-    private func cached(_ titles: String..., of story: Teller) -> [StageDigest: RememberedStep] {
+    private func cached(_ titles: String..., of story: Teller) -> [StageDigest: StepRecord] {
         story.steps.filter { step in titles.contains { story.orders["app/\($0)"]?.digest == step.key } }
     }
 
@@ -42,7 +42,7 @@ import Testing
 
     @Test func `runs a step that was cached on other layers`() {
         let steps = cached("RUN4", of: built(app)).mapValues {
-            RememberedStep(layer: $0.layer, on: .chain(BlobDigest(of: [1])))
+            StepRecord(layer: $0.layer, on: .chain(BlobDigest(of: [1])))
         }
         #expect(steps.count == 1 && plan(app, steps: steps).first?.fates[4] == .run)
     }

@@ -6,7 +6,7 @@ import Stages
 
 /// The machine never asks a worker itself.
 struct NoWorker: WorkerLink {
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] { [:] }
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] { [:] }
     func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void

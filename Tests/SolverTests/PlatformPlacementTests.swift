@@ -14,7 +14,7 @@ import Testing
         /// Of each order, the platform of its program.
         let platforms = Mutex<[Platform?]>([])
 
-        func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] { [:] }
+        func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] { [:] }
 
         func perform(
             _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,

@@ -24,8 +24,8 @@ import Testing
         let project = DrawnProject(.unstaged("app", .base("alpine"), .run("install"), .run("make")))
         let installed = LayerName(diffID: BlobDigest(of: [7]), byteCount: 1 << 30)
         let story = try TwoNodes(project, steps: []) { steps in
-            let step = RememberedStep(layer: installed, on: .anything)
-            return [NodeMemory(node: Scheduler.NodeID(node), steps: [steps[0]: step])]
+            let step = StepRecord(layer: installed, on: .anything)
+            return [StepCandidate(step, as: steps[0], at: .node(Scheduler.NodeID(node)))]
         }
         #expect(story.shards.map { $0.map(\.node) } == [[Scheduler.NodeID(node)]])
     }

@@ -23,8 +23,8 @@ import Testing
         let layers = [1, 2].map { LayerName(diffID: BlobDigest(of: [$0]), byteCount: 1) }
         let story = try TwoNodes(DrawnProject(.unstaged("app", .run("a"))), steps: []) { digests in
             times.indices.map { node in
-                let step = RememberedStep(layer: layers[node], on: .chain(nil), refreshedAt: times[node])
-                return NodeMemory(node: Scheduler.NodeID(UInt32(node + 1)), steps: [digests[0]: step])
+                let step = StepRecord(layer: layers[node], on: .chain(nil), refreshedAt: times[node])
+                return StepCandidate(step, as: digests[0], at: .node(Scheduler.NodeID(UInt32(node + 1))))
             }
         }
         #expect(story.shards.isEmpty && story.published.map(\.content.layers) == [[layers[winner]]])

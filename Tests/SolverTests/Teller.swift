@@ -57,7 +57,7 @@ struct Teller {
     let project: DrawnProject
     var registry: Registry
     /// Layers that the node remembers.
-    var steps: [StageDigest: RememberedStep] = [:]
+    var steps: [StageDigest: StepRecord] = [:]
     /// Answers of these are kept back, by the line of the effect.
     var heldBack: Set<String> = []
     /// What runs and publishes comes to, by the line of the effect, where it is no success.
@@ -190,7 +190,7 @@ struct Teller {
             return .expandedEarly(image: request.image, steps)
         case .remember(let image, let digests):
             let known = steps.filter { digests.contains($0.key) }
-            return .remembered(image: image, [NodeMemory(node: BuildMachine.ownNode, steps: known)])
+            return .remembered(image: image, known.map { StepCandidate($1, as: $0, at: .store) })
         case .findCaches(let image, let query): return .cachesFound(image: image, query, [:])
         case .relocate(let job, _): return .jobFailed(job, message: "misplaced", .lacksCache([:]))
         case .describe(let id): return .described(id, registry.described(id))
@@ -226,7 +226,7 @@ struct Teller {
             layerCount += 1
             let layer = LayerName(diffID: BlobDigest(of: Array("\(layerCount)".utf8)), byteCount: 1)
             if let digest = order.digest {
-                steps[digest] = RememberedStep(layer: layer, on: order.base, reading: order.sourceChains ?? [])
+                steps[digest] = StepRecord(layer: layer, on: order.base, reading: order.sourceChains ?? [])
             }
             return .ran(job, StageResult(layer: layer, pulledFrom: pulledFrom, duration: .seconds(1)))
         case .publish(let job, let order):

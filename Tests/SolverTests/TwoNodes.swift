@@ -10,7 +10,7 @@ import Stages
 struct TwoNodes {
     private var machine: BuildMachine
     private let project: DrawnProject
-    private let memories: ([StageDigest]) -> [NodeMemory]
+    private let memories: ([StageDigest]) -> [StepCandidate]
     private let caches: ([CacheUse]) -> [Scheduler.NodeID: [CacheUse: CacheWarmth]]
     private(set) var shards: [[BuildMachine.Job]] = []
     private(set) var published: [PublishOrder] = []
@@ -34,7 +34,7 @@ struct TwoNodes {
     init(
         _ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000, retries: Int = 0,
         versions: ClosedRange<UInt32> = 1...2,
-        memories: @escaping ([StageDigest]) -> [NodeMemory] = { _ in [] },
+        memories: @escaping ([StageDigest]) -> [StepCandidate] = { _ in [] },
         caches: @escaping ([CacheUse]) -> [Scheduler.NodeID: [CacheUse: CacheWarmth]] = { _ in [:] }
     ) throws {
         (self.project, self.memories, self.caches) = (project, memories, caches)

@@ -22,7 +22,7 @@ import Testing
         var made: Int { state.withLock { $0.made } }
         func leave() { state.withLock { $0.isGone = true } }
 
-        func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] { [:] }
+        func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] { [:] }
 
         func perform(
             _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,

@@ -23,14 +23,15 @@ struct BuildCaches: Sendable {
     /// Knows the layers that only a remote cache has.
     let fetcher: LayerFetcher
     let runner: NodeRunner
-    let lookups: [any RemoteStepLookup]
+    private let stepSources: [any StepSource]
     private let environment: BuildEnvironment
     private let imports: CacheImports
     private let exports: [NamedCache]
+    private let isRefresh: Bool
     private let inputs: InputTable
     private let mesh: MeshBuild?
-    /// Nil on a mesh, where only nodes' results are cached, and without flags.
-    private let local: LocalSteps?
+    /// Nil on a mesh, and without flags.
+    private let mounts: LocalCacheMounts?
 
     init(
         _ flags: BuildOptions, _ fetcher: LayerFetcher, _ inputs: InputTable, mesh: MeshBuild?,
@@ -52,20 +53,40 @@ struct BuildCaches: Sendable {
         for case .registry(let repository, _) in flags.caches.exports.map(\.place) {
             environment.client.expectPush(to: repository)
         }
-        (imports, exports) = (CacheImports(flags.caches.imports.map(open)), flags.caches.exports.map(open))
-        var readers: [any RemoteStepLookup & CachedLayers] = []
+        imports = CacheImports(flags.caches.imports.map(open))
+        exports = flags.caches.exports.map(open)
+        var readers: [any StepSource & CachedLayers] = []
         if let mesh { readers.append(mesh.remoteCache) }
         if !flags.caches.imports.isEmpty { readers.append(imports) }
         var fetcher = fetcher
-        (fetcher.remoteCaches, lookups) = (readers, readers)
+        fetcher.remoteCaches = readers
+        var sources: [any StepSource] = readers
+        // A refresh must outdate what the caches that it writes hold, whatever the clock of their writer showed.
+        let unread = exports.filter { [imports] in !imports.reads($0) }
+        if flags.noCache != .nothing, !unread.isEmpty { sources.append(CacheImports(unread, isImported: false)) }
+        if let build = mesh?.remoteBuild(fetcher, inputs), let signed = build.signedSteps {
+            sources.append(signed.source(for: build))
+        }
         var runner = environment.host.runner(inputs, fetcher)
-        local =
-            mesh != nil || readers.isEmpty && exports.isEmpty
-            ? nil : LocalSteps(imports, exports: exports, runner: runner)
-        runner.memory.remote = local
-        (self.fetcher, self.runner, self.inputs) = (fetcher, runner, inputs)
-        (self.mesh, self.environment) = (mesh, environment)
+        let isUnused = mesh != nil || readers.isEmpty && exports.isEmpty
+        mounts = isUnused ? nil : LocalCacheMounts(imports, exports: exports, caches: runner.hostCaches)
+        runner.remoteMounts = mounts
+        if mesh == nil { runner.stepSources = sources }
+        stepSources = sources
+        isRefresh = flags.noCache == .all
+        self.fetcher = fetcher
+        self.runner = runner
+        self.inputs = inputs
+        self.mesh = mesh
+        self.environment = environment
     }
+
+    func complete(_ world: inout Coordinator.World) {
+        world.stepSources = stepSources
+        world.stepScope = scope
+    }
+
+    private var scope: StepScope { mesh.map { StepScope(buildClass: $0.client.settings.buildClass) } ?? .owner }
 
     private static func storage(_ place: CacheAddress.Place, _ owner: (any BuildCaller)?, _ client: RegistryClient)
         -> any CacheStorage
@@ -83,14 +104,14 @@ struct BuildCaches: Sendable {
     /// Exports after the outputs, whose blobs it mounts. A failed build exports nothing: a later step may have rejected the
     /// contents of an earlier one.
     func finish(_ outcome: BuildOutcome) async {
-        imports.warnOfEmptySources()
-        guard outcome.failure == nil, local != nil || !exports.isEmpty else { return }
+        if !isRefresh { imports.warnOfEmptySources() }
+        guard outcome.failure == nil, mounts != nil || !exports.isEmpty else { return }
         let task = Task(executorPreference: environment.threads) {
             let used = await usedSteps(of: outcome.images)
             let repo = environment.repos.isLocal ? nil : try? environment.repos.repository()
             for target in exports {
                 await CacheExport(to: target, imports: imports, images: environment.export(from: fetcher), repo: repo)
-                    .run(used, local)
+                    .run(used, mounts)
             }
         }
         environment.signals.call { task.cancel() }
@@ -98,32 +119,32 @@ struct BuildCaches: Sendable {
     }
 
     private func usedSteps(of images: [SolvedImage]) async -> UsedSteps {
-        if let local { return UsedSteps(images, local) }
-        let used = UsedSteps(images, signed: await signedResults(of: UsedSteps.digests(of: images)), imports)
-        if used.unrecordedCount > 0 {
-            environment.report(
-                .warning(
-                    "--cache-to leaves out \(used.unrecordedCount) steps: on a mesh it takes only what a node has built for this class"
-                ))
+        var used = UsedSteps(images)
+        guard let mesh else {
+            if !fetcher.remoteCaches.isEmpty { used.save(in: runner.steps) }
+            return used
+        }
+        let build = mesh.remoteBuild(fetcher, inputs)
+        let nodes: [any StepSource] = mesh.nodes.holders.map { NodeSteps(node: $0, build: build, layers: mesh.layers) }
+        let listing = await StepListing(of: used.keys, in: nodes + [imports, mesh.remoteCache], by: scope)
+        let count = used.sign(with: listing.candidates.filter { !$0.isReused })
+        if count > 0 {
+            let reason = "on a mesh it takes only what a node has built for this class"
+            environment.report(.warning("--cache-to leaves out \(count) steps: \(reason)"))
         }
         return used
     }
+}
 
-    /// From the nodes' stores, which have the signature of a result's builder and its time of refresh.
-    private func signedResults(of steps: [StageDigest]) async -> [StageDigest: [StatedStep]] {
-        guard let mesh else { return [:] }
-        let (build, nodes) = (mesh.remoteBuild(fetcher, inputs), mesh.nodes.holders)
-        let answers = try? await mapBounded(nodes, atOnce: max(nodes.count, 1)) {
-            (try? await build.results(of: steps, at: $0.address)) ?? [:]
-        }
-        var (results, holders) = ([StageDigest: [StatedStep]](), [BlobDigest: [String]]())
-        for (node, answer) in zip(nodes, answers ?? []) {
-            for (digest, stated) in answer where stated.statement?.buildClass == build.buildClass {
-                results[digest, default: []].append(stated)
-                if let layer = stated.step.layer { holders[layer.diffID, default: []].append(node.name) }
-            }
-        }
-        for (layer, names) in holders { mesh.layers.note(names, have: layer) }
-        return results
+/// A node's store, whose records have their producers' signatures. The export fetches their layers from the node.
+private struct NodeSteps: StepSource {
+    let node: NodePlace
+    let build: RemoteWorker.Build
+    let layers: PeerLayers
+
+    func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
+        let records = (try? await build.results(of: keys, at: node.address)) ?? [:]
+        for layer in records.values.compactMap(\.layer) { layers.note([node.name], have: layer.diffID) }
+        return records.map { StepCandidate($1, as: $0, at: .peer(node.name), by: scope) }
     }
 }

@@ -60,7 +60,7 @@ struct BuildBackend {
     }
 
     func complete(_ world: inout Coordinator.World) {
-        world.remoteCaches = caches.lookups
+        caches.complete(&world)
         if let explainer { world.willBuild = explainer.willBuild }
     }
 

@@ -18,7 +18,7 @@ struct FreshStepWorker: WorkerLink {
     let build: Int
     let fetch: Fetch
 
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
         try await worker.remembered(steps)
     }
 
@@ -59,7 +59,7 @@ struct FreshStepWorker: WorkerLink {
         if let result = try await sharedResult(of: key, progress) { return progress(.made(0, result)) }
         do {
             try await worker.perform([order], report: report) { event in
-                if case .made(_, let result) = event { steps.finish(key, of: build, with: result.layer, on: node) }
+                if case .made(_, let result) = event { steps.finish(key, of: build, with: result, on: node) }
                 progress(event)
             }
         } catch {
@@ -81,10 +81,12 @@ struct FreshStepWorker: WorkerLink {
             case .wait(let change):
                 progress(.waiting(0, .otherBuild))
                 await change.wait(atMost: FreshSteps.moveTime)
-            case .take(let layer, let holder):
+            case .take(let shared, let holder):
                 progress(.waiting(0, .otherBuild))
-                if let layer, (try? await fetch(layer, holder)) == nil { break }
-                return StageResult(layer: layer, pulledFrom: nil, duration: .zero, isCached: true)
+                if let layer = shared.layer, (try? await fetch(layer, holder)) == nil { break }
+                var result = StageResult(layer: shared.layer, pulledFrom: nil, duration: .zero, isCached: true)
+                result.record = shared.record
+                return result
             }
             hasWaited = true
         }

@@ -1,5 +1,6 @@
 // Lets the builds of a server that ignore the cache share the steps that they run, as BuildKit does.
 import Digests
+import Reports
 import Stages
 import Synchronization
 import Tasks
@@ -10,7 +11,7 @@ final class FreshSteps: Sendable {
     struct Key: Hashable, Sendable {
         let digest: StageDigest
         /// The layers that the step is built on and reads.
-        let inputs: RememberedStep
+        let inputs: StepRecord
     }
 
     enum Turn: Sendable {
@@ -19,14 +20,14 @@ final class FreshSteps: Sendable {
         /// Ask again after this signal, or after `moveTime`.
         case wait(SharedAnswer<Void>)
         /// `node` is empty for this host.
-        case take(LayerName?, node: String)
+        case take(StageResult, node: String)
     }
 
     private struct Step {
         let owner: Int
         let startedAt = ContinuousClock.now
         let changed = SharedAnswer<Void>()
-        var result: (layer: LayerName?, node: String)?
+        var result: (value: StageResult, node: String)?
         var movedAt: ContinuousClock.Instant?
         /// Builds that have had the result. One that asks again has lost it.
         var takers: Set<Int> = []
@@ -82,13 +83,13 @@ final class FreshSteps: Sendable {
             }
             guard let result = step.result else { return .wait(step.changed) }
             state.steps[key]?.takers.insert(build)
-            return .take(result.layer, node: result.node)
+            return .take(result.value, node: result.node)
         }
     }
 
-    func finish(_ key: Key, of build: Int, with layer: LayerName?, on node: String) {
+    func finish(_ key: Key, of build: Int, with result: StageResult, on node: String) {
         change(key, of: build) { step in
-            step?.result = (layer, node)
+            step?.result = (result, node)
             step?.takers = [build]
         }?.give(())
     }

@@ -19,6 +19,7 @@ import PeerConnections
 import Publishing
 import RPC
 import Registry
+import RemoteCaching
 import RemoteExecution
 import Reports
 import Sandbox
@@ -82,7 +83,7 @@ struct MeshBuild {
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "",
             capacity: .init(run: ownSlots, transfer: transfers, capabilities: capabilities.rawValue),
-            worker: NotingWorker(worker: own, note: note) { build.signedSteps?.remembered($0, by: build) ?? [:] },
+            worker: NotingWorker(worker: own, note: note),
             platforms: client.settings.emulates ? platforms : platforms.withoutEmulation)
         // Beside nodes it keeps its slots only for Stapel stages that cannot run on one.
         var standby = here
@@ -123,6 +124,7 @@ struct MeshBuild {
             sshExchange: { try inputs.sshExchange($0) })
         build.signedSteps = environment.siblings?.signedSteps
         build.remoteCache = remoteCache
+        build.imports = fetcher.remoteCaches.compactMap { $0 as? CacheImports }.first
         build.groups = workers.groups
         return build
     }
@@ -254,11 +256,9 @@ struct MeshBuild {
 private struct NotingWorker: WorkerLink {
     let worker: any WorkerLink
     let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
-    /// Results of nodes whose layers the worker's store has.
-    var adopted: @Sendable ([StageDigest]) -> [StageDigest: RememberedStep] = { _ in [:] }
 
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
-        try await worker.remembered(steps).merging(adopted(steps)) { own, _ in own }
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
+        try await worker.remembered(steps)
     }
 
     func caches(_ query: CacheQuery) async throws -> CacheReport { try await worker.caches(query) }

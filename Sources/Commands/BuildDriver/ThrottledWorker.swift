@@ -16,7 +16,7 @@ struct ThrottledWorker: WorkerLink {
     let node: String
     let limits: Limits
 
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
         try await limits.lookups.run(node) { try await worker.remembered(steps) }
     }
 

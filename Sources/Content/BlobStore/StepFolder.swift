@@ -25,6 +25,13 @@ package struct StepFolder: Sendable {
         try Disk.replace(path(of: digest), with: record.sealed(bytes), draft: work.temporaryPath("step"))
     }
 
+    /// Runs `body` while no other thread or process does, so that it can compare a record before it replaces it.
+    package func exclusively<Value>(_ body: () throws -> Value) throws -> Value {
+        let lock = try FileLock.wait(path.removingLastComponent().appending(".steps.lock")) {}
+        defer { lock.removeFile() }
+        return try body()
+    }
+
     /// Nothing there is no error.
     package func remove(_ digest: StageDigest) throws { try Disk.remove(path(of: digest)) }
 

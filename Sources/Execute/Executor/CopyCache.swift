@@ -1,4 +1,4 @@
-// The source key and the output key of one `COPY --from` (Digests.md#steps).
+// The source key and the output key of one `COPY --from` (StepCache.md#keys).
 import BlobStore
 import Digests
 import Layers
@@ -14,15 +14,15 @@ import SystemPackage
 struct CopyCache {
     /// The stage that is copied from.
     let source: RootDirectory
-    private let order: StageOrder
+    private let cache: StepCache
     private let base: StepBase
-    private let lookup: StepLookup
-    private let layers: LayerFolder
     private let sourceKey: StageDigest?
 
-    init(_ work: CopyWork, of order: StageOrder, on base: StepBase, source: MountedStage, lookup: StepLookup) {
-        (self.source, self.order, self.base, self.lookup) = (source.root, order, base, lookup)
-        layers = lookup.memory.store.layers
+    init(_ work: CopyWork, _ cache: StepCache, on base: StepBase, source: MountedStage) {
+        let order = cache.order
+        self.source = source.root
+        self.cache = cache
+        self.base = base
         // With these flags, a copy may read a small part of its sources.
         let isHashed = !work.keepsParents && work.excludes.isEmpty && !order.ignoresCache
         // Errors are left for the copy to report.
@@ -35,46 +35,35 @@ struct CopyCache {
         try LayerWriter(times: .fixed(0)) { try Task.checkCancellation() }.summarize(files).diffID
     }
 
-    func resultBeforeCopy() async -> RememberedStep? {
-        guard let sourceKey, let earlier = lookup.memory.local.remembered([sourceKey], by: lookup.scope)[sourceKey],
-            lookup.memory.isOwn(earlier, as: sourceKey, by: lookup.scope), earlier.step.base == base,
-            let layer = earlier.step.layer, let output = output(of: layer)
+    func resultBeforeCopy() async -> StepRecord? {
+        guard let sourceKey, let earlier = cache.store.unobserved.candidates(for: [sourceKey], by: cache.scope).first,
+            earlier.isAvailable, cache.isOwn(earlier), earlier.record.base == base,
+            let layer = earlier.record.layer, let output = output(of: layer)
         else { return nil }
         return await result(for: output)
     }
 
-    func result(for output: BlobDigest) async -> RememberedStep? {
-        guard !order.ignoresCache, let key = order.outputKey(of: output),
-            let found = await lookup.find([key], where: { $0.base == base })?.result, let layer = found.step.layer,
-            // This node is going to sign for the layer, so it does not take another's word for its files.
-            lookup.memory.isOwn(found, as: key, by: lookup.scope) || self.output(of: layer) == output
+    func result(for output: BlobDigest) async -> StepRecord? {
+        guard let key = cache.order.outputKey(of: output),
+            let found = await cache.find([key], where: { $0.base == base }), let layer = found.record.layer,
+            // This node is going to sign the layer, so it checks the files of another node's layer itself.
+            cache.isOwn(found) || self.output(of: layer) == output
         else { return nil }
-        keepSource(of: layer, output)
-        return note(layer, as: key, refreshedAt: found.step.refreshedAt)
+        noteOutput(output, of: layer)
+        return cache.record(reusing: found)
     }
 
-    /// Tells the remote cache that the step's result has this output key, and gives that result.
+    /// Saves the source key, and gives the output key.
     @discardableResult
-    private func note(_ layer: LayerName, as key: StageDigest, refreshedAt: Int64) -> RememberedStep {
-        let step = RememberedStep(layer: layer, on: base, reading: order.sourceChains ?? [], refreshedAt: refreshedAt)
-        lookup.memory.remote?.note(step, as: [order.digest, key].compactMap(\.self), by: lookup.scope)
-        return step
-    }
-
-    func keep(_ layer: LayerName, for output: BlobDigest, refreshedAt: Int64) throws {
-        guard let key = order.outputKey(of: output) else { return }
-        try lookup.memory.keep(
-            RememberedStep(layer: layer, on: base, refreshedAt: refreshedAt), as: [key], by: lookup.scope)
-        note(layer, as: key, refreshedAt: refreshedAt)
-        keepSource(of: layer, output)
-    }
-
-    private func keepSource(of layer: LayerName, _ output: BlobDigest) {
-        guard let sourceKey, self.output(of: layer, known: output) == output else { return }
-        try? lookup.memory.local.keep(RememberedStep(layer: layer, on: base), as: [sourceKey], by: lookup.scope)
+    func noteOutput(_ output: BlobDigest, of layer: LayerName) -> StageDigest? {
+        if let sourceKey, self.output(of: layer, known: output) == output {
+            _ = try? cache.store.unobserved.saveOwn(StepRecord(layer: layer, on: base), as: [sourceKey], by: cache.scope)
+        }
+        return cache.order.outputKey(of: output)
     }
 
     private func output(of layer: LayerName, known: BlobDigest? = nil) -> BlobDigest? {
+        let layers = cache.store.store.layers
         guard let files = try? layers.checkedPath(layer.diffID) else { return nil }
         return try? LayerDigests(of: layers).digest("output", of: [files]) { try known ?? Self.output(of: files) }
     }

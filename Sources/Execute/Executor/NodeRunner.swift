@@ -14,10 +14,13 @@ package struct NodeRunner: StageRunner {
     let store: Store
     let fetcher: LayerFetcher
     let runtimes: RuntimeChoice
-    let inputs: any StageInputs
-    let policy: StepPolicy
-    let scope: StepScope
-    package var memory: StepMemory
+    private(set) var inputs: any StageInputs
+    private(set) var policy: StepPolicy
+    private(set) var scope: StepScope
+    package var steps: StepStore
+    /// The remote caches that running steps are looked up in.
+    package var stepSources: [any StepSource] = []
+    package var remoteMounts: (any RemoteCacheMounts)?
     package let temporaries: TemporaryDirectories
     package let hostCaches: HostCaches
     let threads: BlockingThreads
@@ -35,7 +38,7 @@ package struct NodeRunner: StageRunner {
         let temporaries: TemporaryDirectories
         let caches: HostCaches
 
-        package init(store: Store, peers: (any CachePeers)? = nil) {
+        package init(store: Store, peers: (any CacheMountPeers)? = nil) {
             (temporaries, caches) = (TemporaryDirectories(store: store), HostCaches(store: store, peers: peers))
         }
     }
@@ -50,7 +53,7 @@ package struct NodeRunner: StageRunner {
         self.runtimes = runtimes
         self.inputs = inputs
         (self.policy, scope) = (policy, .owner)
-        memory = StepMemory(store: store, witness: witness)
+        steps = StepStore(store: store, witness: witness)
         self.threads = threads
         self.stateRoot = stateRoot
         freeSpace = store.freeSpace
@@ -59,23 +62,17 @@ package struct NodeRunner: StageRunner {
         (hostCheck, flights, hostCaches) = (shared.hostCheck, shared.flights, shared.caches)
     }
 
-    private init(_ other: NodeRunner, inputs: any StageInputs, policy: StepPolicy, scope: StepScope) {
-        (store, fetcher, runtimes) = (other.store, other.fetcher, other.runtimes)
-        (memory, hostCheck, temporaries) = (other.memory, other.hostCheck, other.temporaries)
-        (threads, stateRoot, mountPoints) = (other.threads, other.stateRoot, other.mountPoints)
-        (flights, freeSpace, hostCaches) = (other.flights, other.freeSpace, other.hostCaches)
-        self.inputs = inputs
-        self.policy = policy
-        self.scope = scope
+    /// The same node for stages of somebody else's build.
+    package func taking(_ inputs: any StageInputs, under policy: StepPolicy, scope: StepScope) -> NodeRunner {
+        var runner = self
+        runner.inputs = inputs
+        runner.policy = policy
+        runner.scope = scope
+        return runner
     }
 
-    /// The same node for stages of somebody else's build.
-    package func taking(
-        _ inputs: any StageInputs, under policy: StepPolicy, scope: StepScope
-    ) -> NodeRunner { NodeRunner(self, inputs: inputs, policy: policy, scope: scope) }
-
-    package func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep] {
-        memory.remembered(steps, by: scope).mapValues(\.step)
+    package func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord] {
+        self.steps.records(steps, by: scope)
     }
 
     @concurrent package func caches(_ query: CacheQuery) async -> CacheReport {
@@ -85,18 +82,17 @@ package struct NodeRunner: StageRunner {
     @concurrent package func run(
         _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
-        let keys = await keys(of: order)
-        return try await singleFlight(keys) {
-            if let result = await cached(keys, peers: nil) { return result }
+        let cache = await cache(for: order)
+        return try await singleFlight(cache) {
+            if let result = await cached(cache) { return result }
             began()
-            return try await execute(order, keys, peers: nil, report: report)
+            return try await execute(order, cache, report: report)
         }
     }
 
     /// Runs a step that `cached` did not find, and keeps its result.
     @concurrent package func execute(
-        _ order: StageOrder, _ keys: StepKeys, peers: (any PeerStepCaches)?,
-        report: @escaping @Sendable (BuildEvent) -> Void
+        _ order: StageOrder, _ cache: StepCache, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageResult {
         // Its empty result would stand for the command's in the cache.
         guard order.introspection != .stage || order.digest == nil else {
@@ -107,10 +103,9 @@ package struct NodeRunner: StageRunner {
         let made: Made
         do {
             made = try await withTaskExecutorPreference(threads) {
-                do { return try await make(order, keys, peers, isTraced: false, report: report) } catch is NeedsTracing
-                {
+                do { return try await make(order, cache, isTraced: false, report: report) } catch is NeedsTracing {
                     report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
-                    return try await make(order, keys, peers, isTraced: true, report: report)
+                    return try await make(order, cache, isTraced: true, report: report)
                 }
             }
         } catch StoreError.absentLayer(let layer) {
@@ -120,24 +115,22 @@ package struct NodeRunner: StageRunner {
             let text = order.title.place.isEmpty ? "\(error)" : "\(order.title.place): \(error)"
             throw StageTrouble(error, text) ?? BuildingError(text)
         }
-        try memory.keep(made.step, as: made.keys, by: scope)
+        let record = try steps.saveOwn(made.record, as: made.keys, by: scope)
         var result = StageResult(
-            layer: made.step.layer, pulledFrom: made.pulledFrom, duration: start.duration(to: .now),
-            statement: order.digest.flatMap { memory.statement(of: made.step, as: $0, by: scope) },
-            isCached: made.isCached)
-        result.cacheWrite = made.step.cacheWrite
+            record, statement: order.digest.flatMap { steps.sign(record, as: $0, by: scope) },
+            duration: start.duration(to: .now), isCached: made.isCached)
+        result.pulledFrom = made.pulledFrom
         result.cacheMoveTime = await withTaskExecutorPreference(threads) {
             hostCaches.moveTime(after: order, for: scope.buildClass)
         }
         return result
     }
 
-    /// `keys`: those under which this host keeps the result.
-    private typealias Made = (step: RememberedStep, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
+    /// `keys` are those under which this host saves the record. The key of a cache hit has one already.
+    private typealias Made = (record: StepRecord, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
 
     private func make(
-        _ order: StageOrder, _ keys: StepKeys, _ peers: (any PeerStepCaches)?, isTraced: Bool,
-        report: @escaping @Sendable (BuildEvent) -> Void
+        _ order: StageOrder, _ cache: StepCache, isTraced: Bool, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Made {
         if let problem = order.programPlatform.flatMap(HostPlatforms.problem(running:)) { throw problem }
         // Made while the layers are fetched and mounted.
@@ -149,12 +142,14 @@ package struct NodeRunner: StageRunner {
             freeSpace.sample()
             place.remove(on: threads)
         }
-        let lookup = StepLookup(memory: memory, scope: scope, peers: peers)
-        let mountKey = try await MountKey(keys, inputs: inputs) {
+        let mountKey = try await MountKey.of(cache, inputs: inputs) {
             try await mount($0, order, place, for: nil, report: report)
         }
-        let allKeys = keys.keys + [mountKey?.digest].compactMap(\.self)
-        if let (step, isOwn) = await mountKey?.result(in: lookup) { return (step, isOwn ? allKeys : [], true, nil) }
+        if let mountKey, let expected = cache.order.step(making: nil),
+            let found = await cache.find([mountKey], where: { $0.base == expected.base })
+        {
+            return (cache.record(reusing: found), cache.isOwn(found) ? cache.keys : [], true, nil)
+        }
         let supplied = order.work.needsNothingBelow ? nil : try await fetcher.layers(of: order.parent, report: report)
         guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
             throw BuildingError(
@@ -164,23 +159,23 @@ package struct NodeRunner: StageRunner {
         let lower = try place.lowerPaths(of: supplied?.diffIDs ?? [])
         let base: StepBase = supplied.map { .chain(.chain($0.diffIDs)) } ?? .anything
         var copies: CopyCache?
-        if !keys.keys.isEmpty, case .copy(let work) = order.work, case .stage(let index) = work.source {
+        if !cache.keys.isEmpty, case .copy(let work) = order.work, case .stage(let index) = work.source {
             let source = try await mount(index, order, place, for: nil, report: report)
-            copies = CopyCache(work, of: keys.order, on: base, source: source, lookup: lookup)
+            copies = CopyCache(work, cache, on: base, source: source)
         }
-        if let step = await copies?.resultBeforeCopy() { return (step, allKeys, true, supplied?.pulledFrom) }
+        if let record = await copies?.resultBeforeCopy() { return (record, cache.keys, true, supplied?.pulledFrom) }
         let delta = try await place.confirmingLayers {
-            try await fill(on: lower, order, keys, place, copying: copies?.source, report: report)
+            try await fill(on: lower, order, cache, place, copying: copies?.source, report: report)
         }
-        if order.introspection == .stage { return (RememberedStep(layer: nil, on: base), [], false, nil) }
-        var (step, isCached) = try await result(of: keys.order, in: place, on: base, copies, delta)
-        step.cacheWrite = order.cacheWrite
-        return (step, allKeys, isCached, supplied?.pulledFrom)
+        if order.introspection == .stage { return (StepRecord(layer: nil, on: base), [], false, nil) }
+        var (record, isCached) = try await result(of: cache, in: place, on: base, copies, delta, mountKey: mountKey)
+        record.cacheWrite = order.cacheWrite
+        return (record, isCached ? cache.keys : record.keys, isCached, supplied?.pulledFrom)
     }
 
     private func fill(
-        on lower: [String], _ order: StageOrder, _ keys: StepKeys, _ place: StagePlace, copying source: RootDirectory?,
-        report: @escaping @Sendable (BuildEvent) -> Void
+        on lower: [String], _ order: StageOrder, _ cache: StepCache, _ place: StagePlace,
+        copying source: RootDirectory?, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> DeltaCopy? {
         switch order.work {
         case .run(let work):
@@ -192,7 +187,7 @@ package struct NodeRunner: StageRunner {
             if source == nil, !work.source.isContext, !work.patterns.isEmpty {
                 source = try await root(of: work.source, patterns: work.patterns, order, place, report: report)
             }
-            return try await CopyStep(runner: self, work: work, order: keys.order, place: place, source: source).run(
+            return try await CopyStep(runner: self, work: work, order: cache.order, place: place, source: source).run(
                 on: lower)
         case .makeDirectory(let path, let owner):
             try await place.withRoot(on: lower) { try RootDirectory(path: $0).makeDirectory(path, user: owner) }

@@ -16,7 +16,7 @@ package final class RecentSteps: Sendable {
 
     package var latestFirst: [Step] { state.withLock { $0.lastUses.entries }.sorted { $0.value > $1.value }.map(\.key) }
 
-    func note(_ key: StageDigest, of buildClass: String) {
+    package func note(_ key: StageDigest, of buildClass: String) {
         state.withLock { state in
             state.useCount += 1
             state.lastUses[Step(key: key, buildClass: buildClass)] = state.useCount

@@ -14,7 +14,7 @@ struct StepMountSet {
     var secretEnvironment: [String] = []
     /// Values that must not show in the step's output.
     var secrets: [[UInt8]] = []
-    var caches: StepCaches?
+    var caches: StepCacheMounts?
     /// What is mounted of them.
     var parts: [CacheMounts.Lease] = []
     var temporaries: [TemporaryDirectories.Lease] = []
@@ -121,8 +121,8 @@ struct StepMountMaker {
     ) async throws -> [CacheMounts.Request?] {
         var requests: [CacheMounts.Request?] = []
         for mount in mounts { requests.append(try await cacheRequest(mount)) }
-        var caches = StepCaches(
-            runner.hostCaches, for: order, buildClass: runner.scope.buildClass, remote: runner.memory.remote)
+        var caches = StepCacheMounts(
+            runner.hostCaches, for: order, buildClass: runner.scope.buildClass, remote: runner.remoteMounts)
         for case let (mount, request?) in zip(mounts, requests) { caches.add(mount, as: request) }
         try await caches.take(report: report)
         set.caches = caches

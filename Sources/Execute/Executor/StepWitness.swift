@@ -4,7 +4,7 @@ package import Stages
 
 package protocol StepWitness: Sendable {
     /// Signs what this node has made; nil when it has no key for that.
-    func statement(of step: RememberedStep, as digest: StageDigest, for buildClass: String) -> StepStatement?
+    func statement(of step: StepRecord, as digest: StageDigest, for buildClass: String) -> StepStatement?
 
     /// Whether the maker's word still counts, for a statement that was made or checked here before.
     func stillBelieves(_ statement: StepStatement) -> Bool

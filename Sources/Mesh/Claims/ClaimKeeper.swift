@@ -134,7 +134,7 @@ package final class ClaimKeeper: Sendable {
     /// What another node remembers of a step; nil also when it doesn't answer. The statement is not looked at.
     package func remembered(
         _ digest: StageDigest, of buildClass: String, at node: String
-    ) async -> StatedStep? {
+    ) async -> StepRecord? {
         try? await CallTimeout.$current.withValue(Self.answerTimeMax) {
             try await world.desk(node).remembered(StepQuery(steps: [digest], buildClass: buildClass)).steps[digest]
         }

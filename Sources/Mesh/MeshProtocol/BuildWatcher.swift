@@ -11,19 +11,24 @@ package distributed actor BuildWatcher {
     /// The terminal of an order with introspection, and the one node that may use it.
     package typealias Shell = (node: String, terminal: TerminalExchange)
 
+    /// The lookup in the client's `--cache-from`, and the one node that may use it.
+    package typealias Imports = (node: String, answer: @Sendable (StepQuery) async throws -> RememberedSteps)
+
     private let hear: @Sendable (BuildEvent) -> Void
     private let began: @Sendable (StageTitle) -> Void
     private let made: @Sendable (StageResult) -> Void
     private let waits: @Sendable (Scheduler.Wait) -> Void
     private let forwarding: SSHForwarding?
     private let shell: Shell?
+    private let imports: Imports?
 
     package init(
         actorSystem: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
         began: @escaping @Sendable (StageTitle) -> Void, made: @escaping @Sendable (StageResult) -> Void,
         waits: @escaping @Sendable (Scheduler.Wait) -> Void = { _ in },
-        forwarding: SSHForwarding? = nil, shell: Shell? = nil
+        forwarding: SSHForwarding? = nil, shell: Shell? = nil, imports: Imports? = nil
     ) {
+        self.imports = imports
         self.forwarding = forwarding
         self.shell = shell
         self.hear = hear
@@ -39,7 +44,7 @@ package distributed actor BuildWatcher {
     /// - Parameter made: hears of each stage of a shard that goes on with another.
     package static func open(
         _ name: String, on system: MeshSystem, forwarding: SSHForwarding? = nil, shell: Shell? = nil,
-        hear: @escaping @Sendable (BuildEvent) -> Void,
+        imports: Imports? = nil, hear: @escaping @Sendable (BuildEvent) -> Void,
         began: @escaping @Sendable (StageTitle) -> Void = { _ in },
         made: @escaping @Sendable (StageResult) -> Void = { _ in },
         waits: @escaping @Sendable (Scheduler.Wait) -> Void = { _ in }
@@ -47,7 +52,7 @@ package distributed actor BuildWatcher {
         MeshSystem.$actorName.withValue(name) {
             BuildWatcher(
                 actorSystem: system, hear: hear, began: began, made: made, waits: waits, forwarding: forwarding,
-                shell: shell)
+                shell: shell, imports: imports)
         }
     }
 
@@ -68,6 +73,13 @@ package distributed actor BuildWatcher {
         return try await shell.terminal(request)
     }
 
+    package distributed func imported(_ query: StepQuery) async throws -> RememberedSteps {
+        guard let imports, imports.node == IncomingCall.current?.peer.name else {
+            throw CallError.refused(peer: id.node, reason: "the caller was not offered a cache")
+        }
+        return try await imports.answer(query)
+    }
+
     /// Passes a step's request on to an SSH agent of this client.
     package distributed func ssh(_ request: SSHRequest) async throws -> SSHReply {
         guard let exchange = forwarding?.exchange(request.agent, for: IncomingCall.current?.peer.name) else {
@@ -83,6 +95,10 @@ extension BuildWatcher {
             "build.heard/1", of: BuildWatcher.self,
             symbol: "$s12MeshProtocol12BuildWatcherC5heardyyAA11StageEventsVYaKFTE",
             callers: [.node], timeout: .seconds(60)),
+        CallTarget(
+            "build.imported/1", of: BuildWatcher.self,
+            symbol: "$s12MeshProtocol12BuildWatcherC8importedyAA15RememberedStepsVAA9StepQueryVYaKFTE",
+            callers: [.node], timeout: NodeDesk.layersTime),
         // Longer than the client waits for its agent.
         CallTarget(
             "build.ssh/1", of: BuildWatcher.self,

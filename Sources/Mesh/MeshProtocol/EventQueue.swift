@@ -116,6 +116,11 @@ package final class EventQueue: Sendable {
         return try await sshAgents.callBack { try await $0.terminal(request) }
     }
 
+    /// Looks steps up in the `--cache-from` of the client that watches.
+    package func askImports(_ query: StepQuery) async throws -> RememberedSteps? {
+        try await sshAgents?.callBack { try await $0.imported(query) }
+    }
+
     /// Nothing is added any more: `deliver` ends when the rest was heard.
     package func finish() {
         let reader = state.withLock { state -> CheckedContinuation<Void, Never>? in

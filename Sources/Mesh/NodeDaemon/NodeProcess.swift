@@ -120,7 +120,7 @@ package struct NodeProcess {
         surroundings.viewer = { try await trust.viewer($0) }
         surroundings.given = blobs.given
         surroundings.remoteCache = NodeCache(settings.cache, runner, store, threads, registry, trust.verdicts, logger)
-        (runner.memory.remote, runner.memory.recent) = (surroundings.remoteCache, RecentSteps())
+        surroundings.connect(&runner)
         host = NodeHost(
             facts, store: store, runner: runner, layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,

@@ -38,7 +38,7 @@ package struct StoreCleaning: Sendable {
         let pushed = RegistryClaims(
             StoredContents(store: store, cores: 1), manifests, caches: caches, now: Clock.milliseconds() / 1_000)
         let cleaner = StoreCleaner(
-            store, owners: [TagClaims(store), pushed], layersOfStep: { RememberedStep.layers(ofRecord: $0) })
+            store, owners: [TagClaims(store), pushed], layersOfStep: { StepStore.layers(ofRecord: $0) })
         return try cleaner.clean(request, checkpoint: checkpoint)
     }
 

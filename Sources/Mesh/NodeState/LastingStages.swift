@@ -18,7 +18,7 @@ package final class LastingStages: Sendable {
     private struct Key: Hashable, Sendable {
         let caller: PeerIdentity
         let claim: ClaimKey
-        let ground: RememberedStep
+        let ground: StepRecord
     }
 
     private struct Waiter: Sendable {

@@ -79,6 +79,11 @@ package final class StageVoice: Sendable {
         return try await agents.exchange(request)
     }
 
+    /// Asks the same client as `askSSHAgent`. Nil if it does not answer.
+    package func askImports(_ query: StepQuery) async -> RememberedSteps? {
+        try? await state.withLock { $0.hearings.last?.listener }?.events.askImports(query)
+    }
+
     var hasBegun: Bool { state.withLock { $0.hasBegun } }
 
     /// What was heard before is not said again, but for the beginning. Who comes when nobody listens is told what nobody heard.

@@ -62,8 +62,7 @@ package final class CacheEndpoint: Sendable {
         guard let bytes else { return nil }
         guard case .image(let manifest)? = try? ManifestDocument(bytes, contentType: nil),
             let entry = CacheEntry(manifest),
-            entry.buildClass == buildClass, entry.keys.contains(key),
-            entry.results.allSatisfy({ $0.step.refreshedAt / 1_000 < host.now() + CacheEntry.clockSkewMax })
+            entry.buildClass == buildClass, entry.keys.contains(key)
         else {
             host.warn("the cache \(name) has a damaged entry, which counts as a miss")
             return nil
@@ -71,20 +70,61 @@ package final class CacheEndpoint: Sendable {
         return host.trust.accepts(entry) ? entry : nil
     }
 
-    /// The cache must have the entry's blobs.
+    /// Writes a step unless the cache has it, or has a later refresh of it or of a step that it depends on. Otherwise the
+    /// last writer wins.
+    ///
+    /// - Parameters:
+    ///   - draft: the entry without its blobs.
+    ///   - upload: makes the cache have a layer. It gives nil for one that is lost.
+    /// - Returns: whether the entry was written.
+    func write(_ draft: CacheEntry, upload: (LayerName) async throws -> CacheBlob?) async throws -> Bool {
+        guard let result = draft.results.first else { return false }
+        var old: [CachedResult] = []
+        for key in result.keys {
+            guard let entry = try await existing(key, of: draft.buildClass) else { continue }
+            if key == result.keys[0], host.has(result, in: entry) { return false }
+            old += entry.results + entry.omitted
+        }
+        let new = draft.results + draft.omitted
+        let later = old.outdating(new)
+        let isRefresh = !new.outdating(old).isEmpty
+        guard later.isEmpty || isRefresh else { return false }
+        var entry = CacheEntry(buildClass: draft.buildClass)
+        // Each side has a refresh that the other lacks. Readers learn of both, and so build the step again.
+        let kept = later.map { CachedResult(keys: $0.keys, record: $0.record.signed(nil)) }
+        entry.omitted = Array((kept + draft.omitted).prefix(CacheEntry.omittedMax))
+        for result in draft.results {
+            if let layer = result.record.layer, entry.blob(of: layer) == nil {
+                guard let blob = try await upload(layer) else { break }
+                entry.blobs.append(blob)
+            }
+            entry.results.append(result)
+        }
+        guard !entry.results.isEmpty else { return false }
+        if try await !put(entry), isRefresh {
+            host.warn(
+                "cannot write the cache \(name): its tags are immutable, so builds that read it still get the results "
+                    + "from before --no-cache. Let the tags `weft-cache-*` be overwritten, or use another cache")
+        }
+        return true
+    }
+
+    /// The cache must have the entry's blobs. False if an immutable tag kept its old entry.
     ///
     /// - Parameter keys: those whose tags are set; nil for all of the entry's.
-    func put(_ entry: CacheEntry, at keys: [StageDigest]? = nil) async throws {
+    @discardableResult
+    func put(_ entry: CacheEntry, at keys: [StageDigest]? = nil) async throws -> Bool {
         var entry = entry
         (entry.usedAt, entry.seal) = (host.now(), entry.seal ?? host.trust.seal(of: entry))
         let (manifest, parts) = try entry.documents()
         for part in parts {
             try await storage.write(part.descriptor, mountFrom: nil, replacing: false, source: part.source)
         }
-        try await storage.put(
+        let hasMovedAll = try await storage.put(
             manifest,
             at: (keys ?? entry.keys).map { CacheTag.of($0, buildClass: entry.buildClass, scope: storage.scope) })
         failedAt.withLock { $0 = nil }
+        return hasMovedAll
     }
 
     // MARK: Blobs

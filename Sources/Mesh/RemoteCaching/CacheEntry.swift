@@ -1,6 +1,5 @@
 // One entry of a remote cache, and its form as an OCI image (RemoteCache.md#format).
 package import Digests
-import Executor
 package import Images
 import Publishing
 import Stages
@@ -15,12 +14,11 @@ struct CacheBlob: Hashable, Sendable {
     }
 }
 
+/// A record as an entry has it.
 struct CachedResult: Hashable, Sendable {
-    /// At least one. A signature is for one key, so a signed result has no more.
+    /// The keys that it is found under, at least one. A signature is for one key, so a signed record has no more.
     let keys: [StageDigest]
-    let stated: StatedStep
-
-    var step: RememberedStep { stated.step }
+    var record: StepRecord
 }
 
 package struct CacheError: Error, CustomStringConvertible {
@@ -47,6 +45,7 @@ package struct CacheEntry: Equatable, Sendable {
     enum Annotation {
         static let text = "weft.cache.entry"
         static let checksum = "weft.cache.checksum"
+        static let details = "weft.cache.details"
         static let used = "weft.cache.used"
         static let seal = "weft.cache.seal"
     }
@@ -54,14 +53,16 @@ package struct CacheEntry: Equatable, Sendable {
     static let version = "weft-cache 1"
     /// Seconds after which a use is recorded again. Each time leaves an untagged manifest behind.
     static let useInterval: Int64 = 6 * 3_600
-    /// Seconds by which a writer's clock may be ahead. An entry with a later time could not be replaced or pruned.
+    /// Seconds by which a writer's clock may be ahead. An entry with a later time of use would never be pruned.
     static let clockSkewMax: Int64 = 86_400
-    /// Of a result or a mount.
-    static let keysMax = 32
     static let resultsMax = 64
+    static let omittedMax = 1_000
 
     let buildClass: String
     var results: [CachedResult] = []
+    /// Steps that the first result depends on, and whose layers the export left out. They show which refreshes it accounts
+    /// for. They are not signed, and are never cache hits.
+    var omitted: [CachedResult] = []
     var mount: MountSummary?
     var blobs: [CacheBlob] = []
     /// Unix seconds.
@@ -75,14 +76,27 @@ package struct CacheEntry: Equatable, Sendable {
     func blob(of layer: LayerName?) -> CacheBlob? { blobs.first { $0.diffID == layer?.diffID } }
 
     private var text: String {
-        let steps = results.map { result in
-            let record = result.stated.record.map { $0 == UInt8(ascii: "\n") ? UInt8(ascii: "\t") : $0 }
-            return "step \(Self.text(of: result.keys)) " + String(decoding: record, as: UTF8.self)
-        }
+        let steps = results.map(Self.line)
         let mounts = mount.map { ["mount \(Self.text(of: $0.keys)) \($0.text)"] } ?? []
         return ([Self.version, "class " + buildClass] + blobs.map { "blob \($0.diffID)" } + steps + mounts).joined(
             separator: "\n")
     }
+
+    private static func line(of result: CachedResult) -> String {
+        let record = result.record.text.map { $0 == UInt8(ascii: "\n") ? UInt8(ascii: "\t") : $0 }
+        return "step \(text(of: result.keys)) " + String(decoding: record, as: UTF8.self)
+    }
+
+    /// What 0.3.0 does not know, and so must stay out of `text`: a checksum, the details of each result, and the omitted
+    /// steps. Nil when there is nothing of that.
+    private var details: String? {
+        guard !omitted.isEmpty || results.contains(where: { $0.record.createdAt != nil || !$0.record.keys.isEmpty })
+        else { return nil }
+        let body = (results.map(\.record.details) + omitted.map(Self.line)).joined(separator: "\n")
+        return "\(checksum(ofDetails: body[...]))\n" + body
+    }
+
+    private func checksum(ofDetails body: Substring) -> BlobDigest { BlobDigest(of: Array("\(checksum) \(body)".utf8)) }
 
     private static func text(of keys: [StageDigest]) -> String { keys.map(\.hex).joined(separator: ",") }
 
@@ -92,10 +106,10 @@ package struct CacheEntry: Equatable, Sendable {
     }
 
     /// What a seal signs. No step has a layer of zero bytes, so no build can obtain this signature.
-    var sealed: (key: StageDigest, step: RememberedStep) {
+    var sealed: (key: StageDigest, step: StepRecord) {
         (
             StageDigest(of: [Self.version]),
-            RememberedStep(layer: LayerName(diffID: checksum, byteCount: 0), on: .anything)
+            StepRecord(layer: LayerName(diffID: checksum, byteCount: 0), on: .anything)
         )
     }
 
@@ -108,7 +122,8 @@ package struct CacheEntry: Equatable, Sendable {
         image.alignHistory()
         let config = image.encoded()
         var annotations = [Annotation.text: text, Annotation.checksum: "\(checksum)", Annotation.used: "\(usedAt)"]
-        annotations[Annotation.seal] = seal.map { String(decoding: StatedStep(sealed.step, $0).record, as: UTF8.self) }
+        annotations[Annotation.seal] = seal.map { String(decoding: sealed.step.signed($0).text, as: UTF8.self) }
+        annotations[Annotation.details] = details
         let manifest = ImageForm.oci.manifest(
             config: config.descriptor, layers: blobs.map(\.descriptor) + filler.map(\.document.descriptor))
         return (manifest.encoded(annotatedWith: annotations), [config] + filler.map(\.document))
@@ -126,10 +141,11 @@ extension CacheEntry {
         }
         guard manifest.annotations[Annotation.checksum] == "\(checksum)",
             mount == nil ? !results.isEmpty : results.isEmpty,
-            results.allSatisfy({ $0.step.layer == nil || blob(of: $0.step.layer) != nil })
+            results.allSatisfy({ $0.record.layer == nil || blob(of: $0.record.layer) != nil }),
+            manifest.annotations[Annotation.details].map({ take(details: $0) }) ?? true
         else { return nil }
         usedAt = Self.usedAt(manifest)
-        seal = manifest.annotations[Annotation.seal].flatMap { StatedStep(record: Array($0.utf8))?.statement }
+        seal = manifest.annotations[Annotation.seal].flatMap { StepRecord(text: $0.utf8)?.statement }
     }
 
     static func usedAt(_ manifest: Manifest) -> Int64 {
@@ -141,18 +157,48 @@ extension CacheEntry {
             blobs.append(CacheBlob(diffID, digest: layers[blobs.count].digest, size: layers[blobs.count].size))
             return true
         }
-        guard words.count == 3 else { return false }
-        let keys = words[1].split(separator: ",").compactMap { StageDigest($0) }
-        guard (1...Self.keysMax).contains(keys.count) else { return false }
-        if words[0] == "mount" {
+        if words.count == 3, words[0] == "mount", let keys = Self.keys(words[1]) {
             mount = MountSummary(keys: keys, text: words[2])
             return mount != nil
         }
-        guard words[0] == "step", results.count < Self.resultsMax,
-            let stated = StatedStep(record: words[2].utf8.map { $0 == UInt8(ascii: "\t") ? UInt8(ascii: "\n") : $0 }),
-            (0...Descriptor.sizeMax).contains(stated.step.layer?.byteCount ?? 0), stated.step.refreshedAt >= 0
-        else { return false }
-        results.append(CachedResult(keys: keys, stated: stated))
+        guard results.count < Self.resultsMax, let result = Self.result(words) else { return false }
+        results.append(result)
         return true
+    }
+
+    private mutating func take(details: String) -> Bool {
+        let parts = details.split(separator: "\n", maxSplits: 1)
+        guard parts.count == 2, parts[0] == "\(checksum(ofDetails: parts[1]))" else { return false }
+        let lines = parts[1].split(separator: "\n")
+        for (index, line) in zip(results.indices, lines) { results[index].record.read(details: line) }
+        omitted = lines.dropFirst(results.count).prefix(Self.omittedMax).compactMap {
+            Self.result($0.split(separator: " ", maxSplits: 2))
+        }
+        return true
+    }
+
+    private static func keys(_ list: Substring) -> [StageDigest]? {
+        let keys = list.split(separator: ",").compactMap { StageDigest($0) }
+        return (1...StepRecord.keysMax).contains(keys.count) ? keys : nil
+    }
+
+    private static func result(_ words: [Substring]) -> CachedResult? {
+        guard words.count == 3, words[0] == "step", let keys = keys(words[1]),
+            let record = StepRecord(text: words[2].utf8.map { $0 == UInt8(ascii: "\t") ? UInt8(ascii: "\n") : $0 }),
+            (0...Descriptor.sizeMax).contains(record.layer?.byteCount ?? 0), record.refreshedAt >= 0
+        else { return nil }
+        return CachedResult(keys: keys, record: record)
+    }
+}
+
+extension [CachedResult] {
+    /// Those that are from a later refresh than all of `others` with one of their keys.
+    func outdating(_ others: [CachedResult]) -> [CachedResult] {
+        var byKey: [StageDigest: [StepRecord]] = [:]
+        for other in others { for key in other.keys { byKey[key, default: []].append(other.record) } }
+        return filter { result in
+            let same = result.keys.flatMap { byKey[$0] ?? [] }
+            return !same.isEmpty && same.allSatisfy { StepChoice.outdates(result.record, $0) }
+        }
     }
 }

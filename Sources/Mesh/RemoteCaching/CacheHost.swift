@@ -11,7 +11,7 @@ import Synchronization
 /// Whose entries count (RemoteCache.md#trust).
 package enum CacheTrust: Sendable {
     /// Whether a node of the mesh signed the result for this key and class, and is not revoked.
-    package typealias Check = @Sendable (StatedStep, _ key: StageDigest, _ buildClass: String) -> Bool
+    package typealias Check = @Sendable (StepRecord, _ key: StageDigest, _ buildClass: String) -> Bool
 
     /// Without a mesh: those of anybody who may write to the cache.
     case writers
@@ -25,13 +25,13 @@ package enum CacheTrust: Sendable {
         switch self {
         case .writers: true
         case .client(let check), .node(let check, _):
-            entry.seal != nil && check(StatedStep(entry.sealed.step, entry.seal), entry.sealed.key, entry.buildClass)
+            entry.seal != nil && check(entry.sealed.step.signed(entry.seal), entry.sealed.key, entry.buildClass)
         }
     }
 
     func accepts(_ entry: CacheEntry) -> Bool {
         func isSigned(_ check: Check) -> Bool {
-            entry.results.allSatisfy { result in result.keys.allSatisfy { check(result.stated, $0, entry.buildClass) } }
+            entry.results.allSatisfy { result in result.keys.allSatisfy { check(result.record, $0, entry.buildClass) } }
         }
         return switch self {
         case .writers: true
@@ -81,14 +81,9 @@ package final class CacheHost: Sendable {
         abs(now() - entry.usedAt) < CacheEntry.useInterval && !entry.blobs.contains(where: isDamaged)
     }
 
-    /// The last writer wins, except against a later `--no-cache` on the same inputs.
-    func shouldReplace(_ entry: CacheEntry?, with result: CachedResult) -> Bool {
-        guard let entry, let old = entry.results.first, !entry.blobs.contains(where: isDamaged) else { return true }
-        if old.step.refreshedAt > result.step.refreshedAt, old.step.base == result.step.base,
-            old.step.sources == result.step.sources
-        {
-            return false
-        }
-        return old.step != result.step || !result.keys.allSatisfy(old.keys.contains) || !isCurrent(entry)
+    /// Whether writing `result` would change nothing that matters.
+    func has(_ result: CachedResult, in entry: CacheEntry?) -> Bool {
+        guard let entry, let old = entry.results.first else { return false }
+        return old.record.isSameRun(as: result.record) && result.keys.allSatisfy(old.keys.contains) && isCurrent(entry)
     }
 }

@@ -103,7 +103,7 @@ package struct Handover: Sendable {
 
     private func recentRequests() -> [HandoverRequest] {
         var (requests, counted, bytes) = ([HandoverRequest](), Set<BlobDigest>(), Int64(0))
-        for batch in (host.runner.memory.recent?.latestFirst ?? []).parts(of: Self.recentBatchMax)
+        for batch in host.surroundings.recentSteps.latestFirst.parts(of: Self.recentBatchMax)
         where bytes < Self.recentBytesMax {
             for (buildClass, recent) in Dictionary(grouping: batch, by: \.buildClass) {
                 let steps = remembered(recent.map(\.key), of: buildClass)
@@ -118,14 +118,14 @@ package struct Handover: Sendable {
         return requests
     }
 
-    private func remembered(_ steps: [StageDigest], of buildClass: String) -> [StageDigest: StatedStep] {
-        host.runner.memory.local.remembered(steps, by: host.surroundings.scope(buildClass))
+    private func remembered(_ steps: [StageDigest], of buildClass: String) -> [StageDigest: StepRecord] {
+        host.runner.steps.unobserved.records(steps, by: host.surroundings.scope(buildClass))
     }
 
     /// - Parameter others: sizes by diff ID.
-    private func layers(of steps: [StageDigest: StatedStep], and others: [BlobDigest: Int64]) -> [ShippedLayer] {
+    private func layers(of steps: [StageDigest: StepRecord], and others: [BlobDigest: Int64]) -> [ShippedLayer] {
         var sizes = others
-        for layer in steps.values.compactMap(\.step.layer) { sizes[layer.diffID] = layer.byteCount }
+        for layer in steps.values.compactMap(\.layer) { sizes[layer.diffID] = layer.byteCount }
         return sizes.filter { host.store.layers.contains($0.key) }.map {
             ShippedLayer(diffID: $0.key, blob: nil, byteCount: $0.value, holders: [host.facts.name])
         }

@@ -8,11 +8,10 @@ package import NodeState
 package import PeerConnections
 import RPC
 package import Reports
-package import Solver
 package import Stages
 import Synchronization
 
-package final class MeshCacheReader: RemoteStepLookup, CachedLayers {
+package final class MeshCacheReader: StepSource, CachedLayers {
     private struct Layer {
         let step: StageDigest
         let blob: Descriptor
@@ -23,7 +22,9 @@ package final class MeshCacheReader: RemoteStepLookup, CachedLayers {
 
     private struct State {
         var layers: [BlobDigest: Layer] = [:]
-        /// From then on the build plans without the cache. Nodes still read it, with the layer, before they run a step.
+        /// Layers that nodes have too. They are taken from the cache only if no node supplies them.
+        var held: Set<BlobDigest> = []
+        /// From then on the build plans without the cache's layers. Nodes still read it, with the layer, before they run a step.
         var hasFailed = false
     }
 
@@ -43,29 +44,36 @@ package final class MeshCacheReader: RemoteStepLookup, CachedLayers {
         (self.buildClass, self.verdicts) = (buildClass, verdicts)
     }
 
-    package func lookUp(_ steps: [StageDigest], beside found: [NodeMemory]) async -> [[StageDigest: RememberedStep]] {
-        guard !state.withLock({ $0.hasFailed }) else { return [] }
-        var hits: [StageDigest: RememberedStep] = [:]
-        for part in steps.filter({ step in found.allSatisfy { $0.steps[step] == nil } }).parts(of: Self.queryMax) {
+    /// It is asked for steps that nodes have, too: one of those may have been away during a refresh.
+    package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
+        var hits: [StepCandidate] = []
+        for part in keys.parts(of: Self.queryMax) {
             guard let (node, answer) = await askAnyNode(for: part) else { break }
             for step in part {
-                guard let stated = answer.steps[step], verdicts.refusal(of: stated, as: step, from: node.name) == nil
+                guard let record = answer.steps[step], verdicts.refusal(of: record, as: step, from: node.name) == nil
                 else { continue }
-                hits[step] = stated.step
-                guard let blob = answer.blobs.first(where: { $0.diffID == stated.step.layer?.diffID }) else { continue }
+                var hit = StepCandidate(record, as: step, at: .remoteCache, by: scope)
+                hit.isAvailable = !state.withLock { $0.hasFailed }
+                hits.append(hit)
+                guard let blob = answer.blobs.first(where: { $0.diffID == record.layer?.diffID }) else { continue }
                 let layer = Layer(
                     step: step, blob: Descriptor(mediaType: .dockerLayerGzip, digest: blob.blob, size: blob.byteCount),
                     repository: try? RepositoryName(answer.repository))
                 state.withLock { $0.layers[blob.diffID] = $0.layers[blob.diffID] ?? layer }
             }
         }
-        return [hits]
+        return hits
     }
 
-    package func knows(_ diffID: BlobDigest) -> Bool { state.withLock { $0.layers[diffID] != nil } }
+    func noteHeld(_ layers: [LayerName]) { state.withLock { $0.held.formUnion(layers.map(\.diffID)) } }
+
+    package func knows(_ diffID: BlobDigest) -> Bool {
+        state.withLock { $0.layers[diffID] != nil && !$0.held.contains(diffID) }
+    }
 
     package func blob(of diffID: BlobDigest) -> (descriptor: Descriptor, repository: RepositoryName?)? {
-        state.withLock { $0.hasFailed ? nil : $0.layers[diffID] }.map { ($0.blob, $0.repository) }
+        let layer = state.withLock { $0.hasFailed || $0.held.contains(diffID) ? nil : $0.layers[diffID] }
+        return layer.map { ($0.blob, $0.repository) }
     }
 
     /// Has the node at `address` fetch those of the layers that the cache has, and gives the others.
@@ -93,7 +101,7 @@ package final class MeshCacheReader: RemoteStepLookup, CachedLayers {
     }
 
     package func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
-        guard knows(layer.diffID) else { return false }
+        guard state.withLock({ $0.layers[layer.diffID] != nil }) else { return false }
         await restoreOnNode(layer.diffID)
         if try await peers.bring(layer, report: report) { return true }
         try Task.checkCancellation()

@@ -8,14 +8,14 @@ import Stages
 
 extension NodeCache {
     func answer(_ query: StepQuery, by scope: StepScope, on host: NodeHost) async -> RememberedSteps {
-        var hits = await lookUp(query.steps, by: scope)
+        var hits = await candidates(for: query.steps, by: scope)
         if query.restores {
             hits = host.facts.unpacksLayers ? await host.store.pins.serving { await restore(hits, by: scope) } : []
         }
-        var answer = RememberedSteps(steps: Dictionary(hits.map { ($0.key, $0.result) }) { $1 })
+        var answer = RememberedSteps(steps: Dictionary(hits.map { ($0.key, $0.record) }) { $1 })
         answer.repository = repository?.description ?? ""
         answer.blobs = hits.compactMap { hit in
-            guard let layer = hit.result.step.layer, let blob = hit.blob else { return nil }
+            guard let layer = hit.record.layer, let blob = blob(of: layer) else { return nil }
             return LayerBlob(diffID: layer.diffID, blob: blob.digest, byteCount: blob.size)
         }
         return answer

@@ -45,15 +45,15 @@ extension NodeHost {
         }
     }
 
-    /// Gives the steps that this node has afterwards. As in a lookup, the result that was refreshed last counts.
-    private func keep(_ steps: [StageDigest: StatedStep], of buildClass: String, from peer: String) -> [StageDigest] {
+    /// Gives the steps that this node has afterwards. It keeps a record of its own unless that is outdated.
+    private func keep(_ steps: [StageDigest: StepRecord], of buildClass: String, from peer: String) -> [StageDigest] {
         let scope = surroundings.scope(buildClass)
-        let own = runner.memory.remembered(Array(steps.keys), by: scope)
-        return steps.compactMap { digest, stated in
-            if let known = own[digest], known.step.refreshedAt >= stated.step.refreshedAt { return digest }
-            guard stated.step.layer.map({ store.layers.contains($0.diffID) }) ?? true,
-                surroundings.verdicts.refusal(of: stated, as: digest, for: scope.buildClasses, from: peer) == nil,
-                (try? runner.memory.remember(stated, as: digest, by: scope)) != nil
+        let own = runner.steps.records(Array(steps.keys), by: scope)
+        return steps.compactMap { digest, record in
+            if let known = own[digest], !StepChoice.outdates(record, known) { return digest }
+            guard record.layer.map({ store.layers.contains($0.diffID) }) ?? true,
+                surroundings.verdicts.refusal(of: record, as: digest, for: scope.buildClasses, from: peer) == nil,
+                (try? runner.steps.save(record, as: digest, by: scope)) != nil
             else { return nil }
             return digest
         }

@@ -88,23 +88,20 @@ extension NodeHost {
         let runner = runner.taking(
             ShippedInputs(order, store: store, voice: voice), under: policy, scope: surroundings.scope(order.buildClass)
         )
-        let keys = await runner.keys(of: order.order)
-        @Sendable func peers(_ producer: String? = nil) -> NodeStepPeers? {
-            surroundings.claims.map {
-                NodeStepPeers(host: self, claims: $0, shipped: order, producer: producer, voice: voice)
-            }
-        }
+        let cache = await runner.cache(for: order.order)
+        let peers = surroundings.claims.map { PeerSteps(host: self, claims: $0, shipped: order, voice: voice) }
+        if let peers { cache.add(peers) }
+        if order.order.hasCacheImports { cache.add(ImportedSteps(host: self, shipped: order, voice: voice)) }
         func cached(at producer: String? = nil) async -> StageOutcome? {
-            guard let result = await runner.cached(keys, peers: peers(producer)) else { return nil }
+            if let producer { peers?.note(producer: producer) }
+            guard let result = await runner.cached(cache) else { return nil }
             logger.info("stage already built for another build", metadata: ["stage": "\(order.order.title)"])
             return .made(result)
         }
         func cachedOrMade() async -> StageOutcome {
-            let outcome = try? await runner.singleFlight(keys) {
+            let outcome = try? await runner.singleFlight(cache) {
                 if let outcome = await cached() { return outcome }
-                return await make(order, policy, voice) {
-                    try await runner.execute(order.order, keys, peers: peers(), report: report)
-                }
+                return await make(order, policy, voice) { try await runner.execute(order.order, cache, report: report) }
             }
             return outcome ?? .stopped
         }

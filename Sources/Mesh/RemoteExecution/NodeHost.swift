@@ -89,6 +89,17 @@ package final class NodeHost: NodeServices {
         package var viewer: (@Sendable (_ token: String) async throws -> PeerIdentity)?
         package var given: GivenBlobs?
         package var remoteCache: NodeCache?
+        let recentSteps = RecentSteps()
+
+        /// Lets the runner use the remote cache, and records the steps that it uses for that and for a handover.
+        package func connect(_ runner: inout NodeRunner) {
+            runner.remoteMounts = remoteCache
+            if let remoteCache { runner.stepSources = [remoteCache] }
+            runner.steps.onUse = { [recentSteps, remoteCache] record, key, scope in
+                recentSteps.note(key, of: scope.buildClass)
+                remoteCache?.writer.add(record, as: key, by: scope)
+            }
+        }
 
         package init(
             rows: @escaping @Sendable () async -> [MemberRow],
@@ -245,7 +256,7 @@ package final class NodeHost: NodeServices {
         let (steps, caches) = await store.pins.serving {
             await withTaskExecutorPreference(threads) {
                 (
-                    runner.memory.remembered(query.steps, by: scope),
+                    runner.steps.records(query.steps, by: scope),
                     runner.hostCaches.answer(query.caches, for: scope.buildClass)
                 )
             }

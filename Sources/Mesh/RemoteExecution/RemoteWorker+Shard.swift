@@ -104,7 +104,8 @@ extension RemoteWorker {
         let shipment = try await withTaskExecutorPreference(build.threads) { [build] in
             try await build.shipment(order)
         }
-        let (rooted, layers) = try await rooted(order)
+        var (rooted, layers) = try await rooted(order)
+        rooted.hasCacheImports = build.imports != nil
         let shipped = ShippedOrder(
             build: build.name, order: rooted, contexts: shipment.contexts, layers: layers, secrets: shipment.secrets,
             watcher: watcher, buildClass: build.buildClass, groups: build.groups)
@@ -120,8 +121,9 @@ extension RemoteWorker {
         let forwarding = SSHForwarding(try sshAgents(of: [order] + order.following), to: desk.id.node)
         defer { forwarding.close() }
         let shell = order.order.terminal.map { (node: desk.id.node, terminal: $0) }
+        let imports: BuildWatcher.Imports = (desk.id.node, { try await self.answerImports($0, desk, report) })
         let watcher = BuildWatcher.open(
-            order.watcher, on: build.links.system, forwarding: forwarding, shell: shell, hear: report
+            order.watcher, on: build.links.system, forwarding: forwarding, shell: shell, imports: imports, hear: report
         ) {
             progress.begin($0)
         } made: { result in
@@ -147,24 +149,21 @@ extension RemoteWorker {
 }
 
 extension RemoteWorker.Build {
-    /// Why the node's result is not taken; nil when it is. The node made it, or took what another had made: the maker's
-    /// statement comes with it.
+    /// Why the node's result is rejected, or nil. It comes with the signature of the node that built it or vouches for it.
     fileprivate func problem(of result: StageResult, _ order: StageOrder, from node: String) -> String? {
         guard let digest = order.digest else { return nil }
-        guard var step = order.step(making: result.layer) else {
+        guard var record = order.step(making: result.layer)?.signed(result.statement) else {
             return "cannot verify the result of \(order.title): its input layers are unknown"
         }
-        step.cacheWrite = result.cacheWrite
-        let stated = StatedStep(step, result.statement)
-        if let refusal = verdicts.refusal(of: stated, as: digest, from: node) {
+        if let refusal = verdicts.refusal(of: record, as: digest, from: node) {
             return "result from \(node) rejected: \(refusal)"
         }
-        // Its time of refresh is on the node, and comes with the next lookup.
-        if order.ignoresCache {
-            signedSteps?.forget(digest)
-        } else {
-            signedSteps?.note(stated, as: digest, for: buildClass)
-        }
+        record.cacheWrite = result.cacheWrite
+        record.createdAt = result.record?.createdAt
+        record.keys = result.record?.keys ?? []
+        // A node of 0.3.0 does not say when it refreshed the step.
+        record.refreshedAt = result.record?.refreshedAt ?? order.refreshedAt
+        signedSteps?.note(record, as: digest, for: buildClass)
         return nil
     }
 }

@@ -51,6 +51,8 @@ package struct RemoteWorker: WorkerLink {
         /// Hears each result whose signature was checked; nil in a client that ends with its build.
         package var signedSteps: SignedSteps?
         package var remoteCache: MeshCacheReader?
+        /// The caches of the build's `--cache-from`.
+        package var imports: (any StepSource)?
         /// As `ShippedOrder.groups`.
         package var groups: [String] = []
 
@@ -86,8 +88,8 @@ package struct RemoteWorker: WorkerLink {
         self.address = address
     }
 
-    package func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
-        try await build.results(of: steps, at: address).mapValues(\.step)
+    package func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
+        try await build.results(of: steps, at: address)
     }
 
     package func caches(_ query: CacheQuery) async throws -> CacheReport {
@@ -123,20 +125,21 @@ package struct RemoteWorker: WorkerLink {
 
 extension RemoteWorker.Build {
     /// What the node has cached, with signatures that were checked.
-    package func results(of steps: [StageDigest], at address: PeerAddress) async throws -> [StageDigest: StatedStep] {
+    package func results(of steps: [StageDigest], at address: PeerAddress) async throws -> [StageDigest: StepRecord] {
         let (node, desk) = try await links.node(at: address)
-        var found: [StageDigest: StatedStep] = [:]
+        var found: [StageDigest: StepRecord] = [:]
         for part in steps.parts(of: RemoteWorker.queryMax) {
             let told = try await desk.remembered(StepQuery(steps: part, buildClass: buildClass)).steps
             for digest in part {
                 // Which classes this build may reuse is in the config of nodes: the one that answers has looked.
-                guard let stated = told[digest],
-                    verdicts.refusal(of: stated, as: digest, from: node) == nil
+                guard let record = told[digest],
+                    verdicts.refusal(of: record, as: digest, from: node) == nil
                 else { continue }
-                found[digest] = stated
-                signedSteps?.note(stated, as: digest, for: buildClass)
+                found[digest] = record
+                signedSteps?.note(record, as: digest, for: buildClass)
             }
         }
+        remoteCache?.noteHeld(found.values.compactMap(\.layer))
         return found
     }
 }

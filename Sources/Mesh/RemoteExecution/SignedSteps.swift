@@ -1,6 +1,6 @@
 // The results of steps that a long-lived client has heard of, with their signatures.
 import BlobStore
-package import Digests
+import Digests
 import Fetching
 package import Stages
 import Synchronization
@@ -11,29 +11,37 @@ package final class SignedSteps: Sendable {
     /// About 1 KiB each, with the signer's certificate.
     private static let countMax = 32_768
 
-    private let known = Mutex(BoundedCache<StageDigest, StatedStep>(capacity: countMax))
+    private let known = Mutex(BoundedCache<StageDigest, StepRecord>(capacity: countMax))
 
     package init() {}
 
     /// Which other classes a build may reuse is for nodes to say, so their results are not kept.
-    func note(_ stated: StatedStep, as digest: StageDigest, for buildClass: String) {
-        guard stated.statement?.buildClass == buildClass else { return }
+    func note(_ record: StepRecord, as digest: StageDigest, for buildClass: String) {
+        guard record.statement?.buildClass == buildClass else { return }
         known.withLock { known in
-            if known[digest]?.step.refreshedAt ?? 0 <= stated.step.refreshedAt { known[digest] = stated }
+            if let old = known[digest], StepChoice.outdates(old, record) { return }
+            known[digest] = record
         }
     }
 
-    func forget(_ digest: StageDigest) { known.withLock { $0[digest] = nil } }
+    /// A record is available if its layer is in the build's store or was pushed.
+    package func source(for build: RemoteWorker.Build) -> any StepSource { Source(steps: self, build: build) }
 
-    /// Those whose layer is in the build's store or was pushed, and whose signer is not revoked.
-    package func remembered(_ steps: [StageDigest], by build: RemoteWorker.Build) -> [StageDigest: RememberedStep] {
-        let found = known.withLock { known in steps.compactMap { digest in known[digest].map { (digest, $0) } } }
-        try? build.store.pins.leaseLayers(found.compactMap { $1.step.layer?.diffID })
-        let usable = found.filter { _, stated in
-            guard let statement = stated.statement, statement.buildClass == build.buildClass else { return false }
-            return build.verdicts.stillBelieves(statement)
-                && stated.step.layer.map { build.fetcher.hasCopy(of: $0.diffID) } != false
+    private struct Source: StepSource {
+        let steps: SignedSteps
+        let build: RemoteWorker.Build
+
+        func candidates(for keys: [StageDigest], by scope: StepScope) -> [StepCandidate] {
+            let found = steps.known.withLock { known in keys.compactMap { key in known[key].map { (key, $0) } } }
+            try? build.store.pins.leaseLayers(found.compactMap { $1.layer?.diffID })
+            return found.compactMap { key, record in
+                guard let statement = record.statement, statement.buildClass == build.buildClass,
+                    build.verdicts.stillBelieves(statement)
+                else { return nil }
+                var candidate = StepCandidate(record, as: key, at: .store, by: scope)
+                candidate.isAvailable = record.layer.map { build.fetcher.hasCopy(of: $0.diffID) } ?? true
+                return candidate
+            }
         }
-        return Dictionary(usable.map { ($0, $1.step) }) { first, _ in first }
     }
 }

@@ -66,7 +66,7 @@ package final class StepVerdicts: StepWitness {
     package var refusedCount: Int { state.withLock { $0.refused.values.reduce(0, +) } }
 
     package func statement(
-        of step: RememberedStep, as digest: StageDigest, for buildClass: String
+        of step: StepRecord, as digest: StageDigest, for buildClass: String
     ) -> StepStatement? {
         guard let signer = signer.withLock({ $0 }) else { return nil }
         let madeAt = now()
@@ -86,9 +86,9 @@ package final class StepVerdicts: StepWitness {
     ///   - buildClasses: those whose results may be taken; nil where `giver`, whose config says that, has looked.
     ///   - giver: the node that gave it, which need not be the maker.
     package func refusal(
-        of stated: StatedStep, as digest: StageDigest, for buildClasses: [String]? = nil, from giver: String
+        of record: StepRecord, as digest: StageDigest, for buildClasses: [String]? = nil, from giver: String
     ) -> String? {
-        guard let problem = problem(stated, digest, buildClasses) else { return nil }
+        guard let problem = problem(record, digest, buildClasses) else { return nil }
         let isFirst = state.withLock { state in
             // Nobody who gives false results under many names makes the table grow.
             let key = state.refused[giver] != nil || state.refused.count < Self.giversMax ? giver : ""
@@ -104,15 +104,15 @@ package final class StepVerdicts: StepWitness {
     }
 
     /// As `CacheTrust.Check`.
-    @Sendable package func acceptsCached(_ stated: StatedStep, as digest: StageDigest, for buildClass: String) -> Bool {
-        refusal(of: stated, as: digest, for: [buildClass], from: "the remote cache") == nil
+    @Sendable package func acceptsCached(_ record: StepRecord, as digest: StageDigest, for buildClass: String) -> Bool {
+        refusal(of: record, as: digest, for: [buildClass], from: "the remote cache") == nil
     }
 
     /// Why a result is not believed; nil when it is.
     private func problem(
-        _ stated: StatedStep, _ digest: StageDigest, _ buildClasses: [String]?
+        _ record: StepRecord, _ digest: StageDigest, _ buildClasses: [String]?
     ) -> String? {
-        guard let statement = stated.statement else { return "it is not signed" }
+        guard let statement = record.statement else { return "it is not signed" }
         if let buildClasses, !buildClasses.contains(statement.buildClass) {
             return "it was built for class `\(statement.buildClass)`"
         }
@@ -122,7 +122,7 @@ package final class StepVerdicts: StepWitness {
         case .failure(let doubt): return doubt.reason
         }
         let text = StepStatement.text(
-            of: stated.step, as: digest, buildClass: statement.buildClass, maker: peer.name, madeAt: statement.madeAt)
+            of: record, as: digest, buildClass: statement.buildClass, maker: peer.name, madeAt: statement.madeAt)
         let name = BlobDigest(of: peer.publicKey + statement.signature + text)
         if state.withLock({ $0.good[name] != nil }) { return nil }
         guard NodeKey.verify(statement.signature, of: text, by: peer.publicKey) else {

@@ -1,11 +1,12 @@
-// Makes the config of an image that is not published, with the time at which this store first saw it.
+// Makes the config of an image that is not published, with a time that follows from its layers.
 package import BlobStore
 import Digests
 import Images
 package import Solver
 package import Stages
 
-/// The time is all that would differ between two builds of cache hits, so with it they give one digest.
+/// The time is all that could differ between two builds of the same cache hits. It comes from the steps' records, so all
+/// clients give the image one digest.
 package struct ImageAssembler: Sendable {
     /// The local repo in which releases up to 917a0f25 kept these images. It is read for their times, and is cache.
     static let legacyRepo = "docker_build"
@@ -40,7 +41,7 @@ package struct ImageAssembler: Sendable {
         let root: BaseImage? = if case .base(let image) = order.content.root { image } else { nil }
         var base = order.linked?.config ?? root?.config ?? ImageConfig(platform: order.platform)
         if order.isPlatformExplicit { base.platform = order.platform }
-        let stamp = try stamp(of: order, isDryRun: isDryRun)
+        let stamp = try stamp(of: order, on: base, isDryRun: isDryRun)
         let draft = ImageDraft(order.content, on: base, root: root, created: Timestamp.text(milliseconds: stamp.time))
         var config = draft.config
         // A base that is a stage of a repo has these labels, and they would be wrong here.
@@ -54,13 +55,17 @@ package struct ImageAssembler: Sendable {
             builtLayers: order.content.layers, holders: order.holders, scan: order.scan)
     }
 
-    /// Of builds that finish one image at the same time, the first decides for all.
-    private func stamp(of order: AssemblyOrder, isDryRun: Bool) throws -> Stamp {
+    /// The time of the top layer, or of a newer base. The records of 0.3.0 have none, so the store remembers the time that it
+    /// first gave an image with such a layer, and times that it has from earlier releases still count.
+    private func stamp(of order: AssemblyOrder, on base: ImageConfig, isDryRun: Bool) throws -> Stamp {
         let layers = order.content.layers.map(\.diffID)
         let key = BlobDigest(of: Array(([order.digest.hex] + layers.map(\.hex)).joined(separator: " ").utf8))
         if let known = Stamp.parse(store.imageTimes.text(for: key)) { return known }
-        let first = try legacyStamp(of: order) ?? Stamp(time: now(), key: key)
-        if isDryRun { return first }
+        let legacy = try legacyStamp(of: order)
+        let newest = order.layerTimes.compactMap(\.self).max() ?? (order.layerTimes.isEmpty ? 0 : now())
+        let time = max(newest, (Timestamp.nanoseconds(base.created) ?? 0) / 1_000_000)
+        let first = legacy ?? Stamp(time: time, key: key)
+        if isDryRun || legacy == nil && !order.layerTimes.contains(nil) { return first }
         return Stamp.parse(try store.imageTimes.update(key) { (Stamp.parse($0) ?? first).text }) ?? first
     }
 

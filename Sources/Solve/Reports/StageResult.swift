@@ -14,8 +14,10 @@ package struct StageResult: Sendable {
     package let isCached: Bool
     /// Bytes that its program needed at most, without the page cache; 0: not measured.
     package var peakMemory: Int64 = 0
-    /// As `RememberedStep.cacheWrite`.
+    /// As `StepRecord.cacheWrite`.
     package var cacheWrite: BlobDigest?
+    /// The step's record, without a signature. Nil for a stage that is not cached, and from nodes of 0.3.0.
+    package var record: StepRecord?
     /// The longest `CacheCopy.moveTime` of the copies that it wrote to.
     package var cacheMoveTime: Int64 = 0
 

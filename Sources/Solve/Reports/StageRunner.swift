@@ -5,7 +5,7 @@ package import Stages
 /// Makes layers on a node.
 package protocol StageRunner: Sendable {
     /// Layers of steps that this node remembers; a step without an entry is not known.
-    func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep]
+    func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord]
     func caches(_ query: CacheQuery) async -> CacheReport
     /// Blocks its thread while it works on files: never called on an actor.
     ///

@@ -10,7 +10,7 @@ extension BuildMachine {
         case expanded(image: Int, Expansion)
         case expandedEarly(image: Int, EarlySteps?)
         /// The step cache of each node that was asked.
-        case remembered(image: Int, [NodeMemory])
+        case remembered(image: Int, [StepCandidate])
         case cachesFound(image: Int?, CacheQuery, [Scheduler.NodeID: CacheReport])
         /// Answers `describe` and `inspect`. Nil: the publication can't be used.
         case described(StageID, PublishedStage?)

@@ -81,6 +81,7 @@ extension BuildMachine {
                 ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
             holders: places.holders(of: [parent] + sources.values), awaited: awaited)
         order.ignoresCache = stage.ignoresCache
+        order.refreshedAt = images[index.image].states[index.number].refreshedAt
         order.isFinal = images[index.image].isFinalStep(index.number)
         order.existingDirectories = carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
         return order
@@ -130,11 +131,11 @@ extension BuildMachine {
                 : .stageRan(stage.title, duration: result.duration, layerByteCount: result.layer?.byteCount))
         if stage.publicity == .step, let key = images[index.image].key(of: index.number) {
             // On a layer that was lost with its node something may stand already.
-            if let known = layers[key], known != result.layer, known.map({ places.isUsed($0.diffID) }) ?? false {
+            if let known = results[key]?.layer, known != result.layer, places.isUsed(known.diffID) {
                 return [report] + planAgain("rebuilding \(stage.title) produced a different layer") + next
                     + finished(job, .done)
             }
-            layers[key] = .some(result.layer)
+            results[key] = (result.layer, result.record)
         }
         images[index.image].underWay -= 1
         if !result.isCached {

@@ -5,17 +5,15 @@ import Scheduling
 import Stages
 
 extension BuildMachine {
+    /// Steps that bypass the cache are looked up too: their results must outdate the cached ones.
     mutating func askStepCaches(_ image: Int) -> [Effect] {
-        let steps = zip(images[image].stages, images[image].states).filter { stage, state in
-            stage.publicity == .step && stage.work.changesFiles && !state.bypassesCache
-        }
         images[image].pending += 1
-        return [.remember(image: image, steps.compactMap(\.1.digest))]
+        return [.remember(image: image, images[image].stepDigests.compactMap(\.self))]
     }
 
-    mutating func remembered(_ image: Int, _ memories: [NodeMemory]) -> [Effect] {
-        images[image].cachedSteps = memories
-        carryover.caches.note(memories, of: images[image])
+    mutating func remembered(_ image: Int, _ candidates: [StepCandidate]) -> [Effect] {
+        images[image].cachedSteps = candidates
+        carryover.caches.note(candidates, of: images[image])
         images[image].pending -= 1
         return advance(image)
     }
@@ -43,11 +41,12 @@ extension BuildMachine {
     /// A step is available when its layer is known and what lies below it is available, too. A cached layer counts only
     /// on the layers that it was built on: on a step that was rebuilt, another layer is built.
     private mutating func markCached(_ image: Int) {
+        let choice = images[image].chooseSteps(refreshingAt: request.beganAt)
         var chains = LayerChains()
         for number in images[image].stages.indices {
             let stage = images[image].stages[number]
             chains.begin(stage)
-            // Of an early step.
+            // An early step may be settled already.
             if case .remembered(let layer) = images[image].states[number].fate { chains.add(layer) }
             guard stage.publicity == .step, !images[image].states[number].isSettled else { continue }
             let below = stage.parent.map { images[image].states[$0.number] }
@@ -60,23 +59,22 @@ extension BuildMachine {
             if makers[key] != nil || key.bypassesCache {
                 images[image].states[number].isFresh = true
             } else if below?.isAtHand ?? true, !images[image].states[number].isFresh {
-                noteCached(key, images[image].cachedSteps ?? [], chains)
+                noteCached(key, choice.best(number, on: chains), among: choice.choice(of: number).ranked)
             }
-            guard let layer = layers[key] else { continue }
+            guard let (layer, record) = results[key] else { continue }
             images[image].states[number].fate = .remembered(layer)
+            images[image].states[number].cachedRecord = record
             images[image].states[number].isAtHand = below?.isAtHand ?? true
             chains.add(layer)
         }
     }
 
-    /// Nodes may have cached different layers of one step. Of those that fit, the one that was refreshed last counts, or
-    /// else the first; and all nodes that have it.
-    private mutating func noteCached(_ key: StageKey, _ memories: [NodeMemory], _ chains: LayerChains) {
-        let found = memories.compactMap { memory in memory.steps[key.digest].map { (memory, $0) } }
-        for (memory, step) in found.sorted(by: { $0.1.refreshedAt > $1.1.refreshedAt }) where chains.fits(step) {
-            if layers[key] == nil { layers[key] = .some(step.layer) }
-            guard hasOtherNodes, let layer = step.layer, layers[key] == .some(layer) else { continue }
-            places.add(layer.diffID, at: memory.node)
+    /// Takes the best candidate unless another image has chosen one, and notes all nodes that have the layer.
+    private mutating func noteCached(_ key: StageKey, _ best: StepCandidate?, among candidates: [StepCandidate]) {
+        if results[key] == nil, let best, best.isAvailable { results[key] = (best.record.layer, best.record) }
+        guard hasOtherNodes, let layer = results[key]?.layer else { return }
+        for each in candidates where each.isAvailable && each.record.layer == layer {
+            places.add(layer.diffID, at: each.node)
         }
     }
 
@@ -91,5 +89,18 @@ extension BuildMachine {
         let inputs = images[index.image].stages[index.number].inputs
         let run = request.mode.isPlan ? nil : addRun(index, after: vertices(before: inputs), &batch)
         images[index.image].states[index.number].fate = .made(run: run, publish: nil)
+    }
+}
+
+extension ImageState {
+    /// Also gives each open step its time of refresh. All steps of one refresh get one time if the clocks allow that.
+    fileprivate mutating func chooseSteps(refreshingAt now: Int64) -> ImageChoice {
+        let choice = ImageChoice(stages, digests: stepDigests, candidates: cachedSteps ?? [])
+        for number in stages.indices where stages[number].publicity == .step && !states[number].isSettled {
+            let known = choice.choice(of: number)
+            states[number].refreshedAt = stages[number].ignoresCache ? known.nextRefresh(at: now) : known.refreshedAt
+            states[number].cachedRecord = states[number].bypassesCache ? nil : choice.preferred(number)?.record
+        }
+        return choice
     }
 }

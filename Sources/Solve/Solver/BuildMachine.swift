@@ -39,8 +39,8 @@ package struct BuildMachine: Sendable {
     var makers: [StageKey: StageIndex] = [:]
     /// Who waits for a publication of this build, by its maker.
     var followers: [StageIndex: [StageIndex]] = [:]
-    /// The layers of steps, as this build was first told of them or made them: one content for a key.
-    var layers: [StageKey: LayerName?] = [:]
+    /// The result of each step that this build has found or built. All its images use that one.
+    var results: [StageKey: (layer: LayerName?, record: StepRecord?)] = [:]
     /// On which nodes the layers lie that no repo has.
     var places = LayerPlaces()
     var nodeNames: [Scheduler.NodeID: String] = [:]

@@ -1,5 +1,4 @@
 // Questions of a build to the world: each is answered with one event, failures too.
-import Digests
 import Scheduling
 import Stages
 
@@ -18,13 +17,10 @@ extension Coordinator.World {
             case .checkAncestry(let question):
                 return .ancestryChecked(question, isAncestor: try await ancestry.isAncestor(question))
             case .remember(let image, let steps):
-                var found = await memories(of: steps, Array(nodes.values))
-                for cache in remoteCaches {
-                    found += await cache.lookUp(steps, beside: found).map {
-                        NodeMemory(node: BuildMachine.ownNode, steps: $0)
-                    }
-                }
-                return .remembered(image: image, found)
+                // The simulation needs tasks to start in the same order in every process.
+                let workers: [any StepSource] = nodes.values.sorted { $0.id.raw < $1.id.raw }
+                let listing = await StepListing(of: steps, in: workers + stepSources, by: stepScope)
+                return .remembered(image: image, listing.candidates)
             case .findCaches(let image, let query):
                 return .cachesFound(image: image, query, await caches(query, Array(nodes.values)))
             case .describe(let id): return .described(id, try await repo.describe(id))
@@ -61,21 +57,6 @@ extension Coordinator.World {
                 return .layerLost(message: Coordinator.message(of: error))
             default: return .failed(message: Coordinator.message(of: error))
             }
-        }
-    }
-
-    /// What each node remembers, in the order of their numbers. One that can't say so remembers nothing.
-    private func memories(
-        of steps: [StageDigest], _ nodes: [NodeArrival]
-    ) async -> [NodeMemory] {
-        await withTaskGroup(of: NodeMemory.self) { group in
-            // Tasks start in an order that is the same in every process.
-            for node in nodes.sorted(by: { $0.id.raw < $1.id.raw }) {
-                group.addTask { NodeMemory(node: node.id, steps: (try? await node.worker.remembered(steps)) ?? [:]) }
-            }
-            var memories: [NodeMemory] = []
-            for await memory in group { memories.append(memory) }
-            return memories.sorted { $0.node.raw < $1.node.raw }
         }
     }
 

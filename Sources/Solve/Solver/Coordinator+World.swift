@@ -27,8 +27,9 @@ extension Coordinator {
         package let now: @Sendable () -> Scheduler.Moment
         /// Nil unless the user asked for a shell.
         package var terminal: (any SharedTerminal)?
-        /// They are asked after the nodes, in this order.
-        package var remoteCaches: [any RemoteStepLookup] = []
+        /// The places with cached steps, beside the stores of the nodes.
+        package var stepSources: [any StepSource] = []
+        package var stepScope = StepScope.owner
         /// Hears of each stage that goes to a worker or is published.
         package var willBuild: @Sendable (StageIndex) -> Void = { _ in }
 

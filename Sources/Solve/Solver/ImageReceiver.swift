@@ -26,11 +26,15 @@ package struct AssemblyOrder: Sendable {
     /// As in `FinishedImage`.
     package var holders: [BlobDigest: [String]] = [:]
     package var scan: LayerName?
+    /// `StepRecord.createdAt` of the top layer that this build adds, and below a linked copy of the next one too. Lower
+    /// layers do not count: one that is evicted and built again with the same bytes must not change the image.
+    package var layerTimes: [Int64?]
 
     package init(digest: StageDigest, content: StageContent, platform: Platform) {
         self.digest = digest
         self.content = content
         self.platform = platform
+        layerTimes = content.layers.map { _ in nil }
     }
 }
 
@@ -40,9 +44,14 @@ extension AssemblyOrder {
         let image = machine.images[order.stage.image]
         self.init(digest: order.digest, content: order.content, platform: image.target.platform)
         isPlatformExplicit = image.target.isPlatformExplicit
-        let chain = sequence(first: order.stage) { image.stages[$0.number].parent }
+        let chain = Array(sequence(first: order.stage) { image.stages[$0.number].parent })
         linked = chain.compactMap { image.stages[$0.number].linkedImage }.first
         labels = order.labels
+        layerTimes = []
+        for step in chain where machine.layer(of: step) != .some(nil) {
+            layerTimes.append(image.stepRecord(step.number) { machine.images[$0] }?.createdAt)
+            if !image.stages[step.number].work.needsNothingBelow { break }
+        }
         scan = image.stages[order.stage.number].sources.first.flatMap { machine.layer(of: $0) ?? nil }
         let all = machine.places.holders(of: [
             order.content, StageContent(root: .scratch, layers: [scan].compactMap(\.self)),

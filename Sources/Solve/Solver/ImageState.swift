@@ -34,8 +34,8 @@ struct ImageState: Sendable {
     private(set) var internalImages: [InternalImage] = []
     /// Of a deferred stage that is expanded although it was a cache hit: its replacement takes it over.
     var carriedState: StageState?
-    /// What nodes have cached of its steps; nil while they were not asked.
-    var cachedSteps: [NodeMemory]?
+    /// What all sources have cached of its steps; nil while they were not asked.
+    var cachedSteps: [StepCandidate]?
     var caches = WarmCaches()
     private(set) var cacheGraph = CacheGraph()
     var published: PublishedStage?
@@ -185,6 +185,19 @@ struct ImageState: Sendable {
                 !stages[number].work.temporaryDirectories.isEmpty
             else { return nil }
             return (number, vertex)
+        }
+    }
+
+    /// By stage, the key of a step that has a layer to cache.
+    var stepDigests: [StageDigest?] {
+        zip(stages, states).map { $0.publicity == .step && $0.work.changesFiles ? $1.digest : nil }
+    }
+
+    func stepRecord(_ number: Int, images: (Int) -> ImageState) -> StepRecord? {
+        switch states[number].fate {
+        case .made: states[number].result?.record
+        case .follows(let maker): images(maker.image).states[maker.number].result?.record
+        case .unknown, .remembered, .reused, .given: states[number].cachedRecord
         }
     }
 

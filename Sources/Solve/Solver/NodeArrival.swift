@@ -45,15 +45,18 @@ package enum NodeChange: Sendable {
     case offered(SlotOffer)
 }
 
-/// Steps that a node remembers.
-package struct NodeMemory: Sendable {
-    package let node: Scheduler.NodeID
-    package let steps: [StageDigest: RememberedStep]
-
-    package init(node: Scheduler.NodeID, steps: [StageDigest: RememberedStep]) {
-        self.node = node
-        self.steps = steps
+/// A node that does not answer has no cached steps.
+extension NodeArrival: StepSource {
+    package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
+        let records = (try? await worker.remembered(keys)) ?? [:]
+        let place: StepCandidate.Place = id == BuildMachine.ownNode ? .store : .node(id)
+        return keys.compactMap { key in records[key].map { StepCandidate($0, as: key, at: place, by: scope) } }
     }
+}
+
+extension StepCandidate {
+    /// The node that supplies the layer. The coordinator's own fetches those of remote caches.
+    var node: Scheduler.NodeID { if case .node(let node) = place { node } else { BuildMachine.ownNode } }
 }
 
 /// A stage ran out of memory although it had all that its node has for stages.

@@ -49,10 +49,16 @@ package struct SolvedImage: Sendable {
         }
     }
 
+    /// The record of the result that the build used. Where `layer` is unknown, that of the result that later steps were
+    /// built with.
+    package func stepRecord(_ number: Int, among images: [SolvedImage]) -> StepRecord? {
+        state.stepRecord(number) { images[$0].state }
+    }
+
     /// Whether some cache has a result under the step's key. Above a step that runs, only the executor looks at that.
     package func hasCachedResult(_ number: Int) -> Bool {
         guard let digest = digest(number), !state.states[number].bypassesCache else { return false }
-        return state.cachedSteps?.contains { $0.steps[digest] != nil } ?? false
+        return state.cachedSteps?.contains { $0.key == digest && $0.isAvailable } ?? false
     }
 
     package func inputs(_ number: Int) -> DigestInputs? {

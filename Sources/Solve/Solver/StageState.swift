@@ -26,6 +26,10 @@ struct StageState: Sendable {
     /// Once the repo has it and said so.
     var published: PublishedStage?
     var result: StageResult?
+    /// Of a cache hit, its record. Of a step that the build does not need, the one that later steps were built with.
+    var cachedRecord: StepRecord?
+    /// As `StageOrder.refreshedAt`.
+    var refreshedAt: Int64 = 0
     /// The node that built it; empty for the coordinator's own.
     var node: String?
     var record: StageRecord?

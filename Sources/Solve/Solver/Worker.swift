@@ -8,7 +8,7 @@ package actor Worker: WorkerLink {
 
     package init(runner: any StageRunner) { self.runner = runner }
 
-    package nonisolated func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep] {
+    package nonisolated func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord] {
         await runner.remembered(steps)
     }
 

@@ -134,7 +134,7 @@ package enum StageProgress: Sendable {
 
 /// The way to a worker, in this process or on another node.
 package protocol WorkerLink: Sendable {
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep]
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord]
     func caches(_ query: CacheQuery) async throws -> CacheReport
     /// Makes the stages of one shard, each on what those before it made; the first that fails ends it.
     ///

@@ -3,8 +3,8 @@ package import Digests
 import Images
 
 extension StageOrder {
-    /// The layer of a step says something on the bytes only that it was made on, and made from.
-    package func accepts(_ step: RememberedStep) -> Bool {
+    /// Whether the record was built on, and read, exactly the layers of this request.
+    package func accepts(_ step: StepRecord) -> Bool {
         guard let sources = sourceChains, sources == step.sources else { return false }
         return switch step.base {
         case .anything: true
@@ -12,11 +12,11 @@ extension StageOrder {
         }
     }
 
-    /// What a node makes of the order when that comes to `layer`; nil where the order doesn't tell what it stands on.
-    package func step(making layer: LayerName?) -> RememberedStep? {
+    /// The record of a run of this request that gives `layer`. Nil if the request does not name all its input layers.
+    package func step(making layer: LayerName?) -> StepRecord? {
         guard let sources = sourceChains else { return nil }
-        if work.needsNothingBelow { return RememberedStep(layer: layer, on: .anything, reading: sources) }
-        return parent.layerChain.map { RememberedStep(layer: layer, on: .chain($0), reading: sources) }
+        if work.needsNothingBelow { return StepRecord(layer: layer, on: .anything, reading: sources) }
+        return parent.layerChain.map { StepRecord(layer: layer, on: .chain($0), reading: sources) }
     }
 
     /// The chains of layers of the stages that it reads, in the order in which its work names them; nil when one can't be

@@ -23,6 +23,10 @@ package struct StageOrder: Sendable {
     package var awaited: [AwaitedLayer]
     /// The step runs whatever caches hold, and its result replaces theirs.
     package var ignoresCache = false
+    /// The least `StepRecord.refreshedAt` of its result, cached or built. With `ignoresCache` it is the time of this refresh.
+    package var refreshedAt: Int64 = 0
+    /// The client has `--cache-from`, and answers a node's lookups in it.
+    package var hasCacheImports = false
     /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
     package var existingDirectories: [String] = []
     /// One for each of its caches. None from a client before protocol version 7, whose steps' writes are not tracked.

@@ -1,7 +1,7 @@
-// Whose results of steps a build may take: builds of one class are strangers to those of another.
+// The classes whose cached steps a build may use.
 package import Digests
 
-/// Results are kept under digests that the class is part of: nothing of one class is found in the name of another.
+/// A store's keys include the class, so no lookup for one class finds a result of another unless it trusts that.
 package struct StepScope: Hashable, Sendable {
     /// The class whose rights the build has; "" for the user of the host.
     package let buildClass: String

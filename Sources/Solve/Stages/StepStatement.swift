@@ -1,18 +1,18 @@
-// What a step's maker says of its result over its signature, so that the result may go from node to node.
+// A node's signature of a step's result, with which the result may go from node to node.
 package import Digests
 
-/// Handed on as it is by whoever took the result: only its maker can make another.
+/// Whoever copies a result passes its signature on unchanged, so revoking the signer drops all copies.
 package struct StepStatement: Hashable, Sendable {
-    /// The maker's when it signed, X.509 in DER: names it, and holds the key.
+    /// The signer's certificate at that time, X.509 in DER.
     package let certificate: [UInt8]
     /// The class of the build that the result was made for; results of other classes may be kept beside it.
     package let buildClass: String
-    /// Unix seconds: a certificate that has expired since was good when it counted.
+    /// Unix seconds. The certificate must have been valid then, and may have expired since.
     package let madeAt: Int64
     /// Ed25519, of `text`.
     package let signature: [UInt8]
 
-    /// Bytes of a certificate, and of a signature: more is none of a mesh.
+    /// No certificate or signature of a mesh is larger.
     package static let certificateBytesMax = 16 << 10
     package static let signatureBytesMax = 128
 
@@ -23,10 +23,10 @@ package struct StepStatement: Hashable, Sendable {
         self.signature = signature
     }
 
-    /// What is signed: everything that a taker relies on. Names are counted, so that no two statements are the same text.
-    /// The first line is this purpose's own: no other signature of a node's key is one of these.
+    /// The signed text. Names have their length in front, so no two statements share a text, and the first line separates
+    /// it from all else that a node's key signs.
     package static func text(
-        of step: RememberedStep, as digest: StageDigest, buildClass: String, maker: String, madeAt: Int64
+        of step: StepRecord, as digest: StageDigest, buildClass: String, maker: String, madeAt: Int64
     ) -> [UInt8] {
         func word(_ chain: BlobDigest?) -> String { chain?.description ?? "none" }
         var lines = [
@@ -40,16 +40,5 @@ package struct StepStatement: Hashable, Sendable {
         }
         for source in step.sources { lines.append("reads \(word(source))") }
         return Array(lines.joined(separator: "\n").utf8)
-    }
-}
-
-/// A remembered result with its maker's word for it; without one it is of use only to the process that made it.
-package struct StatedStep: Hashable, Sendable {
-    package let step: RememberedStep
-    package let statement: StepStatement?
-
-    package init(_ step: RememberedStep, _ statement: StepStatement?) {
-        self.step = step
-        self.statement = statement
     }
 }

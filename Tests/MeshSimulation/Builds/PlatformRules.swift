@@ -96,7 +96,7 @@ private struct CheckedWorker: WorkerLink {
     let worker: any WorkerLink
     let check: @Sendable (StageOrder) -> Void
 
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
         try await worker.remembered(steps)
     }
 

@@ -23,10 +23,10 @@ struct LinkedWorker: WorkerLink {
     let fetcher: LayerFetcher
     let address: PeerAddress
 
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
         let desk = try await client.links.node(at: address).desk
         let query = StepQuery(steps: steps, buildClass: SimulatedClient.buildClass)
-        return try await desk.remembered(query).steps.mapValues(\.step)
+        return try await desk.remembered(query).steps
     }
 
     func perform(

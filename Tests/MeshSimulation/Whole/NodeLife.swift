@@ -188,7 +188,7 @@ final class NodeLife: NodeServices {
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { await availability.answer(query) }
 
     func remembered(_ query: StepQuery) async -> RememberedSteps {
-        RememberedSteps(steps: node.disk.remembered(query.steps).mapValues { StatedStep($0, nil) })
+        RememberedSteps(steps: node.disk.remembered(query.steps))
     }
 
     func lacking(_ query: NeedsQuery) async -> Lacking {
@@ -275,7 +275,7 @@ extension NodeLife {
         let step =
             holder == node.name.text
             ? node.disk.remembered([digest])[digest]
-            : await claims.remembered(digest, of: shipped.buildClass, at: holder)?.step
+            : await claims.remembered(digest, of: shipped.buildClass, at: holder)
         guard let step, order.accepts(step) else { return nil }
         voice.begin()
         if let layer = step.layer, try await !maker.layers.bring(layer.diffID, hints: [holder]) { return nil }

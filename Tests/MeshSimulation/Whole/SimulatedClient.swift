@@ -177,7 +177,7 @@ private struct OwnRunner: StageRunner {
     let nodes: MeshNodes
     let layers: LayerFetcher
 
-    func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep] { client.disk.remembered(steps) }
+    func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord] { client.disk.remembered(steps) }
 
     @concurrent func run(
         _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void

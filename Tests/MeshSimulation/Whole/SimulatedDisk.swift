@@ -18,7 +18,7 @@ package final class SimulatedDisk: Sendable {
 
     private struct State {
         var layers: [BlobDigest: Layer] = [:]
-        var steps: [StageDigest: RememberedStep] = [:]
+        var steps: [StageDigest: StepRecord] = [:]
         var room = Int.max
         var held: [HeldName] = []
         var dropped: [HeldName] = []
@@ -66,7 +66,7 @@ package final class SimulatedDisk: Sendable {
     // MARK: Steps
 
     /// Those of which the layer is there.
-    func remembered(_ steps: [StageDigest]) -> [StageDigest: RememberedStep] {
+    func remembered(_ steps: [StageDigest]) -> [StageDigest: StepRecord] {
         state.withLock { state in
             state.steps.filter { entry in
                 steps.contains(entry.key) && entry.value.layer.map { state.layers[$0.diffID] != nil } ?? true
@@ -74,7 +74,7 @@ package final class SimulatedDisk: Sendable {
         }
     }
 
-    func remember(_ step: RememberedStep, as digest: StageDigest) {
+    func remember(_ step: StepRecord, as digest: StageDigest) {
         state.withLock { state in
             state.steps[digest] = step
             state.held.append(HeldName(step: digest))

@@ -8,7 +8,7 @@ import SystemPackage
 import Tasks
 
 /// Fetches copies from other nodes.
-package protocol CachePeers: Sendable {
+package protocol CacheMountPeers: Sendable {
     /// Returns when this host has the copy, with the bytes of file contents that were sent.
     func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64
 }
@@ -48,11 +48,11 @@ package final class HostCaches: Sendable {
 
     let copies: CopyStore
     package let sender: CacheSender
-    private let peers: (any CachePeers)?
+    private let peers: (any CacheMountPeers)?
     /// Steps that need the same cache fetch it one after the other: the second often finds it there.
     private let fetches = KeyedFlights<CacheKey>()
 
-    package init(store: Store, peers: (any CachePeers)? = nil) {
+    package init(store: Store, peers: (any CacheMountPeers)? = nil) {
         (copies, self.peers) = (CopyStore(store), peers)
         sender = CacheSender(copies)
     }
@@ -118,7 +118,7 @@ package final class HostCaches: Sendable {
     }
 
     /// As `obtain`, from a remote cache.
-    func restore(_ request: CacheRequest, for step: BlobDigest, from remote: any RemoteStepCache) async throws -> (
+    func restore(_ request: CacheRequest, for step: BlobDigest, from remote: any RemoteCacheMounts) async throws -> (
         name: String, bytes: Int64
     )? {
         _ = try copies.mounts()

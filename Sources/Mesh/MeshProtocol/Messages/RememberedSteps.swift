@@ -1,4 +1,4 @@
-// Which steps a node remembers, and on what their layers stand.
+// A lookup of cached steps on another host, and its answer.
 package import Digests
 package import RPC
 package import Stages
@@ -11,7 +11,8 @@ package struct StepQuery: Hashable, Sendable {
     package let caches: CacheQuery
     /// The node looks in its remote cache instead of its store.
     package var asksRemoteCache = false
-    /// With `asksRemoteCache`: it fetches the layers, too, and answers with the steps that it has then.
+    /// With `asksRemoteCache`, the node fetches the layers too, and answers with the steps that it has then. A client that
+    /// is asked sends them to the node.
     package var restores = false
 
     package init(steps: [StageDigest], buildClass: String, caches: CacheQuery = CacheQuery()) {
@@ -21,15 +22,15 @@ package struct StepQuery: Hashable, Sendable {
     }
 }
 
-/// Nothing is checked that signatures are for: whoever takes a result looks at its statement.
+/// Decoding checks no signature. Whoever uses a record must do that.
 package struct RememberedSteps: Hashable, Sendable {
-    package let steps: [StageDigest: StatedStep]
+    package let steps: [StageDigest: StepRecord]
     package let caches: CacheReport
     /// From a remote cache: its repository, and the gzip blobs in which that has the steps' layers.
     package var repository = ""
     package var blobs: [LayerBlob] = []
 
-    package init(steps: [StageDigest: StatedStep], caches: CacheReport = CacheReport()) {
+    package init(steps: [StageDigest: StepRecord], caches: CacheReport = CacheReport()) {
         (self.steps, self.caches) = (steps, caches)
     }
 }
@@ -55,7 +56,8 @@ extension StepQuery: Message {
     }
 }
 
-extension RememberedStep: Message {
+/// The statement is not part of the message: `RememberedSteps` sends each certificate once.
+extension StepRecord: Message {
     package func write(to fields: inout FieldWriter) {
         fields.message(1, layer)
         if case .chain(let chain) = base {
@@ -64,6 +66,8 @@ extension RememberedStep: Message {
         fields.messages(3, sources.map(SourceChain.init))
         fields.count(4, refreshedAt)
         fields.digest(5, cacheWrite)
+        fields.count(6, createdAt ?? 0)
+        fields.digests(7, keys)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -79,6 +83,9 @@ extension RememberedStep: Message {
         self.init(
             layer: layer, on: base, reading: sources.map(\.chain), refreshedAt: try fields.count(4, "refreshedAt"))
         cacheWrite = try fields.optionalBlobDigest(5, "cacheWrite")
+        let created: Int64 = try fields.count(6, "createdAt")
+        createdAt = created > 0 ? created : nil
+        keys = Array(try fields.stageDigests(7, "keys").prefix(Self.keysMax))
     }
 }
 
@@ -95,15 +102,18 @@ private struct SourceChain: Message {
     }
 }
 
-/// A step with its name, and where the table of certificates has its maker's.
+/// A record with its key, and the index of its signer's certificate.
 private struct NamedStep: Message {
     let digest: StageDigest
-    let step: RememberedStep
+    let step: StepRecord
     let statement: StepStatement?
     let place: Int
 
-    init(_ digest: StageDigest, _ stated: StatedStep, _ place: Int) {
-        (self.digest, step, statement, self.place) = (digest, stated.step, stated.statement, place)
+    init(_ digest: StageDigest, _ record: StepRecord, _ place: Int) {
+        self.digest = digest
+        step = record
+        statement = record.statement
+        self.place = place
     }
 
     func write(to fields: inout FieldWriter) {
@@ -135,14 +145,14 @@ extension RememberedSteps: Message {
         var places: [[UInt8]: Int] = [:]
         var certificates: [[UInt8]] = []
         var named: [NamedStep] = []
-        for (digest, stated) in steps.sorted(by: { $0.key < $1.key }) {
+        for (digest, record) in steps.sorted(by: { $0.key < $1.key }) {
             var place = 0
-            if let certificate = stated.statement?.certificate {
+            if let certificate = record.statement?.certificate {
                 place = places[certificate, default: certificates.count]
                 if place == certificates.count { certificates.append(certificate) }
                 places[certificate] = place
             }
-            named.append(NamedStep(digest, stated, place))
+            named.append(NamedStep(digest, record, place))
         }
         fields.messages(1, named)
         for certificate in certificates { fields.data(2, present: certificate) }
@@ -155,14 +165,14 @@ extension RememberedSteps: Message {
     package init(from fields: inout FieldReader) throws(MessageError) {
         let named: [NamedStep] = try fields.messages(1, "steps")
         let certificates = try fields.datas(2, "certificates", max: StepStatement.certificateBytesMax)
-        var steps: [StageDigest: StatedStep] = [:]
+        var steps: [StageDigest: StepRecord] = [:]
         for named in named {
             var statement: StepStatement?
             if let words = named.statement {
                 guard certificates.indices.contains(named.place) else { throw MessageError("certificates", .missing) }
                 statement = words.by(certificates[named.place])
             }
-            guard steps.updateValue(StatedStep(named.step, statement), forKey: named.digest) == nil else {
+            guard steps.updateValue(named.step.signed(statement), forKey: named.digest) == nil else {
                 throw MessageError("steps", .repeated)
             }
         }

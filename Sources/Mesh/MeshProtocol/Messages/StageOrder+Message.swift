@@ -23,6 +23,8 @@ extension StageOrder: Message {
         fields.messages(13, cacheNeeds)
         fields.digest(14, cacheSalt)
         fields.flag(15, isFinal)
+        fields.count(16, refreshedAt)
+        fields.flag(17, hasCacheImports)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -47,6 +49,8 @@ extension StageOrder: Message {
         cacheNeeds = try fields.messages(13, "cacheNeeds", max: CacheNeed.countMax)
         cacheSalt = try fields.optionalBlobDigest(14, "cacheSalt")
         isFinal = try fields.flag(15, "isFinal")
+        refreshedAt = try fields.count(16, "refreshedAt")
+        hasCacheImports = try fields.flag(17, "hasCacheImports")
     }
 }
 
@@ -140,6 +144,7 @@ extension StageResult: Message {
         fields.count(6, peakMemory)
         fields.digest(7, cacheWrite)
         fields.count(8, cacheMoveTime)
+        fields.message(9, record)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -151,8 +156,11 @@ extension StageResult: Message {
             layer: layer, pulledFrom: source.flatMap(BaseSource.init(rawValue:)), duration: .nanoseconds(nanoseconds),
             statement: try fields.optionalMessage(4, "statement"), isCached: try fields.flag(5, "isCached"))
         peakMemory = try fields.count(6, "peakMemory")
-        (cacheWrite, cacheMoveTime) = (
-            try fields.optionalBlobDigest(7, "cacheWrite"), try fields.count(8, "cacheMoveTime")
-        )
+        cacheWrite = try fields.optionalBlobDigest(7, "cacheWrite")
+        cacheMoveTime = try fields.count(8, "cacheMoveTime")
+        record = try fields.optionalMessage(9, "record")
+        guard record == nil || record?.layer == layer else {
+            throw MessageError("record", .invalid("names another layer than the result"))
+        }
     }
 }

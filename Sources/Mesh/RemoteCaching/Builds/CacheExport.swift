@@ -31,12 +31,12 @@ package final class CacheExport: Sendable {
     private var host: CacheHost { cache.host }
 
     /// A failure is a warning, and what was written until then counts.
-    package func run(_ used: UsedSteps, _ local: LocalSteps?) async {
+    package func run(_ used: UsedSteps, _ local: LocalCacheMounts?) async {
         async let mountProblems = target.hasMounts ? exportMounts(used, local) : []
         var problems: [String] = []
         do {
             _ = try await mapBounded(used.steps.keys.sorted(), atOnce: Self.writesAtOnce) { [self] in
-                try await export(used.lineage(of: $0, hasAllSteps: target.hasAllSteps))
+                for draft in used.entries(of: $0, for: target) { try await export(draft) }
             }
         } catch { problems.append("\(error)") }
         problems += await mountProblems
@@ -51,20 +51,9 @@ package final class CacheExport: Sendable {
 
     // MARK: Steps
 
-    private func export(_ lineage: [CachedResult]) async throws {
-        guard let result = lineage.first, let digest = result.keys.first,
-            host.shouldReplace(imports.entry(digest, in: target), with: result),
-            host.shouldReplace(try await cache.existing(digest, of: target.buildClass), with: result)
-        else { return }
-        var entry = CacheEntry(buildClass: target.buildClass)
-        for result in lineage {
-            if let layer = result.step.layer, entry.blob(of: layer) == nil {
-                guard let blob = try await blob(of: layer) else { break }
-                entry.blobs.append(blob)
-            }
-            entry.results.append(result)
-        }
-        if !entry.results.isEmpty { try await cache.put(entry) }
+    private func export(_ draft: CacheEntry) async throws {
+        guard !host.has(draft.results[0], in: imports.entry(draft.keys[0], in: target)) else { return }
+        _ = try await cache.write(draft, upload: blob)
     }
 
     private func blob(of layer: LayerName) async throws -> CacheBlob? {
@@ -99,7 +88,7 @@ package final class CacheExport: Sendable {
     // MARK: Cache mounts
 
     /// Gives what went wrong.
-    private func exportMounts(_ used: UsedSteps, _ local: LocalSteps?) async -> [String] {
+    private func exportMounts(_ used: UsedSteps, _ local: LocalCacheMounts?) async -> [String] {
         guard let local, let audience = local.mountAudience else { return [] }
         let export = MountExport(cache: cache, caches: local.caches, audience: audience)
         var problems: [String] = []
@@ -128,8 +117,8 @@ package final class CacheExport: Sendable {
             guard let entry = entries.first else { continue }
             if source.endpoint === cache, host.isCurrent(entry) { return }
             for blob in entry.blobs { try await cache.upload(blob, from: source.endpoint) }
-            return try await cache.put(
-                entry, at: (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains))
+            try await cache.put(entry, at: (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains))
+            return
         }
     }
 }

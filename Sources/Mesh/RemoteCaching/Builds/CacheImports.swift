@@ -3,7 +3,6 @@ package import Digests
 import Fetching
 package import Images
 package import Reports
-package import Solver
 package import Stages
 import Synchronization
 import Tasks
@@ -21,7 +20,7 @@ package struct NamedCache: Sendable {
     }
 }
 
-package final class CacheImports: RemoteStepLookup, CachedLayers {
+package final class CacheImports: StepSource, CachedLayers {
     struct Location: Sendable {
         let cache: CacheEndpoint
         let blob: CacheBlob
@@ -36,7 +35,7 @@ package final class CacheImports: RemoteStepLookup, CachedLayers {
 
     private struct State {
         var answers: [Question: CacheEntry?] = [:]
-        var results: [StageDigest: Set<CachedResult>] = [:]
+        var candidates: [StageDigest: Set<StepCandidate>] = [:]
         /// By diff ID, without those that have failed.
         var locations: [BlobDigest: [Location]] = [:]
         /// Each failed layer costs the build one of its few retries, so after the first, lookups fetch what they find.
@@ -44,50 +43,41 @@ package final class CacheImports: RemoteStepLookup, CachedLayers {
     }
 
     let sources: [NamedCache]
+    private let isImported: Bool
     private let state = Mutex(State())
 
-    package init(_ sources: [NamedCache]) { self.sources = sources }
+    /// - Parameter isImported: false for caches that the build only writes. Their records are never cache hits, and only
+    ///   tell a refresh which results it has to outdate.
+    package init(_ sources: [NamedCache], isImported: Bool = true) {
+        self.sources = sources
+        self.isImported = isImported
+    }
 
     // MARK: Steps
 
-    /// The topmost entry comes first. It names the results that it was built on, whatever other writers have put under
-    /// their keys since.
-    package func lookUp(_ steps: [StageDigest], beside found: [NodeMemory]) async -> [[StageDigest: RememberedStep]] {
-        var sets: [[StageDigest: RememberedStep]] = []
-        let wanted = Set(steps)
-        for entry in await entries(steps.reversed()) {
-            var set: [StageDigest: RememberedStep] = [:]
-            for result in entry.results {
-                for key in result.keys where wanted.contains(key) {
-                    if await isUsable(result) { set[key] = result.step }
-                }
-            }
-            sets.append(set)
+    /// An entry also names the results that its step was built with, whatever other writers have put under their keys since.
+    package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
+        let questions = keys.flatMap { key in sources.indices.map { Question(source: $0, key: key) } }
+        _ = try? await mapBounded(questions, atOnce: CacheEndpoint.readsAtOnce) { await self.ask($0) }
+        var found = state.withLock { state in keys.flatMap { state.candidates[$0] ?? [] } }
+        for index in found.indices where found[index].isAvailable {
+            found[index].isAvailable = await isUsable(found[index].record)
         }
-        return sets
+        return found
     }
 
-    func find(_ keys: [StageDigest], where fits: (RememberedStep) -> Bool) async -> (
-        key: StageDigest, result: StatedStep
-    )? {
-        let fitting = await entries(keys).compactMap(\.results.first).filter { fits($0.step) }
-        for result in fitting.sorted(by: { $0.step.refreshedAt > $1.step.refreshedAt }) where await isUsable(result) {
-            if let key = keys.first(where: result.keys.contains) { return (key, result.stated) }
-        }
-        return nil
-    }
-
-    /// All that lookups have seen under the key.
-    func results(of key: StageDigest) -> Set<CachedResult> { state.withLock { $0.results[key] ?? [] } }
+    package func reads(_ cache: NamedCache) -> Bool { index(of: cache) != nil }
 
     /// What a lookup has found in that cache.
     func entry(_ key: StageDigest, in cache: NamedCache) -> CacheEntry? {
-        guard cache.endpoint.storage.repository != nil,
-            let source = sources.firstIndex(where: {
-                $0.endpoint.name == cache.endpoint.name && $0.buildClass == cache.buildClass
-            })
-        else { return nil }
+        guard let source = index(of: cache) else { return nil }
         return state.withLock { $0.answers[Question(source: source, key: key)] ?? nil }
+    }
+
+    /// One directory may hold several caches, so only those of registries are compared.
+    private func index(of cache: NamedCache) -> Int? {
+        guard cache.endpoint.storage.repository != nil else { return nil }
+        return sources.firstIndex { $0.endpoint.name == cache.endpoint.name && $0.buildClass == cache.buildClass }
     }
 
     /// A registry does not tell a missing cache from one with other steps.
@@ -100,22 +90,18 @@ package final class CacheImports: RemoteStepLookup, CachedLayers {
         }
     }
 
-    private func entries(_ keys: [StageDigest]) async -> [CacheEntry] {
-        let questions = keys.flatMap { key in sources.indices.map { Question(source: $0, key: key) } }
-        let answers = try? await mapBounded(questions, atOnce: CacheEndpoint.readsAtOnce) { await self.answer($0) }
-        return answers?.compactMap(\.self) ?? []
-    }
-
-    private func answer(_ question: Question) async -> CacheEntry? {
-        if let known = state.withLock({ $0.answers[question] }) { return known }
+    private func ask(_ question: Question) async {
+        guard !state.withLock({ $0.answers.keys.contains(question) }) else { return }
         let cache = sources[question.source].endpoint
         let entry = await cache.lookUp(question.key, of: sources[question.source].buildClass)
-        guard !Task.isCancelled else { return nil }
+        guard !Task.isCancelled else { return }
         let isTrusted = entry.map(cache.host.trust.vouches) ?? false
         state.withLock { state in
             state.answers[question] = .some(entry)
-            for result in entry?.results ?? [] {
-                for key in result.keys { state.results[key, default: []].insert(result) }
+            for (results, isAvailable) in [(entry?.results ?? [], isImported), (entry?.omitted ?? [], false)] {
+                for candidate in results.flatMap({ $0.candidates(isAvailable: isAvailable) }) {
+                    state.candidates[candidate.key, default: []].insert(candidate)
+                }
             }
             for blob in entry?.blobs ?? []
             where state.locations[blob.diffID]?.contains(where: { $0.cache === cache && $0.blob == blob }) != true {
@@ -123,11 +109,10 @@ package final class CacheImports: RemoteStepLookup, CachedLayers {
                     Location(cache: cache, blob: blob, isTrusted: isTrusted))
             }
         }
-        return entry
     }
 
-    private func isUsable(_ result: CachedResult) async -> Bool {
-        guard let layer = result.step.layer, state.withLock({ $0.hasFailed }) else { return true }
+    private func isUsable(_ record: StepRecord) async -> Bool {
+        guard let layer = record.layer, state.withLock({ $0.hasFailed }) else { return true }
         return (try? await bring(layer) { _ in }) == true
     }
 
@@ -155,5 +140,18 @@ package final class CacheImports: RemoteStepLookup, CachedLayers {
             }
         }
         return false
+    }
+}
+
+extension CachedResult {
+    fileprivate func candidates(isAvailable: Bool) -> [StepCandidate] {
+        var record = record
+        // In an entry of 0.3.0, the tags are all that is known of the record's keys.
+        if record.keys.isEmpty { record.keys = keys }
+        return keys.map { key in
+            var candidate = StepCandidate(record, as: key, at: .remoteCache)
+            candidate.isAvailable = isAvailable
+            return candidate
+        }
     }
 }

@@ -30,7 +30,7 @@ struct MountExport: Sendable {
         let (buildClass, mount) = (use.request.buildClass, use.request.need.cache)
         let isAllowed = caches.mayExport(use.request, to: audience)
         guard isAllowed || use.wasEmptied else { return }
-        let steps: [BlobDigest?] = use.steps.sorted().prefix(CacheEntry.keysMax - 1).map(Optional.some) + [nil]
+        let steps: [BlobDigest?] = use.steps.sorted().prefix(StepRecord.keysMax - 1).map(Optional.some) + [nil]
         var summary = MountSummary(
             keys: steps.map { MountSummary.key(of: mount, step: $0) }, directory: use.request.directory)
         let own = try await cache.existing(summary.keys[0], of: buildClass)

@@ -21,7 +21,7 @@ struct MountImport {
         return all.compactMap(\.self).filter { $0.mount?.epoch ?? -1 >= latest?.mount?.epoch ?? 0 }
     }
 
-    /// As `RemoteStepCache.restore`. It blocks its thread.
+    /// As `RemoteCacheMounts.restore`. It blocks its thread.
     func restore(_ request: CacheRequest, for step: BlobDigest, into caches: HostCaches) async -> (
         name: String, bytes: Int64
     )? {

@@ -1,10 +1,10 @@
 // Carries out a node's writes to its remote cache, in the background.
 import BlobStore
-import Digests
+package import Digests
 import Executor
 import Layers
 import Linux
-import Stages
+package import Stages
 import Synchronization
 import Tasks
 
@@ -26,7 +26,7 @@ package final class CacheWriter: Sendable {
 
     package let counts: CacheCounts
     private let cache: CacheEndpoint
-    private let memory: StepMemory
+    private let steps: StepStore
     private let mounts: MountExport
     private let start = ContinuousClock.now
     private let queue = Mutex(WriteQueue())
@@ -34,8 +34,10 @@ package final class CacheWriter: Sendable {
     /// By diff ID: the keys of a step share its layer.
     private let uploads = KeyedFlights<BlobDigest>()
 
-    init(_ cache: CacheEndpoint, memory: StepMemory, mounts: HostCaches, counts: CacheCounts) {
-        (self.cache, self.memory, self.counts) = (cache, memory, counts)
+    init(_ cache: CacheEndpoint, steps: StepStore, mounts: HostCaches, counts: CacheCounts) {
+        self.cache = cache
+        self.steps = steps
+        self.counts = counts
         self.mounts = MountExport(cache: cache, caches: mounts, audience: MountExport.audience(of: [cache]))
     }
 
@@ -45,7 +47,7 @@ package final class CacheWriter: Sendable {
     /// Writes that wait or run.
     package var pendingCount: Int { queue.withLock { $0.count } }
 
-    func add(_ step: RememberedStep, as key: StageDigest, by scope: StepScope) {
+    package func add(_ step: StepRecord, as key: StageDigest, by scope: StepScope) {
         add(.step(step), as: .step(key, scope))
     }
 
@@ -100,22 +102,18 @@ package final class CacheWriter: Sendable {
 
     /// A result goes to the class that it was built for, whichever class used it.
     private func write(_ key: StageDigest, _ scope: StepScope) async throws -> WriteQueue.Outcome {
-        guard let stated = memory.remembered([key], by: scope)[key], let buildClass = stated.statement?.buildClass
-        else {
+        guard let record = steps.records([key], by: scope)[key], let buildClass = record.statement?.buildClass else {
             // This fails if the entry's blob is gone, and no retry would help.
             if let entry = await cache.lookUp(key, of: scope.buildClass), !host.isCurrent(entry) {
-                try? await cache.put(entry)
+                _ = try? await cache.put(entry)
             }
             return .touched
         }
-        let result = CachedResult(keys: [key], stated: stated)
-        guard host.shouldReplace(try await cache.existing(key, of: buildClass), with: result) else { return .done }
-        var entry = CacheEntry(buildClass: buildClass, results: [result])
-        if let layer = stated.step.layer {
-            entry.blobs = [try await uploads.share(layer.diffID) { try await upload(layer) }]
+        let draft = CacheEntry(buildClass: buildClass, results: [CachedResult(keys: [key], record: record)])
+        let isWritten = try await cache.write(draft) { layer in
+            try await uploads.share(layer.diffID) { try await upload(layer) }
         }
-        try await cache.put(entry)
-        counts.add(.written)
+        if isWritten { counts.add(.written) }
         return .done
     }
 

@@ -1,49 +1,45 @@
-// A node's remote cache: read when no peer has a step, and written behind the build.
+// A node's remote cache, which it reads for lookups and writes in the background.
+import BlobStore
 package import Digests
 package import Executor
 package import Images
 package import Stages
+import Synchronization
 import Tasks
 
-package final class NodeCache: RemoteStepCache {
-    package struct Hit: Sendable {
-        package let key: StageDigest
-        package let result: StatedStep
-        fileprivate let cached: CacheBlob?
-
-        package var blob: Descriptor? { cached?.descriptor }
-    }
-
+package final class NodeCache: StepSource, RemoteCacheMounts {
     /// `RegistryStorage.scope` of what nodes write.
     package static let scope = "mesh"
     private static let layersAtOnce = 4
 
     private let cache: CacheEndpoint
-    private let memory: StepMemory
+    private let steps: StepStore
     /// Nil when cache mounts stay out of the cache.
     private let mounts: HostCaches?
+    /// By diff ID, the blobs of recent lookups.
+    private let blobs = Mutex(BoundedCache<BlobDigest, CacheBlob>(capacity: 32_768))
     package let writer: CacheWriter
 
     package init(_ cache: CacheEndpoint, runner: NodeRunner, hasMounts: Bool, counts: CacheCounts) {
-        (self.cache, memory, mounts) = (cache, runner.memory.local, hasMounts ? runner.hostCaches : nil)
-        writer = CacheWriter(cache, memory: memory, mounts: runner.hostCaches, counts: counts)
+        self.cache = cache
+        steps = runner.steps.unobserved
+        mounts = hasMounts ? runner.hostCaches : nil
+        writer = CacheWriter(cache, steps: steps, mounts: runner.hostCaches, counts: counts)
     }
 
     package var mountAudience: BlobDigest? { mounts == nil ? nil : MountExport.audience(of: [cache]) }
     package var repository: RepositoryName? { cache.storage.repository }
 
-    /// For each key, the result of the first class of `scope` that has one. No layer is fetched.
-    package func lookUp(_ keys: [StageDigest], by scope: StepScope) async -> [Hit] {
-        let hits = try? await mapBounded(keys, atOnce: CacheEndpoint.readsAtOnce) { [self] key -> Hit? in
+    /// For each key, the record of the first class of `scope` that has one.
+    package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
+        let hits = try? await mapBounded(keys, atOnce: CacheEndpoint.readsAtOnce) { [self] key -> StepCandidate? in
             for buildClass in scope.buildClasses {
-                guard let entry = await cache.lookUp(key, of: buildClass), let result = entry.results.first else {
-                    continue
-                }
+                guard let entry = await cache.lookUp(key, of: buildClass), let record = entry.results.first?.record
+                else { continue }
                 writer.counts.add(.hit)
-                if !cache.host.isCurrent(entry) {
-                    writer.add(result.step, as: key, by: StepScope(buildClass: buildClass))
-                }
-                return Hit(key: key, result: result.stated, cached: entry.blob(of: result.step.layer))
+                if !cache.host.isCurrent(entry) { writer.add(record, as: key, by: StepScope(buildClass: buildClass)) }
+                if let blob = entry.blob(of: record.layer) { blobs.withLock { $0[blob.diffID] = blob } }
+                return StepCandidate(record, as: key, at: .remoteCache, by: scope)
             }
             writer.counts.add(.miss)
             return nil
@@ -51,31 +47,23 @@ package final class NodeCache: RemoteStepCache {
         return hits?.compactMap(\.self) ?? []
     }
 
-    /// Gives the hits that the store has afterwards, with their layers.
-    package func restore(_ hits: [Hit], by scope: StepScope) async -> [Hit] {
-        let restored = try? await mapBounded(hits, atOnce: Self.layersAtOnce) { [self] hit -> Hit? in
-            if let blob = hit.cached, try await !cache.fetchLayer(blob) { return nil }
-            if memory.remembered([hit.key], by: scope).isEmpty {
-                try memory.remember(hit.result, as: hit.key, by: scope)
-            }
-            return hit
+    /// The layer is fetched at once, because the client takes this node for its holder.
+    package func fetch(_ candidate: StepCandidate) async -> Bool {
+        guard let layer = candidate.record.layer else { return true }
+        guard let blob = blobs.withLock({ $0[layer.diffID] }) else { return false }
+        return (try? await cache.fetchLayer(blob)) == true
+    }
+
+    package func blob(of layer: LayerName) -> Descriptor? { blobs.withLock { $0[layer.diffID] }?.descriptor }
+
+    /// Saves the candidates in the store with their layers, and gives those whose layers it has then.
+    package func restore(_ candidates: [StepCandidate], by scope: StepScope) async -> [StepCandidate] {
+        let restored = try? await mapBounded(candidates, atOnce: Self.layersAtOnce) { [self] each -> StepCandidate? in
+            guard await fetch(each) else { return nil }
+            try steps.save(each.record, as: each.key, by: scope)
+            return each
         }
         return restored?.compactMap(\.self) ?? []
-    }
-
-    /// The layer is fetched at once: the client takes this node for its holder.
-    package func find(_ keys: [StageDigest], by scope: StepScope, where fits: (RememberedStep) -> Bool) async -> (
-        key: StageDigest, result: StatedStep
-    )? {
-        let fitting = await lookUp(keys, by: scope).filter { fits($0.result.step) }
-        guard let best = fitting.max(by: { $0.result.step.refreshedAt < $1.result.step.refreshedAt }) else {
-            return nil
-        }
-        return await restore([best], by: scope).first.map { ($0.key, $0.result) }
-    }
-
-    package func note(_ step: RememberedStep, as keys: [StageDigest], by scope: StepScope) {
-        for key in keys { writer.add(step, as: key, by: scope) }
     }
 
     package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {

@@ -12,7 +12,7 @@ struct WriteQueue: Sendable {
     }
 
     enum Work: Sendable {
-        case step(RememberedStep)
+        case step(StepRecord)
         case mount(MountUse)
     }
 
@@ -47,7 +47,7 @@ struct WriteQueue: Sendable {
     private var waiting: [Key: Job] = [:]
     private var running: [Key: Duration] = [:]
     /// Until when a key that was written rests, and the result that it had.
-    private var written = BoundedCache<Key, (until: Duration, step: RememberedStep?)>(capacity: jobsMax / 4)
+    private var written = BoundedCache<Key, (until: Duration, step: StepRecord?)>(capacity: jobsMax / 4)
     private var restsUntil = Duration.zero
     private var isFlushing = false
     /// Whether a write has failed since `flush`.

@@ -18,7 +18,8 @@ package protocol CacheStorage: Sendable {
     /// Does not call `source` for a blob that it has, unless `replacing`.
     func write(_ blob: Descriptor, mountFrom other: RepositoryName?, replacing: Bool, source: @escaping BlobSource)
         async throws
-    func put(_ manifest: EncodedDocument, at tags: [String]) async throws
+    /// False if an immutable tag kept its old manifest.
+    func put(_ manifest: EncodedDocument, at tags: [String]) async throws -> Bool
     /// Ends an export.
     func commit() async throws
 }

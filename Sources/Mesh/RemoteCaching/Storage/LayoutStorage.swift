@@ -116,9 +116,10 @@ package final class LayoutStorage: CacheStorage {
         try await flights.run(blob.digest) { try await layout.write(blob, replacing: replacing, source: source) }
     }
 
-    package func put(_ manifest: EncodedDocument, at tags: [String]) async throws {
+    package func put(_ manifest: EncodedDocument, at tags: [String]) async throws -> Bool {
         try await write(manifest.descriptor, mountFrom: nil, replacing: true, source: manifest.source)
         state.withLock { for tag in tags { $0.added.append(manifest.descriptor, as: tag) } }
+        return true
     }
 
     package func commit() async throws {

@@ -35,16 +35,18 @@ package struct RegistryStorage: CacheStorage {
             blob.digest, size: blob.size, to: place, mountFrom: other, asksFirst: !replacing, source: source)
     }
 
-    package func put(_ manifest: EncodedDocument, at tags: [String]) async throws {
+    package func put(_ manifest: EncodedDocument, at tags: [String]) async throws -> Bool {
+        var hasMovedAll = true
         // One at a time: each rewrites the repository's link to the manifest in Docker's registry 2.
         // The first tag goes last, as an export that finds it looks at no other.
         for tag in tags.reversed() {
             do {
                 try await client.putManifest(manifest, at: .tag(tag), of: place)
             } catch let error as RegistryError where error.existingManifest != nil && !error.isForbidden {
-                // An immutable tag keeps its first entry.
+                hasMovedAll = false
             }
         }
+        return hasMovedAll
     }
 
     package func commit() {}

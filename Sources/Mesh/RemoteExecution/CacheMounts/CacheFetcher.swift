@@ -12,7 +12,7 @@ import Stages
 import Tasks
 import Transport
 
-package struct CacheFetcher: CachePeers {
+package struct CacheFetcher: CacheMountPeers {
     /// For one copy, on both sides. The sender may have to hash all of it before its first byte, so no pace applies.
     static let transferTimeMax = Duration.seconds(30 * 60)
     static let timeout = CacheUnavailable("the transfer took more than 30 minutes")

@@ -50,7 +50,7 @@ struct CacheMountPlan: Sendable {
 
     // MARK: Questions
 
-    mutating func note(_ memories: [NodeMemory], of image: ImageState) { table.note(memories, of: image) }
+    mutating func note(_ candidates: [StepCandidate], of image: ImageState) { table.note(candidates, of: image) }
 
     /// For `uses` of the image's steps, and all writes that these may need.
     func query(_ uses: [CacheUse], of image: Int, _ writers: CacheWriters) -> CacheQuery {

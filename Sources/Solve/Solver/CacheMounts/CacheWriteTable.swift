@@ -9,14 +9,15 @@ struct CacheWriteTable: Sendable {
     private static let publishTimeMax: Int64 = 300_000
 
     /// What nodes have cached of the writing steps.
-    private var hits: [StageDigest: [(node: Scheduler.NodeID, step: RememberedStep)]] = [:]
+    private var hits: [StageDigest: [StepCandidate]] = [:]
     /// Unix milliseconds at which a step of that name last used the cache on each node.
     private var lastUses: [CacheUse: [Scheduler.NodeID: Int64]] = [:]
 
-    mutating func note(_ memories: [NodeMemory], of image: ImageState) {
+    mutating func note(_ candidates: [StepCandidate], of image: ImageState) {
         for number in image.cacheGraph.caches.indices where !image.cacheGraph.caches[number].isEmpty {
             guard let digest = image.states[number].digest else { continue }
-            hits[digest] = memories.compactMap { memory in memory.steps[digest].map { (memory.node, $0) } }
+            let bypassesCache = image.states[number].bypassesCache
+            hits[digest] = bypassesCache ? [] : candidates.filter { $0.key == digest && $0.isAvailable }
         }
     }
 
@@ -38,7 +39,7 @@ struct CacheWriteTable: Sendable {
         guard let digest = state.digest else { return [] }
         let result = writers.maker(of: index).flatMap { writers[$0].state.result }
         return [Self.placeholder(digest)] + [result?.cacheWrite].compactMap(\.self)
-            + (hits[digest] ?? []).compactMap(\.step.cacheWrite)
+            + (hits[digest] ?? []).compactMap(\.record.cacheWrite)
     }
 
     /// Nil while the writer has yet to run or to be looked up.
@@ -62,9 +63,8 @@ struct CacheWriteTable: Sendable {
             return untracked(id, use, at: time, writers) { _, usedAt in usedAt >= time - Self.publishTimeMax }
         }
         var found = hits[digest] ?? []
-        if case .remembered(let layer) = state.fate { found.removeAll { $0.step.layer != layer } }
-        let newest = found.map(\.step.refreshedAt).max()
-        let ids = found.filter { $0.step.refreshedAt == newest }.compactMap(\.step.cacheWrite)
+        if case .remembered(let layer) = state.fate { found.removeAll { $0.record.layer != layer } }
+        let ids = StepChoice(found).ranked.compactMap(\.record.cacheWrite)
         if let id = ids.first(where: isFound) ?? ids.first { return NeededWrite(id: id) }
         return untracked(Self.placeholder(digest), use, at: 0, writers) { node, _ in found.contains { $0.node == node }
         }

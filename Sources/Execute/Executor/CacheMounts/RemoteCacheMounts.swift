@@ -1,16 +1,11 @@
-// What running steps ask of a remote cache, and tell it.
+// How running steps restore cache mounts from a remote cache, and report what they did with them.
 package import Digests
 package import Stages
 
-package protocol RemoteStepCache: Sendable {
+package protocol RemoteCacheMounts: Sendable {
     /// As for `CacheCopy.noteAudience`.
     var mountAudience: BlobDigest? { get }
 
-    /// A result whose layer is in the store, or can be fetched by the runner.
-    func find(_ keys: [StageDigest], by scope: StepScope, where fits: (RememberedStep) -> Bool) async
-        -> (key: StageDigest, result: StatedStep)?
-    /// Called when a result is built or used. It must not block.
-    func note(_ step: RememberedStep, as keys: [StageDigest], by scope: StepScope)
     /// Gives the host a copy of a cache mount, and returns the cache's name and the bytes that were downloaded.
     ///
     /// - Parameter step: `CacheUse.step`.

@@ -4,7 +4,7 @@ import Reports
 import Sandbox
 import Stages
 
-struct StepCaches {
+struct StepCacheMounts {
     private struct Cache {
         let mounted: MountedCache
         let target: String
@@ -20,11 +20,11 @@ struct StepCaches {
     private let host: HostCaches
     private let order: StageOrder
     private let buildClass: String
-    private let remote: (any RemoteStepCache)?
+    private let remote: (any RemoteCacheMounts)?
     /// By `CacheMounts.Request.id`.
     private var caches: [String: Cache] = [:]
 
-    init(_ host: HostCaches, for order: StageOrder, buildClass: String, remote: (any RemoteStepCache)? = nil) {
+    init(_ host: HostCaches, for order: StageOrder, buildClass: String, remote: (any RemoteCacheMounts)? = nil) {
         self.remote = remote
         (self.host, self.order, self.buildClass) = (host, order, buildClass)
     }

@@ -1,0 +1,97 @@
+// Looks one step up in all sources just before it would run, and records its result.
+import Digests
+import Reports
+package import Stages
+import Synchronization
+
+/// One request's access to the step cache. It remembers all records that its lookups have seen, so that its result is
+/// never older than those, and a refresh outdates them all.
+package final class StepCache: Sendable {
+    /// The request, with images in place of published stages so that all its layers are known.
+    let order: StageOrder
+    /// Its own key, then its content key; none for a request without a digest, as `--verify` sends them.
+    let keys: [StageDigest]
+    let store: StepStore
+    let scope: StepScope
+    private let requestedAt = NodeRunner.unixMilliseconds
+    private let state: Mutex<(sources: [any StepSource], seen: [StepCandidate])>
+
+    init(_ order: StageOrder, keys: [StageDigest], store: StepStore, sources: [any StepSource], scope: StepScope) {
+        self.order = order
+        self.keys = keys
+        self.store = store
+        self.scope = scope
+        state = Mutex(([store] + sources, []))
+    }
+
+    /// Later lookups ask this source too.
+    package func add(_ source: any StepSource) { state.withLock { $0.sources.append(source) } }
+
+    /// The result of an earlier run of the same work on the same layers.
+    func result() async -> StageResult? {
+        let start = ContinuousClock.now
+        guard let digest = order.digest, let found = await find(keys, where: order.accepts) else { return nil }
+        var record = found.record.signed(nil)
+        // The first key of the earlier run belongs to another commit, but its output or mount key is this step's too.
+        record.keys = keys + record.keys.dropFirst().filter { !keys.contains($0) }.prefix(StepRecord.keysMax / 2)
+        if isOwn(found) { _ = try? store.saveOwn(record, as: keys.filter { $0 != found.key }, by: scope) }
+        let statement = found.key == digest ? found.record.statement : store.sign(record, as: digest, by: scope)
+        return StageResult(record, statement: statement, duration: start.duration(to: .now), isCached: true)
+    }
+
+    /// The best current record that fits and can be fetched. One from elsewhere is saved in the store. A refresh finds none.
+    func find(_ keys: [StageDigest], where fits: (StepRecord) -> Bool) async -> StepCandidate? {
+        guard !keys.isEmpty else { return nil }
+        let listing = await StepListing(of: keys, in: state.withLock { $0.sources }, by: scope)
+        state.withLock { $0.seen += listing.candidates }
+        guard !order.ignoresCache else { return nil }
+        for candidate in choice(among: listing.candidates.filter { keys.contains($0.key) }).ranked {
+            guard candidate.isAvailable, fits(candidate.record), await listing.fetch(candidate) else { continue }
+            if candidate.place != .store { try? store.save(candidate.record, as: candidate.key, by: scope) }
+            return candidate
+        }
+        return nil
+    }
+
+    func isOwn(_ candidate: StepCandidate) -> Bool { store.isOwn(candidate, by: scope) }
+
+    /// The record of a run that has just built `layer`.
+    ///
+    /// - Parameter more: its mount key or output key.
+    func record(of layer: LayerName?, on base: StepBase, more: [StageDigest] = []) -> StepRecord {
+        let seen = state.withLock { $0.seen }
+        var record = StepRecord(layer: layer, on: base, reading: order.sourceChains ?? [])
+        // A staged image, or a client of 0.3.0, leaves the time of a refresh to this host.
+        let requested = order.refreshedAt == 0 ? requestedAt : order.refreshedAt
+        record.refreshedAt =
+            order.ignoresCache
+            ? StepChoice([], related: seen).nextRefresh(at: requested) : choice(among: []).refreshedAt
+        let earlier = seen.filter { $0.record.layer == layer }.compactMap(\.record.createdAt).min()
+        record.createdAt = earlier ?? NodeRunner.unixMilliseconds
+        record.keys = keys + more
+        return record
+    }
+
+    /// The record for this request of a layer that was found under its mount key or output key.
+    func record(reusing found: StepCandidate) -> StepRecord {
+        var record = StepRecord(
+            layer: found.record.layer, on: found.record.base, reading: order.sourceChains ?? [],
+            refreshedAt: found.record.refreshedAt)
+        record.createdAt = found.record.createdAt
+        record.cacheWrite = found.record.cacheWrite
+        record.keys = keys + [found.key]
+        return record
+    }
+
+    private func choice(among candidates: [StepCandidate]) -> StepChoice {
+        StepChoice(candidates, related: state.withLock { $0.seen }, floor: order.refreshedAt)
+    }
+}
+
+extension StageResult {
+    init(_ record: StepRecord, statement: StepStatement?, duration: Duration, isCached: Bool) {
+        self.init(layer: record.layer, pulledFrom: nil, duration: duration, statement: statement, isCached: isCached)
+        self.record = record
+        cacheWrite = record.cacheWrite
+    }
+}

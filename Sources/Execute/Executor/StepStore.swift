@@ -1,0 +1,110 @@
+// The records of steps in this host's store.
+package import BlobStore
+package import Digests
+package import Stages
+
+/// Gives a build only records that its classes may use and whose signer is not revoked, and never overwrites a record with
+/// one from an earlier refresh.
+package struct StepStore: StepSource {
+    let store: Store
+    /// Nil on a host that is no node, which signs nothing and trusts its own disk.
+    private let witness: (any StepWitness)?
+    /// Hears of each record that a build uses or adds. It must not block.
+    package var onUse: @Sendable (StepRecord, _ key: StageDigest, StepScope) -> Void = { _, _, _ in }
+
+    package init(store: Store, witness: (any StepWitness)?) {
+        self.store = store
+        self.witness = witness
+    }
+
+    /// The same store without `onUse`.
+    package var unobserved: StepStore { StepStore(store: store, witness: witness) }
+
+    /// The layers that a file of the store names, for the cleaner. Nil for a file that is no record.
+    package static func layers(ofRecord bytes: [UInt8]) -> [BlobDigest]? {
+        StepRecord(stored: bytes).map { record in record.layer.map { [$0.diffID] } ?? [] }
+    }
+
+    /// The records whose layers the store has. They are leased.
+    package func records(_ keys: [StageDigest], by scope: StepScope) -> [StageDigest: StepRecord] {
+        Dictionary(candidates(for: keys, by: scope).filter(\.isAvailable).map { ($0.key, $0.record) }) { $1 }
+    }
+
+    package func candidates(for keys: [StageDigest], by scope: StepScope) -> [StepCandidate] {
+        var found = keys.flatMap { key in
+            let all = scope.keys(of: key).compactMap { read($0, for: scope) }
+            let first = all.count == 1 ? all[0] : all.first(where: hasLayer) ?? all.first
+            return first.map { [StepCandidate($0, as: key, at: .store, by: scope)] } ?? []
+        }
+        noteUse(found.flatMap { scope.keys(of: $0.key) })
+        // The lease comes before the check: a step whose layer was evicted is a cache miss.
+        try? store.pins.leaseLayers(found.compactMap { $0.record.layer?.diffID })
+        for index in found.indices {
+            found[index].isAvailable = hasLayer(found[index].record)
+            if found[index].isAvailable { onUse(found[index].record, found[index].key, scope) }
+        }
+        return found
+    }
+
+    /// Saves a record with the signature that it came with.
+    package func save(_ record: StepRecord, as key: StageDigest, by scope: StepScope) throws {
+        try store.steps.exclusively { try write(record, as: key, by: scope) }
+    }
+
+    /// Saves a result of this host, signed for each key. Of processes that build one layer at the same time, the first
+    /// decides its time for all.
+    @discardableResult
+    func saveOwn(_ record: StepRecord, as keys: [StageDigest], by scope: StepScope) throws -> StepRecord {
+        guard let first = keys.first else { return record }
+        noteUse(keys.map(scope.key))
+        let signatures = keys.map { sign(record, as: $0, by: scope) }
+        return try store.steps.exclusively {
+            var record = record
+            if let old = read(scope.key(of: first), for: scope), old.layer == record.layer, let time = old.createdAt {
+                record.createdAt = min(time, record.createdAt ?? time)
+            }
+            for (key, signature) in zip(keys, signatures) { try write(record.signed(signature), as: key, by: scope) }
+            return record
+        }
+    }
+
+    /// Nil on a host that is no node.
+    func sign(_ record: StepRecord, as key: StageDigest, by scope: StepScope) -> StepStatement? {
+        witness?.statement(of: record, as: key, for: scope.buildClass)
+    }
+
+    /// Whether this host built the result for the class of `scope`. Only then may it sign the result for other keys:
+    /// another's would outlive the revocation of its producer, or reach classes that do not trust its class.
+    func isOwn(_ candidate: StepCandidate, by scope: StepScope) -> Bool {
+        guard witness != nil else { return true }
+        guard let theirs = candidate.record.statement, let own = sign(candidate.record, as: candidate.key, by: scope)
+        else { return false }
+        return theirs.certificate == own.certificate && theirs.buildClass == own.buildClass
+    }
+
+    /// A record without its layer is saved too, unless one as recent has a layer: it outdates older results elsewhere.
+    private func write(_ record: StepRecord, as key: StageDigest, by scope: StepScope) throws {
+        let old = read(scope.key(of: key), for: scope)
+        if let old, old.statement?.buildClass == record.statement?.buildClass {
+            if StepChoice.outdates(old, record) { return }
+            if !StepChoice.outdates(record, old), !hasLayer(record), hasLayer(old) { return }
+        }
+        if old != record { try store.steps.write(scope.key(of: key), record.stored) }
+        onUse(record, key, scope)
+    }
+
+    /// A node ignores an unsigned record: releases before signatures took results from anybody.
+    private func read(_ storeKey: StageDigest, for scope: StepScope) -> StepRecord? {
+        guard let record = store.steps.read(storeKey).flatMap({ StepRecord(stored: $0) }) else { return nil }
+        guard let witness else { return record }
+        guard let statement = record.statement, scope.buildClasses.contains(statement.buildClass) else { return nil }
+        return witness.stillBelieves(statement) ? record : nil
+    }
+
+    private func hasLayer(_ record: StepRecord) -> Bool {
+        record.layer.map { store.layers.contains($0.diffID) } ?? true
+    }
+
+    /// A record is evicted by its own age, so it must count as used as long as its layer does.
+    private func noteUse(_ storeKeys: [StageDigest]) { store.pins.noteUse(storeKeys.map { ItemName(.step, $0.hex) }) }
+}

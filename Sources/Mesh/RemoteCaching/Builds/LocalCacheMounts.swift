@@ -1,0 +1,31 @@
+// Restores the cache mounts of a build without a mesh, and records their use for the export.
+package import Digests
+package import Executor
+import Stages
+import Synchronization
+
+package final class LocalCacheMounts: RemoteCacheMounts {
+    private let imports: CacheImports
+    package let mountAudience: BlobDigest?
+    let caches: HostCaches
+    private let uses = Mutex<[CacheCopies.Place: MountUse]>([:])
+
+    package init(_ imports: CacheImports, exports: [NamedCache], caches: HostCaches) {
+        let targets = exports.filter(\.hasMounts).map(\.endpoint)
+        mountAudience = targets.isEmpty ? nil : MountExport.audience(of: targets)
+        self.imports = imports
+        self.caches = caches
+    }
+
+    var mounts: [MountUse] { uses.withLock { Array($0.values) } }
+
+    package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
+        for source in imports.sources where source.hasMounts {
+            let mounts = MountImport(cache: source.endpoint, buildClass: source.buildClass, audience: mountAudience)
+            if let restored = await mounts.restore(request, for: step, into: caches) { return restored }
+        }
+        return nil
+    }
+
+    package func note(_ use: MountUse) { uses.withLock { $0[use.copy, default: use].add(use) } }
+}

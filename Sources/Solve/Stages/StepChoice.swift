@@ -1,0 +1,69 @@
+// Decides which cached results of one step may be used, and which is best (StepCache.md#refreshes).
+import Digests
+import Scheduling
+
+/// Guarantees that no result from before the step's latest known refresh is used, and that the order of the candidates
+/// changes nothing. It is the only place that compares the times of refreshes.
+package struct StepChoice: Sendable {
+    /// The step's latest known refresh. A result that is built now accounts for it.
+    package let refreshedAt: Int64
+    /// The candidates that are not outdated, the best first.
+    package let ranked: [StepCandidate]
+
+    /// A refresh of a reused class does not outdate a result of the build's own class: a store that has both gives only the
+    /// latter, so no build could rely on it.
+    ///
+    /// - Parameters:
+    ///   - related: records of the same step under other keys. They may outdate candidates, and are not chosen.
+    ///   - floor: a refresh that the caller knows of.
+    package init(_ candidates: [StepCandidate], related: [StepCandidate] = [], floor: Int64 = 0) {
+        let all = candidates + related
+        let latest = max(all.map(\.record.refreshedAt).max() ?? 0, floor)
+        let own = max(all.filter { !$0.isReused }.map(\.record.refreshedAt).max() ?? latest, floor)
+        refreshedAt = own
+        ranked = candidates.filter { $0.record.refreshedAt >= ($0.isReused ? latest : own) }.sorted(by: Self.precedes)
+    }
+
+    /// The time for a refresh that begins `now`. It is above all known ones, whatever clocks gave those.
+    package func nextRefresh(at now: Int64) -> Int64 { max(now, min(refreshedAt, .max - 1) + 1) }
+
+    /// Whether `record` is from a later refresh than `other`, and so must never be overwritten with it.
+    package static func outdates(_ record: StepRecord, _ other: StepRecord?) -> Bool {
+        record.refreshedAt > other?.refreshedAt ?? 0
+    }
+
+    /// Of duplicate runs the earliest wins: a later one must not displace the layer that other steps are cached on. The
+    /// last fields only make the order total.
+    private static func precedes(_ one: StepCandidate, _ other: StepCandidate) -> Bool {
+        func rank(_ candidate: StepCandidate) -> [Int64] {
+            [
+                candidate.isReused ? 1 : 0, candidate.isAvailable ? 0 : 1, candidate.place.distance,
+                candidate.record.createdAt ?? 0,
+            ]
+        }
+        func name(_ candidate: StepCandidate) -> [UInt8] {
+            candidate.record.signed(nil).stored + "\(candidate.key) \(candidate.place.name)".utf8
+                + (candidate.record.statement?.signature ?? [])
+        }
+        guard rank(one) == rank(other) else { return rank(one).lexicographicallyPrecedes(rank(other)) }
+        return name(one).lexicographicallyPrecedes(name(other))
+    }
+}
+
+extension StepCandidate.Place {
+    fileprivate var distance: Int64 {
+        switch self {
+        case .store: 0
+        case .node, .peer: 1
+        case .remoteCache: 2
+        }
+    }
+
+    fileprivate var name: String {
+        switch self {
+        case .store, .remoteCache: ""
+        case .node(let node): "\(node.raw)"
+        case .peer(let name): name
+        }
+    }
+}

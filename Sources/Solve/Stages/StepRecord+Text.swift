@@ -1,0 +1,119 @@
+// A step's record as text, in stores and remote caches.
+import Digests
+
+/// `text` is the form that 0.3.0 reads, and remote caches hash it, so it must not change:
+///
+///     [refreshed MILLISECONDS] [wrote ID] (layer DIFFID BYTES | empty) BASE SOURCE…
+///     [signed SECONDS CERTIFICATE SIGNATURE CLASS]
+///
+/// BASE is `any`, `none` or a chain's digest, and SOURCE is one of the last two. All later fields are in `details`, a line
+/// of names and values whose reader skips the names that it does not know.
+extension StepRecord {
+    private static let newline = UInt8(ascii: "\n")
+    private static let detailsWord = "details"
+
+    package var text: [UInt8] {
+        let below: String =
+            switch base {
+            case .anything: "any"
+            case .chain(let chain): Self.word(chain)
+            }
+        let result = layer.map { "layer \($0.diffID) \($0.byteCount)" } ?? "empty"
+        let refreshed = refreshedAt == 0 ? [] : ["refreshed \(refreshedAt)"]
+        let wrote = cacheWrite.map { ["wrote \($0)"] } ?? []
+        let line = (refreshed + wrote + [result, below] + sources.map(Self.word)).joined(separator: " ")
+        return Array(line.utf8) + (statement.map { [Self.newline] + $0.text } ?? [])
+    }
+
+    package init?(text: some Collection<UInt8>) {
+        let lines = text.split(separator: Self.newline, maxSplits: 1, omittingEmptySubsequences: false)
+        self.init(words: String(decoding: lines[0], as: UTF8.self).split(separator: " ")[...])
+        guard lines.count > 1 else { return }
+        guard let signature = StepStatement(text: Array(lines[1])) else { return nil }
+        statement = signature
+    }
+
+    package var details: String {
+        let created = createdAt.map { ["created \($0)"] } ?? []
+        let named = keys.isEmpty ? [] : ["keys " + keys.map(\.hex).joined(separator: ",")]
+        return ([Self.detailsWord] + created + named).joined(separator: " ")
+    }
+
+    /// A value that can't be read counts as absent.
+    package mutating func read(details line: Substring) {
+        var words = line.split(separator: " ").dropFirst()
+        while let name = words.popFirst(), let value = words.popFirst() {
+            if name == "created" { createdAt = Int64(value).flatMap { $0 > 0 ? $0 : nil } }
+            if name == "keys" { keys = value.split(separator: ",").prefix(Self.keysMax).compactMap { StageDigest($0) } }
+        }
+    }
+
+    /// The contents of the store's file: `details` in a line before `text`. 0.3.0 wrote `text` alone.
+    package var stored: [UInt8] { Array(details.utf8) + [Self.newline] + text }
+
+    package init?(stored bytes: [UInt8]) {
+        let end = bytes.starts(with: Self.detailsWord.utf8) ? bytes.firstIndex(of: Self.newline) : nil
+        self.init(text: bytes[(end.map { $0 + 1 } ?? 0)...])
+        if let end { read(details: String(decoding: bytes[..<end], as: UTF8.self)[...]) }
+    }
+
+    private init?(words all: ArraySlice<Substring>) {
+        var words = all
+        var refreshedAt: Int64 = 0
+        if words.first == "refreshed" {
+            guard let time = words.dropFirst().first.flatMap({ Int64($0) }) else { return nil }
+            refreshedAt = time
+            words.removeFirst(2)
+        }
+        var cacheWrite: BlobDigest?
+        if words.first == "wrote" {
+            guard let id = words.dropFirst().first.flatMap({ BlobDigest($0) }) else { return nil }
+            cacheWrite = id
+            words.removeFirst(2)
+        }
+        var layer: LayerName?
+        switch words.popFirst() {
+        case "empty": break
+        case "layer":
+            guard let diffID = words.popFirst().flatMap({ BlobDigest($0) }),
+                let size = words.popFirst().flatMap({ Int64($0) })
+            else { return nil }
+            layer = LayerName(diffID: diffID, byteCount: size)
+        default: return nil
+        }
+        guard let base = words.popFirst().flatMap(Self.base) else { return nil }
+        var sources: [BlobDigest?] = []
+        for word in words {
+            guard case .chain(let chain) = Self.base(word) else { return nil }
+            sources.append(chain)
+        }
+        self.init(layer: layer, on: base, reading: sources, refreshedAt: refreshedAt)
+        self.cacheWrite = cacheWrite
+    }
+
+    private static func base(_ word: Substring) -> StepBase? {
+        switch word {
+        case "any": .anything
+        case "none": .chain(nil)
+        default: BlobDigest(word).map { .chain($0) }
+        }
+    }
+
+    private static func word(_ chain: BlobDigest?) -> String { chain?.description ?? "none" }
+}
+
+extension StepStatement {
+    fileprivate init?(text: [UInt8]) {
+        guard let line = String(validating: text, as: UTF8.self) else { return nil }
+        let words = line.split(separator: " ", maxSplits: 4, omittingEmptySubsequences: false)
+        guard words.count == 5, words[0] == "signed", let madeAt = Int64(words[1]),
+            let certificate = Hexadecimal.bytes(words[2]), let signature = Hexadecimal.bytes(words[3])
+        else { return nil }
+        self.init(certificate: certificate, buildClass: String(words[4]), madeAt: madeAt, signature: signature)
+    }
+
+    fileprivate var text: [UInt8] {
+        let words = ["signed", "\(madeAt)", Hexadecimal.text(certificate), Hexadecimal.text(signature), buildClass]
+        return Array(words.joined(separator: " ").utf8)
+    }
+}

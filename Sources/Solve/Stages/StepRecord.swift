@@ -1,0 +1,56 @@
+// The cached result of a step, as stores, peers and remote caches hold it (StepCache.md).
+package import Digests
+import Images
+
+package struct StepRecord: Hashable, Sendable {
+    /// A record names at most so many keys.
+    package static let keysMax = 32
+
+    /// Nil for a step that changed no file.
+    package let layer: LayerName?
+    package let base: StepBase
+    /// The layer chain of each stage that the step read, in the order of `StageWork.sourceStages`. Nil is an empty stage.
+    package let sources: [BlobDigest?]
+    /// The latest refresh of the step that the result accounts for, in Unix milliseconds, or 0 if there was none. The
+    /// result replaces all with a lower value. Only `StepChoice` compares it.
+    package var refreshedAt: Int64
+    /// The Unix milliseconds at which the layer was first built. Copies keep it, and 0.3.0 recorded none.
+    package var createdAt: Int64?
+    /// The keys that the result was built or found under, beginning with the request's own. 0.3.0 recorded none.
+    package var keys: [StageDigest] = []
+    /// `CacheWrite.id` of the run. Nil if it wrote to no cache mount, or that was not tracked.
+    package var cacheWrite: BlobDigest?
+    /// A node's signature of `layer`, `base` and `sources` for one key: the one that this copy is held under. The other
+    /// fields are not signed, so they must only choose among results that are valid by themselves.
+    package var statement: StepStatement?
+
+    package init(layer: LayerName?, on base: StepBase, reading sources: [BlobDigest?] = [], refreshedAt: Int64 = 0) {
+        self.layer = layer
+        self.base = base
+        self.sources = sources
+        self.refreshedAt = refreshedAt
+    }
+
+    package func signed(_ statement: StepStatement?) -> StepRecord {
+        var copy = self
+        copy.statement = statement
+        return copy
+    }
+
+    /// Whether both describe one run, whatever their keys and signatures.
+    package func isSameRun(as other: StepRecord) -> Bool {
+        var copy = signed(other.statement)
+        copy.keys = other.keys
+        return copy == other
+    }
+}
+
+/// The layers that a step was built on. A layer is a difference, so it is valid only on those.
+package enum StepBase: Hashable, Sendable {
+    /// The step read nothing below it.
+    case anything
+    /// `BlobDigest.chain` of the layers; nil for none.
+    case chain(BlobDigest?)
+
+    func matches(_ chain: BlobDigest?) -> Bool { self == .anything || self == .chain(chain) }
+}
