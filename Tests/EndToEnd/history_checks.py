@@ -2,7 +2,7 @@
 import re
 
 from changed_files_world import deltas, mirrors
-from history_images import Entry, differences
+from history_images import IDENTITY, Entry, differences
 
 CHECKS = []
 
@@ -24,6 +24,29 @@ def images_equal_clean_builds(play, job):
     for name, image in job.images.items():
         if lines := differences(image, play.clean.image(job.sources, name, job.options['way'])):
             return [f'image {name}', *lines]
+
+
+@check
+def refreshes_are_not_undone(play, job):
+    for name, image in job.images.items():
+        if began := play.promises.latest_refresh(job, name):
+            play.counts['images after a refresh'] += 1
+            if play.promises.stamp(image) < began:
+                return [f'image {name} has a result of {play.promises.stamp(image)} s, which was refreshed at {began} s']
+
+
+@check
+def cache_hits_keep_the_digest(play, job):
+    for name, image in job.images.items() if has_only_hits(job) else []:
+        config, created = image[IDENTITY]
+        if earlier := play.promises.times.get(config):
+            play.counts['images with a kept digest'] += 1
+            if created not in earlier:
+                return [f'image {name} has the time {created}, and had {sorted(earlier)}']
+
+
+def has_only_hits(job):
+    return job.options['way'] != 'werf' and not logged_steps(job.run.all)[1]
 
 
 def logged_steps(log):

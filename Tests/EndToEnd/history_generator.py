@@ -13,7 +13,7 @@ from history_world import NODES
 # Setting → the share of the histories that have it.
 SETTINGS = {'three_nodes': 0.3, 'nodes_pull': 0.5, 'cache_repo': 0.2, 'on_disk': 0.25}
 # Option of a job → the share of the jobs that have it.
-OPTIONS = {'no_cache': 0.05, 'here': 0.1, 'cache_min': 0.25}
+OPTIONS = {'no_cache': 0.08, 'here': 0.1, 'cache_min': 0.25}
 OTHER_OPTIONS = ['mesh', 'host', 'push', 'cache_from', 'cache_to', 'back', 'during']
 # A series of builds has one way and place, so that each finds the caches of the one before it warm.
 SERIES_BUILDS = 5

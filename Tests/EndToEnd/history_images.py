@@ -7,6 +7,7 @@ import tarfile
 from pathlib import Path
 
 from image_contents import ImageReader
+from history_recipes import STAMP
 from images import sha256
 from remote_cache_world import unpacked
 
@@ -14,6 +15,8 @@ from remote_cache_world import unpacked
 Entry = collections.namedtuple('Entry', 'type mode uid gid names attributes data')
 KEPT_BYTES_MAX = 32_000
 XATTR = 'SCHILY.xattr.'
+# The key of an image's config without its time, and of that time.
+IDENTITY = 'identity'
 
 
 def layer_entries(layer):
@@ -42,7 +45,8 @@ class Images(ImageReader):
         self.diff_ids = {}
 
     def read(self, manifest, blob):
-        diff_ids = json.loads(blob(manifest['config']['digest']))['rootfs']['diff_ids']
+        config = blob(manifest['config']['digest']).decode()
+        diff_ids, created = json.loads(config)['rootfs']['diff_ids'], json.loads(config)['created']
         for digest, diff_id in zip((layer['digest'] for layer in manifest['layers']), diff_ids, strict=True):
             if digest not in self.diff_ids:
                 data = blob(digest)
@@ -51,7 +55,7 @@ class Images(ImageReader):
                 self.diff_ids[digest] = sha256(layer)
                 self.known[sha256(layer)] = layer_entries(layer)
             assert self.diff_ids[digest] == diff_id, f'the blob {digest} is not the layer {diff_id}'
-        return super().read(manifest, blob)
+        return super().read(manifest, blob) | {IDENTITY: (config.replace(created, ''), created)}
 
     def only_image(self, document, manifest, blob):
         """Follows indexes, and passes over attestations."""
@@ -77,7 +81,7 @@ class Images(ImageReader):
 
 def differences(built, clean, count_max=6):
     """Lines that say how two images differ. For a listing they show the lines that only one image has."""
-    keys = [key for key in sorted(built.keys() | clean.keys()) if built.get(key) != clean.get(key)]
+    keys = [key for key in sorted((built.keys() | clean.keys()) - {STAMP, IDENTITY}) if built.get(key) != clean.get(key)]
     lines = []
     for key in keys[:count_max]:
         pair = [built.get(key), clean.get(key)]

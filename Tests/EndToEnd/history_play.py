@@ -5,9 +5,10 @@ import shutil
 import time
 
 from docker_mesh import commands_run
-from history_checks import CHECKS, count_shortcuts
+from history_checks import CHECKS, count_shortcuts, has_only_hits
 from history_events import EVENTS
 from history_jobs import Job
+from history_promises import Promises, uptime
 from history_sources import Checkout, Sources
 from history_world import Hosts, own_world
 from services import wait_until
@@ -27,6 +28,7 @@ class Play:
         self.checkout = Checkout(self.hosts.unique('checkout'), self.sources).init()
         self.branch, self.branches = 'main', {}
         self.built = [self.sources.copy()]
+        self.promises = Promises()
         self.counted, self.damaged_caches = set(), set()
 
     def earlier(self, back):
@@ -39,6 +41,7 @@ class Play:
         if event['do'] == 'build':
             return self.build(**arguments)
         EVENTS[event['do']].function(self, **arguments)
+        self.promises.note_event(event['do'], EVENTS[event['do']].group)
         self.sources.render()
         self.checkout.update(self.sources)
 
@@ -52,6 +55,7 @@ class Play:
         """The jobs overlap. The event `during` happens when a node has started a step of theirs."""
         jobs, nodes = [self.job(options) for options in jobs], self.hosts.mesh.nodes.values()
         offsets = {node: len(node.log) for node in nodes}
+        began = uptime()
         for job in jobs:
             job.start()
         if during:
@@ -62,13 +66,17 @@ class Play:
         for job in jobs:
             job.wait()
         self.built.append(self.sources.copy())
-        for job in jobs:
+        # A job with only cache hits may have them from one that overlapped it.
+        for job in sorted(jobs, key=has_only_hits):
             job.read()
             for check in CHECKS:
                 if lines := check(self, job):
                     return check.__name__, [f'job {json.dumps(job.options)}', *lines]
             count_shortcuts(self, job)
+            self.promises.note_times(job)
             shutil.rmtree(job.directory)
+        if not during:
+            self.promises.note_refreshes(jobs, began)
 
 
 def play(parent, history, clean, counts, keeps=False, trace=lambda line: None):

@@ -1,6 +1,6 @@
 """The images of the history test's monorepo: their base, their Dockerfiles, and werf.yaml.
 
-Every step is deterministic and records no time, so two builds of the same inputs must give the same files.
+Every step but STAMPED is deterministic and records no time, so two builds of the same inputs must give the same other files.
 """
 import collections
 import json
@@ -49,6 +49,9 @@ STEPS = {
     'archive': 'ADD bundle.tar /opt/bundle/\nRUN cd /opt/bundle && busybox chmod 750 capable dir && echo more >> noted',
     'user': 'USER 7:8\nRUN mkdir /tmp/own && echo 1 > /tmp/own/file && busybox chmod 2750 /tmp/own/file\nUSER 0',
 }
+# All services share this stage, and copy the time at which its first step ran. That stands for a package update.
+STAMP = '/stamp'
+STAMPED = f'RUN cat /proc/uptime > {STAMP}\nRUN touch /above'
 # The last command of the stage `build`. The idle ones do not change what is taken from that stage.
 IDLE_SCRIPTS = ['true', 'touch /unrelated', 'touch -d @5 a dir']
 SCRIPTS = [*EDITS, 'chmod 700 .', 'chmod 4755 a']
@@ -87,12 +90,13 @@ def dockerfile(name, recipe, base):
     if name == 'lib':
         return '\n'.join([f'FROM {base}', 'COPY src /opt/lib/', 'ARG VERSION', 'RUN list /opt/lib > /out/lib', ''])
     # A named context replaces the stage `parent`, and werf.yaml sets PARENT. So no name can mean an image of docker.io.
-    lines = [f'ARG PARENT={base}', 'FROM $PARENT AS parent']
+    lines = [f'ARG PARENT={base}', 'FROM $PARENT AS parent', f'FROM {base} AS stamped', STAMPED]
     if any('from=build' in step for step in steps):
         lines += [f'FROM {base} AS build', 'COPY deps.txt /', f'RUN {TREE}', f'RUN cd /app/out && {recipe["script"]}; true']
     lines += ['FROM parent'] if IMAGES[name].parent == 'lib' else [f'FROM {base}', 'COPY --from=parent /out /opt/parent']
     return '\n'.join([*lines, *steps, 'COPY config /etc/', 'ARG VERSION',
-                      'RUN (echo $VERSION; list /app /opt /out /tmp /etc/config) > /seen', ''])
+                      'RUN (echo $VERSION; list /app /opt /out /tmp /etc/config) > /seen',
+                      f'COPY --from=stamped {STAMP} /', ''])
 
 
 def generated_files(recipes, base):

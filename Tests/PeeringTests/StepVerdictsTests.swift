@@ -169,7 +169,8 @@ extension StepRecord {
     fileprivate func changed(
         certificate: [UInt8]? = nil, buildClass: String? = nil, madeAt: Int64? = nil, signature: [UInt8]? = nil
     ) -> StepRecord {
-        signed(statement.map {
+        signed(
+            statement.map {
                 StepStatement(
                     certificate: certificate ?? $0.certificate, buildClass: buildClass ?? $0.buildClass,
                     madeAt: madeAt ?? $0.madeAt, signature: signature ?? $0.signature)

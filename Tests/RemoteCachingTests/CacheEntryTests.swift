@@ -57,7 +57,8 @@ import Testing
     @Test func `is refused with changed details, and read without any`() throws {
         let manifest = try Sample.manifest(of: full)
         let details = manifest.annotations["weft.cache.details", default: ""]
-        #expect(read(manifest, with: "weft.cache.details", as: details.replacing("created 6", with: "created 7")) == nil)
+        #expect(
+            read(manifest, with: "weft.cache.details", as: details.replacing("created 6", with: "created 7")) == nil)
         let bare = read(manifest, with: "weft.cache.details", as: nil)
         #expect(bare?.results.map(\.record.text) == full.results.map(\.record.text) && bare?.omitted == [])
     }

@@ -44,7 +44,8 @@ private let places: [StepCandidate.Place] = [.store, .node(Scheduler.NodeID(1)),
 
     @Test func `is an available one, then the nearest, then the earliest`() {
         let best = [
-            result("a1", created: 9), result("a2", created: 2, at: .peer("n2")), result("a3", created: 3, at: .peer("n1")),
+            result("a1", created: 9), result("a2", created: 2, at: .peer("n2")),
+            result("a3", created: 3, at: .peer("n1")),
             result("a4", at: .remoteCache), result("a5", isAvailable: false),
         ]
         #expect(StepChoice(best.reversed()).ranked == best)
@@ -74,7 +75,8 @@ private let places: [StepCandidate.Place] = [.store, .node(Scheduler.NodeID(1)),
         return works.map { work, parent in
             Stage(
                 title: StageTitle(image: "app", name: "", text: "", place: ""), publicity: .step, parent: parent,
-                sources: work.sourceStages, work: work, rule: NameRule(platform: "linux/arm64", keyword: "", inputs: []))
+                sources: work.sourceStages, work: work, rule: NameRule(platform: "linux/arm64", keyword: "", inputs: [])
+            )
         }
     }()
 
@@ -136,7 +138,8 @@ private let places: [StepCandidate.Place] = [.store, .node(Scheduler.NodeID(1)),
             let step = Int.random(in: 0...3, using: &random)
             return result(
                 names[step], on: step % 2 == 1 ? [names[step - 1]] : [], reading: step == 2 ? Array(names[...1]) : nil,
-                refreshed: max(Int64.random(in: -4...2, using: &random), 0), created: .random(in: 1...2, using: &random),
+                refreshed: max(Int64.random(in: -4...2, using: &random), 0),
+                created: .random(in: 1...2, using: &random),
                 at: places[Int.random(in: places.indices, using: &random)],
                 isAvailable: Int.random(in: 0...4, using: &random) > 0)
         }

@@ -24,6 +24,8 @@ import Testing
         #expect(step?.createdAt == 7 && step?.keys == keys && step?.stored == Array(stored.utf8))
     }
 
-    @Test(arguments: ["", "details", "details\n", "wrote x empty any", "refreshed", "refreshed soon empty any", "refreshed 5"])
+    @Test(arguments: [
+        "", "details", "details\n", "wrote x empty any", "refreshed", "refreshed soon empty any", "refreshed 5",
+    ])
     func `of another form is a cache miss`(text: String) { #expect(StepRecord(stored: Array(text.utf8)) == nil) }
 }

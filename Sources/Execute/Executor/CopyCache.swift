@@ -57,7 +57,8 @@ struct CopyCache {
     @discardableResult
     func noteOutput(_ output: BlobDigest, of layer: LayerName) -> StageDigest? {
         if let sourceKey, self.output(of: layer, known: output) == output {
-            _ = try? cache.store.unobserved.saveOwn(StepRecord(layer: layer, on: base), as: [sourceKey], by: cache.scope)
+            _ = try? cache.store.unobserved.saveOwn(
+                StepRecord(layer: layer, on: base), as: [sourceKey], by: cache.scope)
         }
         return cache.order.outputKey(of: output)
     }

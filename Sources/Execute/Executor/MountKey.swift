@@ -1,4 +1,4 @@
-// The mount key of a RUN that bind-mounts files of other stages (Digests.md#steps).
+// The mount key of a RUN that bind-mounts files of other stages (StepCache.md#keys).
 
 import Digests
 import Fetching

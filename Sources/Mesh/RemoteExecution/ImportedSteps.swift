@@ -15,7 +15,8 @@ struct ImportedSteps: StepSource {
     func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
         let records = await voice.askImports(StepQuery(steps: keys, buildClass: scope.buildClass))?.steps ?? [:]
         return keys.compactMap { key in
-            guard let record = records[key], host.surroundings.verdicts.acceptsCached(record, as: key, for: scope.buildClass)
+            guard let record = records[key],
+                host.surroundings.verdicts.acceptsCached(record, as: key, for: scope.buildClass)
             else { return nil }
             return StepCandidate(record, as: key, at: .remoteCache, by: scope)
         }

@@ -1,4 +1,4 @@
-// A source of `COPY --from` or of a bind mount: the layers that it comes from, and its digest (Digests.md#steps).
+// A source of `COPY --from` or of a bind mount: the layers that it comes from, and its digest (StepCache.md#keys).
 package import Digests
 import Glibc
 import GoCompat
