@@ -60,6 +60,21 @@ def test_a_registry_that_is_down(world):
     job(builder, builder.directory(STEPS, {'source': '1'}), *cache.both, runs=ALL, warns=[UNREADABLE, UNWRITABLE])
 
 
+@slow
+def test_a_cache_that_asks_for_a_long_wait_is_not_waited_for(world):
+    """Without a limit, each mount would ask again after the wait."""
+    builder, proxy = Builder(world), start_proxy(world)
+    cache = RegistryCache(proxy.registry, host=proxy.host)
+    steps = ''.join(step(f'n{number}', f'touch /c{number}/file', f'--mount=type=cache,target=/c{number}') for number in range(3))
+    for methods, warns in (['GET', 'HEAD', 'POST', 'PUT'], [UNREADABLE, UNWRITABLE]), (['PUT'], [UNWRITABLE]):
+        proxy.requests.clear()
+        proxy.handle = lambda request, methods=methods: (
+            request.method in methods and request.repository == 'cache'
+            and error(429, 'TOOMANYREQUESTS', 'slow down', **{'Retry-After': '60'}))
+        run = job(builder, builder.directory(steps), *cache.both, runs='n0 n1 n2', warns=warns)
+        assert 'waits at most 18 s' in run.errors and not cache.tags(), run
+
+
 @long
 def test_an_export_that_is_cut_short_is_completed_later(world):
     builder, proxy = Builder(world), start_proxy(world)

@@ -7,7 +7,7 @@ import threading
 from buildx_inputs import log_in
 from docker_world import Builder, WebServer
 from images import HandMade, entry, tar
-from registry_proxy import start_proxy
+from registry_proxy import error, start_proxy
 from remote_cache_world import ALL, STEPS, RegistryCache, both_kinds, job, step
 from repo_cleanup_world import Shop, items
 from tiers import long, slow
@@ -87,6 +87,19 @@ def test_only_entries_are_deleted_and_only_when_asked(world):
     cache.age(days=2)
     report = prune(world, cache, login, '--older-than=1d')
     assert report['deletedEntries'] and not report['keptEntries'] and cache.registry.digests('cache') == foreign, report
+
+
+@slow
+def test_a_refused_deletion_does_not_stop_the_others(world):
+    builder, proxy = Builder(world), start_proxy(world)
+    cache = RegistryCache(proxy.registry, host=proxy.host)
+    job(builder, builder.directory(''.join(step(f'n{number}') for number in range(12))), cache.write, runs=None)
+    proxy.handle = lambda request: (request.method == 'DELETE' and request.reference == proxy.seen('DELETE', 'manifests')[0].reference
+                                    and error(412, 'PRECONDITION', 'the tag is configured as immutable'))
+    run = run_prune(world, cache.place, '--json', '--budget=0B')
+    report = json.loads(run.output)
+    assert run.code == 1 and 'refused to delete 1 of' in run.errors and len(cache.manifests()) == 1, run
+    assert (report['keptEntries'], report['deletedEntries']) == (1, 11), report
 
 
 @long

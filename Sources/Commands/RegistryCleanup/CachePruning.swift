@@ -32,8 +32,14 @@ package struct CachePruning: Sendable {
             Deletion(id: Deletion.ID(repository: repository, digest: $0), tags: entries[$0]?.tags ?? [])
         }
         try await deleter.prepare(repository)
-        _ = try await mapBounded(deletions, atOnce: Self.requestsAtOnce) { try await deleter.delete($0) }
-        return plan
+        let refusals = try await mapBounded(deletions, atOnce: Self.requestsAtOnce) { deletion -> String? in
+            do { try await deleter.delete(deletion) } catch  where PlanExecutor.isRejection(error) { return "\(error)" }
+            return nil
+        }
+        let protected = Set(zip(deletions, refusals).filter { $1 != nil }.map(\.0.digest))
+        var outcome = PrunePlan(entries.values.map(\.entry), limits, protected: protected)
+        outcome.refusals = refusals.compactMap(\.self)
+        return outcome
     }
 
     private func read(_ tag: String) async throws -> PrunePlan.Entry? {

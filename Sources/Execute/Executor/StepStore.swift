@@ -85,7 +85,7 @@ package struct StepStore: StepSource {
     /// A record without its layer is saved too, unless one as recent has a layer: it outdates older results elsewhere.
     private func write(_ record: StepRecord, as key: StageDigest, by scope: StepScope) throws {
         let old = read(scope.key(of: key), for: scope)
-        if let old, old.statement?.buildClass == record.statement?.buildClass {
+        if let old, witness == nil || old.statement?.buildClass == record.statement?.buildClass {
             if StepChoice.outdates(old, record) { return }
             if !StepChoice.outdates(record, old), !hasLayer(record), hasLayer(old) { return }
         }

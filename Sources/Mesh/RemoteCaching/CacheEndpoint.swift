@@ -15,19 +15,34 @@ package final class CacheEndpoint: Sendable {
     static let readsAtOnce = 16
     /// Below the timeout of the RPC with which a client asks a node.
     private static let readTimeout = Duration.seconds(15)
+    /// Applies from a failure until the cache answers again.
+    private static let probeTimeout = Duration.seconds(3)
     /// After a failed lookup all others are misses for so long: each step would otherwise wait for the timeout.
     private static let restTime = Duration.seconds(60)
+    /// A write reads its entries again if its uploads took longer.
+    private static let readAgeMax = Duration.milliseconds(500)
 
     let storage: any CacheStorage
     let host: CacheHost
+    /// Nil on a node, which retries in the background.
+    private let budget: RetryBudget?
     private let reads = KeyedFlights<Bool>(width: readsAtOnce)
     private let downloads = KeyedFlights<BlobDigest>()
     private let failedAt = Mutex<ContinuousClock.Instant?>(nil)
 
-    package init(_ storage: any CacheStorage, on host: CacheHost) { (self.storage, self.host) = (storage, host) }
+    package init(_ storage: any CacheStorage, on host: CacheHost) {
+        self.storage = storage
+        self.host = host
+        budget = storage.repository.flatMap(host.budget)
+    }
 
     var name: String { storage.name }
     var hasFailed: Bool { failedAt.withLock { $0 != nil } }
+
+    /// Every request to the cache must run in here.
+    func withinBudget<Value>(_ requests: () async throws -> Value) async throws -> Value {
+        try await RetryBudget.$current.withValue(budget, operation: requests)
+    }
 
     // MARK: Entries
 
@@ -55,10 +70,7 @@ package final class CacheEndpoint: Sendable {
     /// Nil when the entry is absent, damaged or not trusted.
     private func read(_ key: StageDigest, of buildClass: String) async throws -> CacheEntry? {
         let tag = CacheTag.of(key, buildClass: buildClass, scope: storage.scope)
-        let timeout = CacheError("a lookup, with its retries, took more than \(Self.readTimeout.components.seconds) s")
-        let bytes = try await Deadline.within(Self.readTimeout, otherwise: timeout) { [storage] in
-            try await storage.manifest(at: tag)
-        }
+        let bytes = try await manifest(at: tag)
         guard let bytes else { return nil }
         guard case .image(let manifest)? = try? ManifestDocument(bytes, contentType: nil),
             let entry = CacheEntry(manifest),
@@ -70,6 +82,22 @@ package final class CacheEndpoint: Sendable {
         return host.trust.accepts(entry) ? entry : nil
     }
 
+    private func manifest(at tag: String) async throws -> [UInt8]? {
+        let start = ContinuousClock.now
+        let limit = try min(hasFailed ? Self.probeTimeout : Self.readTimeout, budget?.remaining() ?? Self.readTimeout)
+        let timeout = CacheError("a lookup, with its retries, took more than \(limit.components.seconds) s")
+        do {
+            let bytes = try await withinBudget {
+                try await Deadline.within(limit, otherwise: timeout) { [storage] in try await storage.manifest(at: tag) }
+            }
+            failedAt.withLock { if let time = $0, time < start { $0 = nil } }
+            return bytes
+        } catch {
+            budget?.charge(since: start)
+            throw error
+        }
+    }
+
     /// Writes a step unless the cache has it, or has a later refresh of it or of a step that it depends on. Otherwise the
     /// last writer wins.
     ///
@@ -78,21 +106,9 @@ package final class CacheEndpoint: Sendable {
     ///   - upload: makes the cache have a layer. It gives nil for one that is lost.
     /// - Returns: whether the entry was written.
     func write(_ draft: CacheEntry, upload: (LayerName) async throws -> CacheBlob?) async throws -> Bool {
-        guard let result = draft.results.first else { return false }
-        var old: [CachedResult] = []
-        for key in result.keys {
-            guard let entry = try await existing(key, of: draft.buildClass) else { continue }
-            if key == result.keys[0], host.has(result, in: entry) { return false }
-            old += entry.results + entry.omitted
-        }
-        let new = draft.results + draft.omitted
-        let later = old.outdating(new)
-        let isRefresh = !new.outdating(old).isEmpty
-        guard later.isEmpty || isRefresh else { return false }
+        let start = ContinuousClock.now
+        guard var update = try await update(for: draft) else { return false }
         var entry = CacheEntry(buildClass: draft.buildClass)
-        // Each side has a refresh that the other lacks. Readers learn of both, and so build the step again.
-        let kept = later.map { CachedResult(keys: $0.keys, record: $0.record.signed(nil)) }
-        entry.omitted = Array((kept + draft.omitted).prefix(CacheEntry.omittedMax))
         for result in draft.results {
             if let layer = result.record.layer, entry.blob(of: layer) == nil {
                 guard let blob = try await upload(layer) else { break }
@@ -101,12 +117,34 @@ package final class CacheEndpoint: Sendable {
             entry.results.append(result)
         }
         guard !entry.results.isEmpty else { return false }
-        if try await !put(entry), isRefresh {
+        // Registries have no conditional write, so only a recent read protects a refresh that came during the uploads.
+        if start.duration(to: .now) > Self.readAgeMax {
+            guard let again = try await self.update(for: draft) else { return false }
+            update = again
+        }
+        entry.omitted = Array((update.later + draft.omitted).prefix(CacheEntry.omittedMax))
+        if try await !put(entry), update.isRefresh {
             host.warn(
                 "cannot write the cache \(name): its tags are immutable, so builds that read it still get the results "
                     + "from before --no-cache. Let the tags `weft-cache-*` be overwritten, or use another cache")
         }
         return true
+    }
+
+    /// Nil if the draft is not to be written. Where each side has a refresh that the other lacks, the entry keeps the cache's
+    /// as `later`: its readers then learn of both, and build the step again.
+    private func update(for draft: CacheEntry) async throws -> (isRefresh: Bool, later: [CachedResult])? {
+        guard let result = draft.results.first else { return nil }
+        var old: [CachedResult] = []
+        for key in result.keys {
+            guard let entry = try await existing(key, of: draft.buildClass) else { continue }
+            if key == result.keys[0], host.has(result, in: entry) { return nil }
+            old += entry.results + entry.omitted
+        }
+        let new = draft.results + draft.omitted
+        let later = old.outdating(new).map { CachedResult(keys: $0.keys, record: $0.record.signed(nil)) }
+        let isRefresh = !new.outdating(old).isEmpty
+        return later.isEmpty || isRefresh ? (isRefresh, later) : nil
     }
 
     /// The cache must have the entry's blobs. False if an immutable tag kept its old entry.
@@ -117,12 +155,13 @@ package final class CacheEndpoint: Sendable {
         var entry = entry
         (entry.usedAt, entry.seal) = (host.now(), entry.seal ?? host.trust.seal(of: entry))
         let (manifest, parts) = try entry.documents()
-        for part in parts {
-            try await storage.write(part.descriptor, mountFrom: nil, replacing: false, source: part.source)
+        let tags = (keys ?? entry.keys).map { CacheTag.of($0, buildClass: entry.buildClass, scope: storage.scope) }
+        let hasMovedAll = try await withinBudget {
+            for part in parts {
+                try await storage.write(part.descriptor, mountFrom: nil, replacing: false, source: part.source)
+            }
+            return try await storage.put(manifest, at: tags)
         }
-        let hasMovedAll = try await storage.put(
-            manifest,
-            at: (keys ?? entry.keys).map { CacheTag.of($0, buildClass: entry.buildClass, scope: storage.scope) })
         failedAt.withLock { $0 = nil }
         return hasMovedAll
     }
@@ -142,12 +181,14 @@ package final class CacheEndpoint: Sendable {
             await store.evictor?.makeSpace(forUnpacking: size)
             do {
                 var writer = try store.blobs.begin(expecting: digest, size: size)
-                try await storage.read(
-                    blob.descriptor, restart: { writer = try store.blobs.begin(expecting: digest, size: size) }
-                ) {
-                    try writer.append($0)
-                    host.report(
-                        .transferred(Transfer(.pull, subject: name, blob: digest), byteCount: writer.size, total: size))
+                try await withinBudget {
+                    try await storage.read(
+                        blob.descriptor, restart: { writer = try store.blobs.begin(expecting: digest, size: size) }
+                    ) {
+                        try writer.append($0)
+                        let transfer = Transfer(.pull, subject: name, blob: digest)
+                        host.report(.transferred(transfer, byteCount: writer.size, total: size))
+                    }
                 }
                 _ = try writer.finish()
             } catch {
@@ -185,14 +226,15 @@ package final class CacheEndpoint: Sendable {
             return (OwnedBlob(try host.store.blobs.open(descriptor.digest)), false)
         }
         let transfer = Transfer(.push, subject: name, blob: descriptor.digest)
-        try await storage.write(
-            descriptor, mountFrom: isDamaged ? nil : source?.storage.repository, replacing: isDamaged
-        ) { offset, count in
-            let piece = try await file.file().read(offset, count)
-            if !piece.isEmpty {
-                host.report(.transferred(transfer, byteCount: offset + Int64(piece.count), total: descriptor.size))
+        let other = isDamaged ? nil : source?.storage.repository
+        try await withinBudget {
+            try await storage.write(descriptor, mountFrom: other, replacing: isDamaged) { offset, count in
+                let piece = try await file.file().read(offset, count)
+                if !piece.isEmpty {
+                    host.report(.transferred(transfer, byteCount: offset + Int64(piece.count), total: descriptor.size))
+                }
+                return piece
             }
-            return piece
         }
     }
 }

@@ -4,6 +4,7 @@ package import Digests
 package import Executor
 import Images
 package import Linux
+import Registry
 package import Reports
 package import Stages
 import Synchronization
@@ -47,6 +48,9 @@ package enum CacheTrust: Sendable {
 }
 
 package final class CacheHost: Sendable {
+    /// A build loses at most this long to the failures and rate limits of one cache repository.
+    private static let waitMax = Duration.seconds(18)
+
     let store: Store
     let threads: BlockingThreads
     let trust: CacheTrust
@@ -57,6 +61,7 @@ package final class CacheHost: Sendable {
     let report: @Sendable (BuildEvent) -> Void
     /// Blobs that could not be downloaded. An export uploads them although the cache says that it has them.
     private let damaged = Mutex(BoundedCache<BlobDigest, Bool>(capacity: 4_096))
+    private let budgets = Mutex<[RepositoryName: RetryBudget]>([:])
 
     package init(
         store: Store, threads: BlockingThreads, trust: CacheTrust, now: @escaping @Sendable () -> Int64,
@@ -68,6 +73,15 @@ package final class CacheHost: Sendable {
         self.now = now
         self.warn = warn
         self.report = report
+    }
+
+    /// Imports and exports share it. A node has none.
+    func budget(of repository: RepositoryName) -> RetryBudget? {
+        if case .node = trust { return nil }
+        return budgets.withLock { budgets in
+            if budgets[repository] == nil { budgets[repository] = RetryBudget(Self.waitMax) }
+            return budgets[repository]
+        }
     }
 
     func isDamaged(_ blob: CacheBlob) -> Bool { damaged.withLock { $0[blob.descriptor.digest] ?? false } }

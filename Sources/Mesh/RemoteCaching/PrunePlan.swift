@@ -36,7 +36,11 @@ package struct PrunePlan: Sendable {
     package private(set) var keptBytes: Int64 = 0
     package private(set) var deletedBytes: Int64 = 0
 
-    package init(_ entries: [Entry], _ limits: CacheLimits) {
+    /// Why the registry refused to delete some of the entries, which count as kept.
+    package var refusals: [String] = []
+
+    /// - Parameter protected: entries that stay whatever the limits say.
+    package init(_ entries: [Entry], _ limits: CacheLimits, protected: Set<BlobDigest> = []) {
         let newestFirst = entries.sorted {
             ($1.usedAt, $0.blobs.count, $0.manifest) < ($0.usedAt, $1.blobs.count, $1.manifest)
         }
@@ -45,19 +49,18 @@ package struct PrunePlan: Sendable {
             entry.blobs.filter { !counted.contains($0.digest) }.reduce(0) { $0 + $1.size }
         }
         var dropped: [Entry] = []
-        // An entry that does not fit leaves the rest of the budget to older ones.
-        for entry in newestFirst {
-            guard entry.usedAt >= limits.usedSince, entry.usedAt < limits.now + CacheEntry.clockSkewMax,
-                newBytes(entry) <= limits.bytes - keptBytes
-            else {
-                dropped.append(entry)
-                continue
-            }
+        func keep(_ entry: Entry) {
             kept.append(entry.manifest)
-            keptBytes += newBytes(entry)
+            keptBytes += min(newBytes(entry), .max - keptBytes)
             counted.formUnion(entry.blobs.map(\.digest))
         }
-        for entry in dropped {
+        // An entry that does not fit leaves the rest of the budget to older ones.
+        for entry in newestFirst {
+            let isInUse = entry.usedAt >= limits.usedSince && entry.usedAt < limits.now + CacheEntry.clockSkewMax
+            if isInUse, newBytes(entry) <= limits.bytes - keptBytes { keep(entry) } else { dropped.append(entry) }
+        }
+        for entry in dropped where protected.contains(entry.manifest) { keep(entry) }
+        for entry in dropped where !protected.contains(entry.manifest) {
             deleted.append(entry.manifest)
             deletedBytes += min(newBytes(entry), .max - deletedBytes)
             counted.formUnion(entry.blobs.map(\.digest))

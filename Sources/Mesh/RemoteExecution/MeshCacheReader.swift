@@ -24,6 +24,8 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         var layers: [BlobDigest: Layer] = [:]
         /// Layers that nodes have too. They are taken from the cache only if no node supplies them.
         var held: Set<BlobDigest> = []
+        /// The node that answered last. It is asked first, so that an outage of the cache costs one node's timeout.
+        var reader: String?
         /// From then on the build plans without the cache's layers. Nodes still read it, with the layer, before they run a step.
         var hasFailed = false
     }
@@ -110,8 +112,12 @@ package final class MeshCacheReader: StepSource, CachedLayers {
     }
 
     private func askAnyNode(for steps: [StageDigest]) async -> (NodePlace, RememberedSteps)? {
-        for node in nodes.cacheReaders(acceptingWork: false).shuffled().prefix(Self.attemptsMax) {
-            if let answer = await ask(node, for: steps, restores: false) { return (node, answer) }
+        let last = state.withLock { $0.reader }
+        let readers = nodes.cacheReaders(acceptingWork: false).shuffled()
+        for node in (readers.filter { $0.name == last } + readers.filter { $0.name != last }).prefix(Self.attemptsMax) {
+            guard let answer = await ask(node, for: steps, restores: false) else { continue }
+            state.withLock { $0.reader = node.name }
+            return (node, answer)
         }
         return nil
     }

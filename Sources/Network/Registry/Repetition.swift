@@ -91,6 +91,7 @@ extension RegistryConfiguration {
     private static let pollDelayMax = Duration.seconds(4)
 
     func pause(_ delay: Duration, _ message: Logger.Message, _ asked: Asked, _ reason: String) async throws {
+        try RetryBudget.current?.reserve(delay, after: reason)
         logger.info(message, metadata: ["host": "\(asked.host)", "reason": "\(reason)", "delay": "\(delay)"])
         try await timing.sleep(delay)
     }

@@ -76,11 +76,15 @@ struct CacheCommand: AsyncParsableCommand {
             let row = Row(
                 dryRun: dryRun, deletedEntries: plan.deleted.count, deletedBytes: plan.deletedBytes,
                 keptEntries: plan.kept.count, keptBytes: plan.keptBytes)
-            guard !json else { return Output.line(try JSONText.of(row)) }
-            Output.line(
-                "Entries \(dryRun ? "to delete" : "deleted"): \(row.deletedEntries) (\(ReadableNumber.bytes(row.deletedBytes)))"
-            )
-            Output.line("Entries kept: \(row.keptEntries) (\(ReadableNumber.bytes(row.keptBytes)))")
+            if json {
+                Output.line(try JSONText.of(row))
+            } else {
+                let deleted = "\(row.deletedEntries) (\(ReadableNumber.bytes(row.deletedBytes)))"
+                Output.line("Entries \(dryRun ? "to delete" : "deleted"): \(deleted)")
+                Output.line("Entries kept: \(row.keptEntries) (\(ReadableNumber.bytes(row.keptBytes)))")
+            }
+            guard let first = plan.refusals.first else { return }
+            throw CacheError("the registry refused to delete \(plan.refusals.count) of the entries; the first: \(first)")
         }
 
         /// The repo may be in a node's registry.

@@ -77,7 +77,7 @@ package final class CacheExport: Sendable {
             } catch  where host.isDamaged(known.blob) {}
         }
         if let repository = cache.storage.repository {
-            let pushed = blob(try await images.push(layer, to: repository, near: repo))
+            let pushed = blob(try await cache.withinBudget { try await images.push(layer, to: repository, near: repo) })
             if !host.isDamaged(pushed) { return pushed }
         }
         let stored = blob(try await images.storedBlob(of: layer))
