@@ -27,7 +27,7 @@ import Testing
 
     @Test func `a failed fetch is repeated only after it is forgotten`() throws {
         let (remote, late) = (try GitFixture(committing: ["a": "1"]), directory.path.appending("late.git").string)
-        let remotes = RemoteCache(directory.program, in: directory.path, projectDirectory: directory.path)
+        let remotes = CloneStore(directory.program, in: directory.path, projectDirectory: directory.path)
         #expect(throws: GitError.self) { try remotes.open(RemoteURL(late), at: .defaultBranch) }
         _ = try remote.git("clone", "--quiet", "--bare", ".", late)
         #expect(throws: GitError.self) { try remotes.open(RemoteURL(late), at: .defaultBranch) }
@@ -37,7 +37,7 @@ import Testing
 
     @Test func `a remote is cloned into the given directory`() throws {
         let remote = try GitFixture(committing: ["a": "1"])
-        let remotes = RemoteCache(directory.program, in: directory.path, projectDirectory: directory.path)
+        let remotes = CloneStore(directory.program, in: directory.path, projectDirectory: directory.path)
         let clone = try remotes.open(RemoteURL(remote.url.path), at: .defaultBranch)
         #expect(try clone.head.hex == remote.git("rev-parse", "HEAD"))
         #expect(try clone.files(of: clone.head).tree.files().map(\.path) == [Array("a".utf8)])

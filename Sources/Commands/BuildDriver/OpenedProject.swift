@@ -20,7 +20,7 @@ package struct OpenedProject {
     private(set) var caller: (any RemoteInputs)?
     private(set) var docker: (any DockerBuildInputs)?
     /// The clones of remote repositories: in the project's repository, or else in the store.
-    let remotes: RemoteCache
+    let remotes: CloneStore
     let sshAgents: SSHAgents?
     /// Nil for `weft docker build`.
     let git: ProjectRepository?
@@ -39,7 +39,7 @@ package struct OpenedProject {
     /// One image, without git and without werf.yaml.
     init(
         _ image: DockerfileImage, dockerfile: [UInt8], directories: [String: DirectorySpec], sshAgents: SSHAgents,
-        clones: RemoteCache, caller: (any RemoteInputs)?, docker: any DockerBuildInputs
+        clones: CloneStore, caller: (any RemoteInputs)?, docker: any DockerBuildInputs
     ) {
         self.docker = docker
         project = Project(name: Project.dockerName, images: [.dockerfile(image)])

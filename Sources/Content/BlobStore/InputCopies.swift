@@ -11,7 +11,7 @@ package struct InputCopies: Sendable {
     /// Their entries are named by digests.
     private static let byDigest = [ContextMirrors.directoryName, StoredDownload.directoryName]
     private static let callers = "callers"
-    /// Where `RemoteCache` keeps clones, below the root or a caller's home.
+    /// Where `CloneStore` keeps clones, below the root or a caller's home.
     private static let clones = "weft/remotes"
 
     package init(_ store: Store) { self.store = store }

@@ -33,7 +33,7 @@ struct RemoteClone: Sendable {
 
     /// Creates nothing on disk.
     /// - Parameter format: nil takes SHA-1, unless there is a clone with SHA-256.
-    init(_ access: RemoteCache.Access, format: Format?, in host: Host) throws {
+    init(_ access: CloneStore.Access, format: Format?, in host: Host) throws {
         func directory(_ format: Format) -> FilePath {
             // A CI job's token is part of its URL, and another one each time.
             let name = ContentDigest(of: Array("\(format.rawValue) \(access.url)".utf8)).hex.prefix(32)

@@ -19,9 +19,9 @@ package struct Repository: Sendable {
     package let objects: ObjectReader
     let git: GitProgram
     /// The clones of other repositories that this build reads.
-    package let remotes: RemoteCache
+    package let remotes: CloneStore
     /// What this is a clone of, if it is one of `remotes`.
-    var origin: RemoteCache.Access?
+    var origin: CloneStore.Access?
 
     package var projectDirectory: FilePath {
         projectPath.isEmpty ? workTree : workTree.appending(projectPath)
@@ -57,7 +57,7 @@ package struct Repository: Sendable {
             workTree: top, gitDirectory: FilePath(lines[1]), commonDirectory: common, head: head, projectPath: path,
             isShallow: lines[2] == "true", objects: ObjectReader(trusting, repository: top, gitDirectory: common),
             git: trusting,
-            remotes: RemoteCache(
+            remotes: CloneStore(
                 RemoteClone.Host(git: git, workTree: top, commonDirectory: common), projectDirectory: project))
     }
 

@@ -10,12 +10,12 @@ package struct IncludeResolver {
     private let includes: [Include]
     private let options: ProjectOptions
     private let secret: (Secret) throws -> [UInt8]
-    private let remotes: RemoteCache
+    private let remotes: CloneStore
 
     /// Nil for a project without includes.
     /// - Parameter secret: reads the password of a remote.
     package init?(
-        _ files: any ProjectFiles, options: ProjectOptions, remotes: RemoteCache,
+        _ files: any ProjectFiles, options: ProjectOptions, remotes: CloneStore,
         secret: @escaping (Secret) throws -> [UInt8]
     ) throws(ConfigError) {
         includes = try Include.all(in: files, options: options)

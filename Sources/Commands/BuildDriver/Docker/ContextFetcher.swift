@@ -43,7 +43,7 @@ struct ContextFetcher: Sendable {
     private let variables: [String: String]
 
     init(
-        _ request: DockerBuildRequest, remotes: RemoteCache, caller: (any BuildCaller)?, facts: FactCollector,
+        _ request: DockerBuildRequest, remotes: CloneStore, caller: (any BuildCaller)?, facts: FactCollector,
         _ environment: BuildEnvironment
     ) {
         (self.request, self.caller, downloads, threads) = (request, caller, environment.remotes, environment.threads)

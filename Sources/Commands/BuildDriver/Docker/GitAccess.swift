@@ -10,7 +10,7 @@ import SystemPackage
 
 struct GitAccess {
     let agents: SSHAgents
-    let clones: RemoteCache
+    let clones: CloneStore
 
     init(for caller: (any BuildCaller)?, _ environment: BuildEnvironment) throws {
         let directory = FilePath(FileManager.default.currentDirectoryPath)
@@ -25,13 +25,13 @@ struct GitAccess {
                 SSHAgents(ofCommand: [], in: directory, store: environment.flags, variables: environment.toolVariables)
             }
         let copies = InputCopies(environment.store)
-        func cache(_ git: GitProgram, in home: FilePath, from directory: FilePath) throws -> RemoteCache {
+        func cache(_ git: GitProgram, in home: FilePath, from directory: FilePath) throws -> CloneStore {
             var git = git
             // In a terminal, Ctrl-C reaches git itself.
             git.fetchStop = caller == nil ? nil : try StopSignal()
             // The clones stay as long as the cache, which is one build's.
             let uses = Mutex<[InputCopies.Use]>([])
-            return RemoteCache(git, in: home, projectDirectory: directory) { clone in
+            return CloneStore(git, in: home, projectDirectory: directory) { clone in
                 let use = try copies.use(.clone, at: [clone])
                 uses.withLock { $0.append(use) }
             }

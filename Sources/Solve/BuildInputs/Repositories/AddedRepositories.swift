@@ -11,7 +11,7 @@ package import SystemPackage
 import Tasks
 
 package final class AddedRepositories: Sendable {
-    private let remotes: RemoteCache
+    private let remotes: CloneStore
     private let threads: BlockingThreads
     private let scratch: @Sendable () throws -> FilePath
     private let warn: @Sendable (String) -> Void
@@ -20,7 +20,7 @@ package final class AddedRepositories: Sendable {
 
     /// - Parameter scratch: makes a directory that lasts as long as the build.
     package init(
-        _ remotes: RemoteCache, threads: BlockingThreads, scratch: @escaping @Sendable () throws -> FilePath,
+        _ remotes: CloneStore, threads: BlockingThreads, scratch: @escaping @Sendable () throws -> FilePath,
         warn: @escaping @Sendable (String) -> Void
     ) {
         (self.remotes, self.threads, self.scratch, self.warn) = (remotes, threads, scratch, warn)

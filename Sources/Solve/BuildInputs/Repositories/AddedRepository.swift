@@ -13,7 +13,7 @@ struct AddedRepository {
     private let subject: String
 
     /// Asks the remote for every reference but a commit that is here, as BuildKit does.
-    init(_ source: RepositorySource, in remotes: RemoteCache, token: [UInt8]?, subject: String) throws {
+    init(_ source: RepositorySource, in remotes: CloneStore, token: [UInt8]?, subject: String) throws {
         let reference = source.reference
         let revision: RemoteRevision =
             reference.isEmpty ? .defaultBranch : ObjectID(reference) != nil ? .commit(reference) : .reference(reference)

@@ -40,10 +40,10 @@ private struct Remote {
         try lib.commit()
     }
 
-    func build() throws -> RemoteCache { try project.repository().remotes }
+    func build() throws -> CloneStore { try project.repository().remotes }
 
     /// What a file holds, or the error.
-    func read(_ revision: RemoteRevision, _ path: String = "l", from other: String? = nil, in cache: RemoteCache? = nil)
+    func read(_ revision: RemoteRevision, _ path: String = "l", from other: String? = nil, in cache: CloneStore? = nil)
         -> String
     {
         do {

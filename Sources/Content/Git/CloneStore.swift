@@ -8,7 +8,7 @@ package import SystemPackage
 /// are never pruned: readers take no lock. Deleting the directory between builds costs time, nothing else.
 ///
 /// A value lasts for one build: it fetches each URL once, and gives one commit for each revision. Calls block.
-package final class RemoteCache: Sendable {
+package final class CloneStore: Sendable {
     /// A remote, and how it is reached.
     struct Access: Sendable, Hashable {
         let url: RemoteURL
@@ -64,10 +64,10 @@ package final class RemoteCache: Sendable {
         }
     }
 
-    func withoutFetching() -> RemoteCache {
+    func withoutFetching() -> CloneStore {
         var host = host
         host.git = host.git.withoutFetching()
-        return RemoteCache(host, projectDirectory: projectDirectory)
+        return CloneStore(host, projectDirectory: projectDirectory)
     }
 
     /// For a project that is in no repository.
