@@ -13,7 +13,7 @@ from history_world import NODES
 # Setting → the share of the histories that have it.
 SETTINGS = {'three_nodes': 0.3, 'nodes_pull': 0.5, 'cache_repo': 0.2, 'on_disk': 0.25}
 # Option of a job → the share of the jobs that have it.
-OPTIONS = {'no_cache': 0.08, 'here': 0.1, 'cache_min': 0.25}
+OPTIONS = {'no_cache': 0.05, 'here': 0.1, 'cache_min': 0.25}
 OTHER_OPTIONS = ['mesh', 'host', 'push', 'cache_from', 'cache_to', 'back', 'during']
 # A series of builds has one way and place, so that each finds the caches of the one before it warm.
 SERIES_BUILDS = 5
@@ -100,6 +100,13 @@ class Generator:
         return {'do': 'build', 'jobs': jobs,
                 **({'during': self.event(self.random.choice(['kill_node', 'stop_node']))} if is_losing else {})}
 
+    def refresh(self):
+        """A nightly job for any service. Where it can, it has a host of its own, so the usual one keeps the old results."""
+        job = self.usual | {'no_cache': True, 'images': [self.random.choice(SERVICES)]}
+        if 'mesh' in job or 'cache_to' in job:
+            job = {key: value for key, value in job.items() if key != 'host'} | {'way': 'docker'}
+        return {'do': 'build', 'jobs': [job]}
+
     def needs_new_server(self):
         """A warm server takes nothing from a remote cache."""
         return self.usual['way'] in SERVED_WAYS and 'cache_from' in self.usual and 'mesh' not in self.usual and self.chance(0.6)
@@ -116,6 +123,8 @@ class Generator:
                 yield self.drawn_event('node')
             for _ in range(self.random.choice([1, 1, 2, 3]) if number else 0):
                 yield self.drawn_event(*(focus if self.chance(0.8) else EDITS))
+            if number == SERIES_BUILDS // 2 and way != 'werf' and self.chance(0.6):
+                yield self.refresh()
             yield self.build()
 
 

@@ -88,7 +88,8 @@ package final class CacheEndpoint: Sendable {
         let timeout = CacheError("a lookup, with its retries, took more than \(limit.components.seconds) s")
         do {
             let bytes = try await withinBudget {
-                try await Deadline.within(limit, otherwise: timeout) { [storage] in try await storage.manifest(at: tag) }
+                try await Deadline.within(limit, otherwise: timeout) { [storage] in try await storage.manifest(at: tag)
+                }
             }
             failedAt.withLock { if let time = $0, time < start { $0 = nil } }
             return bytes

@@ -84,7 +84,8 @@ struct CacheCommand: AsyncParsableCommand {
                 Output.line("Entries kept: \(row.keptEntries) (\(ReadableNumber.bytes(row.keptBytes)))")
             }
             guard let first = plan.refusals.first else { return }
-            throw CacheError("the registry refused to delete \(plan.refusals.count) of the entries; the first: \(first)")
+            throw CacheError(
+                "the registry refused to delete \(plan.refusals.count) of the entries; the first: \(first)")
         }
 
         /// The repo may be in a node's registry.
