@@ -66,10 +66,9 @@ def test_a_cache_that_asks_for_a_long_wait_is_not_waited_for(world):
     builder, proxy = Builder(world), start_proxy(world)
     cache = RegistryCache(proxy.registry, host=proxy.host)
     steps = ''.join(step(f'n{number}', f'touch /c{number}/file', f'--mount=type=cache,target=/c{number}') for number in range(3))
-    for methods, warns in (['GET', 'HEAD', 'POST', 'PUT'], [UNREADABLE, UNWRITABLE]), (['PUT'], [UNWRITABLE]):
-        proxy.requests.clear()
+    for methods, warns in (['GET', 'PUT'], [UNREADABLE, UNWRITABLE]), (['PUT'], [UNWRITABLE]):
         proxy.handle = lambda request, methods=methods: (
-            request.method in methods and request.repository == 'cache'
+            request.method in methods and request.kind == 'manifests'
             and error(429, 'TOOMANYREQUESTS', 'slow down', **{'Retry-After': '60'}))
         run = job(builder, builder.directory(steps), *cache.both, runs='n0 n1 n2', warns=warns)
         assert 'waits at most 18 s' in run.errors and not cache.tags(), run
