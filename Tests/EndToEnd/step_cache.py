@@ -114,14 +114,16 @@ def test_a_cache_without_the_refreshed_step_carries_the_refresh(world):
     """mode=min leaves out the step's layer. One runner with the old result only writes the cache, and one reads it too."""
     builder, cache = Builder(world), RegistryCache(world.registry())
     directory, writer, reader = builder.directory(BEHIND_A_COPY), builder.with_empty_store(), builder.with_empty_store()
-    for warm in writer, reader:
-        build(warm, directory, cache.write_min, runs='compile update')
+    other = builder.directory(BEHIND_A_COPY.replace('/update /\n', '/update /other\n'))
+    old = build(reader, other, runs='compile update').image
+    build(writer, directory, cache.write_min, runs='compile update')
+    build(reader, directory, cache.write_min, runs='')
     refreshed = job(builder, directory, cache.write_min, '--no-cache-filter=packages', runs='compile update').image
     assert build(writer, directory, cache.write_min, runs='').image != refreshed
     assert build(reader, directory, cache.read, cache.write_min, runs='').image == refreshed
     assert job(builder, directory, cache.read, runs='').image == refreshed
-    # The reader has learned that its own layer is outdated.
-    build(reader, directory, '--target=packages', runs='update')
+    # The reader has learned that its own layer is outdated, also for another image.
+    assert build(reader, other, runs='compile update').image['/other'].data != old['/other'].data
 
 
 @slow
@@ -172,6 +174,19 @@ def test_cache_hits_keep_the_digest_through_a_remote_cache(world):
 
 
 @slow
+def test_writers_of_the_same_layer_leave_the_first_ones_time(world):
+    builder, cache = Builder(world), RegistryCache(world.registry())
+    directory = builder.directory('FROM scratch\nCOPY source /\n', {'source': '1'})
+    first = digest(builder.with_empty_store(), directory, cache.write)
+    for is_renewed in False, True:
+        cache.age(days=is_renewed)
+        before = cache.manifests()
+        digest(builder.with_empty_store(), directory, cache.write)
+        assert (cache.manifests() != before) == is_renewed
+        assert digest(builder.with_empty_store(), directory, cache.read) == first
+
+
+@slow
 def test_cache_hits_keep_the_digest_on_any_client_and_node(world):
     team = Team(world, 'abc')
     team.start('ab')
@@ -212,3 +227,6 @@ def test_flags_give_content_keys_on_a_mesh(world):
     team.replace('b', 'c')
     edit(directory)
     assert team.job('unused', f'--cache-from={caches[1]}')[0].image(directory) == first
+    # The node keeps no record of a job's cache.
+    edit(directory)
+    assert team.job('unused')[0].image(directory)['/update'] != first['/update']

@@ -118,6 +118,16 @@ import Testing
         #expect(StepChoice(steps.candidates(for: [Self.digest], by: .owner)).refreshedAt == 5)
     }
 
+    @Test func `of a reused class do not hide a refresh whose layer is lost`() throws {
+        let steps = try store(of: "taker")
+        try steps.save(signed, as: Self.digest, by: Self.ci)
+        let lost = StepRecord(
+            layer: LayerName(diffID: BlobDigest(of: [1]), byteCount: 9), on: .anything, refreshedAt: 5)
+        let statement = maker.statement(of: lost, as: Self.digest, for: "release")
+        try steps.save(lost.signed(statement), as: Self.digest, by: Self.release)
+        #expect(given(steps, to: Self.release) == nil && given(steps, to: Self.ci) != nil)
+    }
+
     @Test func `are written and read as they are`() {
         let statement = StepStatement(certificate: [0, 255], buildClass: "a class", madeAt: -1, signature: [])
         let layer = LayerName(diffID: BlobDigest(of: [1]), byteCount: 9)

@@ -24,6 +24,13 @@ import Testing
         #expect(step?.createdAt == 7 && step?.keys == keys && step?.stored == Array(stored.utf8))
     }
 
+    @Test(arguments: ["0", "-1", "soon", "9000000000000000"]) func `has no time that an image could not have`(
+        time: String
+    ) {
+        let step = StepRecord(stored: Array("details created \(time)\nempty any".utf8))
+        #expect(step != nil && step?.createdAt == nil)
+    }
+
     @Test(arguments: [
         "", "details", "details\n", "wrote x empty any", "refreshed", "refreshed soon empty any", "refreshed 5",
     ])

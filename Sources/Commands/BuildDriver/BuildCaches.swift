@@ -83,6 +83,7 @@ struct BuildCaches: Sendable {
 
     func complete(_ world: inout Coordinator.World) {
         world.stepSources = stepSources
+        if mesh == nil { world.ownSteps = runner.steps }
         world.stepScope = scope
     }
 

@@ -39,7 +39,8 @@ package final class StepCache: Sendable {
         return StageResult(record, statement: statement, duration: start.duration(to: .now), isCached: true)
     }
 
-    /// The best current record that fits and can be fetched. One from elsewhere is saved in the store. A refresh finds none.
+    /// The best current record that fits and can be fetched. One of a peer or remote cache is saved in the store.
+    /// A refresh finds none.
     func find(_ keys: [StageDigest], where fits: (StepRecord) -> Bool) async -> StepCandidate? {
         guard !keys.isEmpty else { return nil }
         let listing = await StepListing(of: keys, in: state.withLock { $0.sources }, by: scope)
@@ -47,13 +48,15 @@ package final class StepCache: Sendable {
         guard !order.ignoresCache else { return nil }
         for candidate in choice(among: listing.candidates.filter { keys.contains($0.key) }).ranked {
             guard candidate.isAvailable, fits(candidate.record), await listing.fetch(candidate) else { continue }
-            if candidate.place != .store { try? store.save(candidate.record, as: candidate.key, by: scope) }
+            if ![.store, .client].contains(candidate.place) {
+                try? store.save(candidate.record, as: candidate.key, by: scope)
+            }
             return candidate
         }
         return nil
     }
 
-    func isOwn(_ candidate: StepCandidate) -> Bool { store.isOwn(candidate, by: scope) }
+    func isOwn(_ candidate: StepCandidate) -> Bool { candidate.place != .client && store.isOwn(candidate, by: scope) }
 
     /// The record of a run that has just built `layer`.
     ///
@@ -62,7 +65,7 @@ package final class StepCache: Sendable {
         let seen = state.withLock { $0.seen }
         var record = StepRecord(layer: layer, on: base, reading: order.sourceChains ?? [])
         // A staged image, or a client of 0.3.0, leaves the time of a refresh to this host.
-        let requested = order.refreshedAt == 0 ? requestedAt : order.refreshedAt
+        let requested = floor == 0 ? requestedAt : floor
         record.refreshedAt =
             order.ignoresCache
             ? StepChoice([], related: seen).nextRefresh(at: requested) : choice(among: []).refreshedAt
@@ -84,8 +87,10 @@ package final class StepCache: Sendable {
     }
 
     private func choice(among candidates: [StepCandidate]) -> StepChoice {
-        StepChoice(candidates, related: state.withLock { $0.seen }, floor: order.refreshedAt)
+        StepChoice(candidates, related: state.withLock { $0.seen }, floor: floor)
     }
+
+    private var floor: Int64 { min(order.refreshedAt, StepChoice.refreshMax(at: requestedAt)) }
 }
 
 extension StageResult {

@@ -27,14 +27,17 @@ package struct StepStore: StepSource {
 
     /// The records whose layers the store has. They are leased.
     package func records(_ keys: [StageDigest], by scope: StepScope) -> [StageDigest: StepRecord] {
-        Dictionary(candidates(for: keys, by: scope).filter(\.isAvailable).map { ($0.key, $0.record) }) { $1 }
+        Dictionary(grouping: candidates(for: keys, by: scope), by: \.key).compactMapValues {
+            StepChoice($0).ranked.first(where: \.isAvailable)?.record
+        }
     }
 
     package func candidates(for keys: [StageDigest], by scope: StepScope) -> [StepCandidate] {
         var found = keys.flatMap { key in
             let all = scope.keys(of: key).compactMap { read($0, for: scope) }
-            let first = all.count == 1 ? all[0] : all.first(where: hasLayer) ?? all.first
-            return first.map { [StepCandidate($0, as: key, at: .store, by: scope)] } ?? []
+            // A record without its layer may still outdate those of the next classes.
+            let count = all.dropLast().firstIndex(where: hasLayer).map { $0 + 1 } ?? all.count
+            return all.prefix(count).map { StepCandidate($0, as: key, at: .store, by: scope) }
         }
         noteUse(found.flatMap { scope.keys(of: $0.key) })
         // The lease comes before the check: a step whose layer was evicted is a cache miss.

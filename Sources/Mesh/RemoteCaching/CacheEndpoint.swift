@@ -72,9 +72,11 @@ package final class CacheEndpoint: Sendable {
         let tag = CacheTag.of(key, buildClass: buildClass, scope: storage.scope)
         let bytes = try await manifest(at: tag)
         guard let bytes else { return nil }
+        let refreshMax = StepChoice.refreshMax(at: host.now() * 1_000)
         guard case .image(let manifest)? = try? ManifestDocument(bytes, contentType: nil),
             let entry = CacheEntry(manifest),
-            entry.buildClass == buildClass, entry.keys.contains(key)
+            entry.buildClass == buildClass, entry.keys.contains(key),
+            (entry.results + entry.omitted).allSatisfy({ $0.record.refreshedAt <= refreshMax })
         else {
             host.warn("the cache \(name) has a damaged entry, which counts as a miss")
             return nil
@@ -123,7 +125,9 @@ package final class CacheEndpoint: Sendable {
             guard let again = try await self.update(for: draft) else { return false }
             update = again
         }
-        entry.omitted = Array((update.later + draft.omitted).prefix(CacheEntry.omittedMax))
+        let lost = draft.results.dropFirst(entry.results.count).map(\.unsigned)
+        entry.omitted = Array((update.later + lost + draft.omitted).prefix(CacheEntry.omittedMax))
+        entry.results[0].record.createdAt = update.createdAt
         if try await !put(entry), update.isRefresh {
             host.warn(
                 "cannot write the cache \(name): its tags are immutable, so builds that read it still get the results "
@@ -132,9 +136,17 @@ package final class CacheEndpoint: Sendable {
         return true
     }
 
-    /// Nil if the draft is not to be written. Where each side has a refresh that the other lacks, the entry keeps the cache's
-    /// as `later`: its readers then learn of both, and build the step again.
-    private func update(for draft: CacheEntry) async throws -> (isRefresh: Bool, later: [CachedResult])? {
+    private struct Update {
+        /// The draft has a refresh that the cache lacks.
+        let isRefresh: Bool
+        /// Refreshes that the draft lacks. The entry keeps them, so its readers learn of both sides' and build the step again.
+        let later: [CachedResult]
+        /// The earliest of the writers that built the same result, so that an image of cache hits keeps its digest.
+        let createdAt: Int64?
+    }
+
+    /// Nil if the draft is not to be written.
+    private func update(for draft: CacheEntry) async throws -> Update? {
         guard let result = draft.results.first else { return nil }
         var old: [CachedResult] = []
         for key in result.keys {
@@ -143,9 +155,11 @@ package final class CacheEndpoint: Sendable {
             old += entry.results + entry.omitted
         }
         let new = draft.results + draft.omitted
-        let later = old.outdating(new).map { CachedResult(keys: $0.keys, record: $0.record.signed(nil)) }
+        let later = old.outdating(new).map(\.unsigned)
         let isRefresh = !new.outdating(old).isEmpty
-        return later.isEmpty || isRefresh ? (isRefresh, later) : nil
+        guard later.isEmpty || isRefresh else { return nil }
+        let times = (old + [result]).filter { $0.record.isSameResult(as: result.record) }.compactMap(\.record.createdAt)
+        return Update(isRefresh: isRefresh, later: later, createdAt: times.min())
     }
 
     /// The cache must have the entry's blobs. False if an immutable tag kept its old entry.

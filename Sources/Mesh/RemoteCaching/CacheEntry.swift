@@ -19,6 +19,8 @@ struct CachedResult: Hashable, Sendable {
     /// The keys that it is found under, at least one. A signature is for one key, so a signed record has no more.
     let keys: [StageDigest]
     var record: StepRecord
+
+    var unsigned: CachedResult { CachedResult(keys: keys, record: record.signed(nil)) }
 }
 
 package struct CacheError: Error, CustomStringConvertible {

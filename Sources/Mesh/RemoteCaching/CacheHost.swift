@@ -98,6 +98,7 @@ package final class CacheHost: Sendable {
     /// Whether writing `result` would change nothing that matters.
     func has(_ result: CachedResult, in entry: CacheEntry?) -> Bool {
         guard let entry, let old = entry.results.first else { return false }
-        return old.record.isSameRun(as: result.record) && result.keys.allSatisfy(old.keys.contains) && isCurrent(entry)
+        return old.record.isSameResult(as: result.record) && result.keys.allSatisfy(old.keys.contains)
+            && old.record.createdAt ?? .max <= result.record.createdAt ?? .max && isCurrent(entry)
     }
 }

@@ -18,7 +18,7 @@ struct ImportedSteps: StepSource {
             guard let record = records[key],
                 host.surroundings.verdicts.acceptsCached(record, as: key, for: scope.buildClass)
             else { return nil }
-            return StepCandidate(record, as: key, at: .remoteCache, by: scope)
+            return StepCandidate(record, as: key, at: .client, by: scope)
         }
     }
 

@@ -158,6 +158,8 @@ extension RemoteWorker.Build {
         if let refusal = verdicts.refusal(of: record, as: digest, from: node) {
             return "result from \(node) rejected: \(refusal)"
         }
+        // A hit from this build's `--cache-from` must not reach the server's other builds.
+        guard imports == nil || !result.isCached else { return nil }
         record.cacheWrite = result.cacheWrite
         record.createdAt = result.record?.createdAt
         record.keys = result.record?.keys ?? []

@@ -18,7 +18,9 @@ extension Coordinator.World {
                 return .ancestryChecked(question, isAncestor: try await ancestry.isAncestor(question))
             case .remember(let image, let steps):
                 // The simulation needs tasks to start in the same order in every process.
-                let workers: [any StepSource] = nodes.values.sorted { $0.id.raw < $1.id.raw }
+                let workers = nodes.values.sorted { $0.id.raw < $1.id.raw }.map { node -> any StepSource in
+                    if node.id == BuildMachine.ownNode, let ownSteps { ownSteps } else { node }
+                }
                 let listing = await StepListing(of: steps, in: workers + stepSources, by: stepScope)
                 return .remembered(image: image, listing.candidates)
             case .findCaches(let image, let query):

@@ -29,6 +29,8 @@ extension Coordinator {
         package var terminal: (any SharedTerminal)?
         /// The places with cached steps, beside the stores of the nodes.
         package var stepSources: [any StepSource] = []
+        /// Takes the place of the own node's worker in lookups. Unlike that, it also lists records whose layers it lacks.
+        package var ownSteps: (any StepSource)?
         package var stepScope = StepScope.owner
         /// Hears of each stage that goes to a worker or is published.
         package var willBuild: @Sendable (StageIndex) -> Void = { _ in }

@@ -27,6 +27,9 @@ package struct StepChoice: Sendable {
     /// The time for a refresh that begins `now`. It is above all known ones, whatever clocks gave those.
     package func nextRefresh(at now: Int64) -> Int64 { max(now, min(refreshedAt, .max - 1) + 1) }
 
+    /// The latest time of a refresh that is believed at `now`. It lies beyond any wrong clock, and leaves room for later ones.
+    package static func refreshMax(at now: Int64) -> Int64 { now + 100 * 365 * 86_400_000 }
+
     /// Whether `record` is from a later refresh than `other`, and so must never be overwritten with it.
     package static func outdates(_ record: StepRecord, _ other: StepRecord?) -> Bool {
         record.refreshedAt > other?.refreshedAt ?? 0
@@ -55,13 +58,14 @@ extension StepCandidate.Place {
         switch self {
         case .store: 0
         case .node, .peer: 1
-        case .remoteCache: 2
+        case .remoteCache, .client: 2
         }
     }
 
     fileprivate var name: String {
         switch self {
         case .store, .remoteCache: ""
+        case .client: "client"
         case .node(let node): "\(node.raw)"
         case .peer(let name): name
         }

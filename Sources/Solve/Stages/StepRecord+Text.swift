@@ -43,7 +43,7 @@ extension StepRecord {
     package mutating func read(details line: Substring) {
         var words = line.split(separator: " ").dropFirst()
         while let name = words.popFirst(), let value = words.popFirst() {
-            if name == "created" { createdAt = Int64(value).flatMap { $0 > 0 ? $0 : nil } }
+            if name == "created" { createdAt = Self.creationTime(Int64(value)) }
             if name == "keys" { keys = value.split(separator: ",").prefix(Self.keysMax).compactMap { StageDigest($0) } }
         }
     }

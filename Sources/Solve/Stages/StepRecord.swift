@@ -21,7 +21,7 @@ package struct StepRecord: Hashable, Sendable {
     /// `CacheWrite.id` of the run. Nil if it wrote to no cache mount, or that was not tracked.
     package var cacheWrite: BlobDigest?
     /// A node's signature of `layer`, `base` and `sources` for one key: the one that this copy is held under. The other
-    /// fields are not signed, so they must only choose among results that are valid by themselves.
+    /// fields are not signed. They choose among results that are valid by themselves, and give an image its time.
     package var statement: StepStatement?
 
     package init(layer: LayerName?, on base: StepBase, reading sources: [BlobDigest?] = [], refreshedAt: Int64 = 0) {
@@ -37,11 +37,17 @@ package struct StepRecord: Hashable, Sendable {
         return copy
     }
 
-    /// Whether both describe one run, whatever their keys and signatures.
-    package func isSameRun(as other: StepRecord) -> Bool {
+    /// Whether both are the same result, whatever their keys, signatures and times of creation.
+    package func isSameResult(as other: StepRecord) -> Bool {
         var copy = signed(other.statement)
         copy.keys = other.keys
+        copy.createdAt = other.createdAt
         return copy == other
+    }
+
+    /// For `createdAt`. Nil for a time that is absent, or too late for an image's config.
+    package static func creationTime(_ milliseconds: Int64?) -> Int64? {
+        milliseconds.flatMap { (1...9_999_999_999_999).contains($0) ? $0 : nil }
     }
 }
 

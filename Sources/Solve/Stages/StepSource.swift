@@ -23,6 +23,9 @@ package struct StepCandidate: Hashable, Sendable {
         /// Another node, by its name.
         case peer(String)
         case remoteCache
+        /// The `--cache-from` of a node's client. Whoever writes that cache can change a record's unsigned fields, so the
+        /// node uses the record for that request only.
+        case client
     }
 
     package let key: StageDigest

@@ -84,7 +84,7 @@ extension StepRecord: Message {
             layer: layer, on: base, reading: sources.map(\.chain), refreshedAt: try fields.count(4, "refreshedAt"))
         cacheWrite = try fields.optionalBlobDigest(5, "cacheWrite")
         let created: Int64 = try fields.count(6, "createdAt")
-        createdAt = created > 0 ? created : nil
+        createdAt = Self.creationTime(created)
         keys = Array(try fields.stageDigests(7, "keys").prefix(Self.keysMax))
     }
 }
