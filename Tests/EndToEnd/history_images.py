@@ -6,8 +6,8 @@ import json
 import tarfile
 from pathlib import Path
 
-from image_contents import ImageReader
 from history_recipes import STAMP
+from image_contents import ImageReader
 from images import sha256
 from remote_cache_world import unpacked
 

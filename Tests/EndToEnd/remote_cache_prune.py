@@ -94,8 +94,9 @@ def test_a_refused_deletion_does_not_stop_the_others(world):
     builder, proxy = Builder(world), start_proxy(world)
     cache = RegistryCache(proxy.registry, host=proxy.host)
     job(builder, builder.directory(''.join(step(f'n{number}') for number in range(12))), cache.write, runs=None)
-    proxy.handle = lambda request: (request.method == 'DELETE' and request.reference == proxy.seen('DELETE', 'manifests')[0].reference
-                                    and error(412, 'PRECONDITION', 'the tag is configured as immutable'))
+    proxy.handle = lambda request: (
+        request.method == 'DELETE' and request.reference == proxy.seen('DELETE', 'manifests')[0].reference
+        and error(412, 'PRECONDITION', 'the tag is configured as immutable'))
     run = run_prune(world, cache.place, '--json', '--budget=0B')
     report = json.loads(run.output)
     assert run.code == 1 and 'refused to delete 1 of' in run.errors and len(cache.manifests()) == 1, run

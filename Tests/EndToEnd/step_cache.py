@@ -1,4 +1,4 @@
-"""The promises of the step cache (StepCache.md): a refresh is never undone, hits keep an image's digest, and exports lose no key."""
+"""The promises of the step cache (StepCache.md): refreshes last, hits keep an image's digest, and exports lose no key."""
 import concurrent.futures
 import time
 
@@ -93,7 +93,8 @@ def test_a_refresh_wins_in_every_pair_of_sources_on_a_mesh(world):
             directory = directories[reader, moment]
             if moment == 'running':
                 edit(directory)
-            assert update(directory, *[f'--cache-from={flags[flag]}'] if flag else []) == refreshed[reader, moment], (reader, moment)
+            imports = [f'--cache-from={flags[flag]}'] if flag else []
+            assert update(directory, *imports) == refreshed[reader, moment], (reader, moment)
 
 
 # The image has nothing of `packages` but one file, which it takes from a stage above that.
