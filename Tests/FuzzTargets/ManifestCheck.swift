@@ -22,7 +22,7 @@ private func checkDocument(_ bytes: [UInt8]) throws(BrokenProperty) {
     case .image(let manifest):
         encoded = manifest.encoded()
         _ = try? manifest.checkIsImage()
-        _ = CacheEntry(manifest)
+        _ = Format1.segment(manifest, of: "")
     case .index(let index):
         encoded = index.encoded()
         _ = try? index.manifest(for: Platform(os: "linux", architecture: "arm", variant: "v7"))

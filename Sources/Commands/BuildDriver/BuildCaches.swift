@@ -43,21 +43,28 @@ struct BuildCaches: Sendable {
             store: environment.store, threads: environment.threads,
             trust: mesh.map { .client($0.client.verdicts.acceptsCached) } ?? .writers,
             now: { Clock.seconds }, warn: warnings.warn, report: environment.report)
-        func open(_ address: CacheAddress) -> NamedCache {
-            var cache = NamedCache(
-                CacheEndpoint(Self.storage(address.place, flags.cacheOwner, environment.client), on: host),
-                buildClass: mesh?.client.settings.buildClass ?? address.buildClass ?? "")
+        // An import and an export of one cache in a registry share what they have read.
+        var endpoints: [String: CacheEndpoint] = [:]
+        func open(_ address: CacheAddress, isExport: Bool) -> NamedCache {
+            let storage = Self.storage(address.place, isExport: isExport, flags.cacheOwner, environment.client)
+            var endpoint = CacheEndpoint(storage, on: host)
+            if storage.repository != nil {
+                endpoint = endpoints[storage.name] ?? endpoint
+                endpoints[storage.name] = endpoint
+                if !isExport { endpoint.beginListing() }
+            }
+            var cache = NamedCache(endpoint, buildClass: mesh?.client.settings.buildClass ?? address.buildClass ?? "")
             (cache.hasAllSteps, cache.hasMounts) = (address.hasAllSteps, address.hasMounts)
             return cache
         }
         for case .registry(let repository, _) in flags.caches.exports.map(\.place) {
             environment.client.expectPush(to: repository)
         }
-        imports = CacheImports(flags.caches.imports.map(open))
-        exports = flags.caches.exports.map(open)
+        imports = CacheImports(flags.caches.imports.map { open($0, isExport: false) })
+        exports = flags.caches.exports.map { open($0, isExport: true) }
         var readers: [any StepSource & CachedLayers] = []
         if let mesh { readers.append(mesh.remoteCache) }
-        if !flags.caches.imports.isEmpty { readers.append(imports) }
+        if !imports.isEmpty { readers.append(imports) }
         var fetcher = fetcher
         fetcher.remoteCaches = readers
         var sources: [any StepSource] = readers
@@ -87,9 +94,14 @@ struct BuildCaches: Sendable {
         world.stepScope = scope
     }
 
+    /// What nodes may ask this client for.
+    var importedSteps: (any StepSource)? { imports.isEmpty ? nil : imports }
+
     private var scope: StepScope { mesh.map { StepScope(buildClass: $0.client.settings.buildClass) } ?? .owner }
 
-    private static func storage(_ place: CacheAddress.Place, _ owner: (any BuildCaller)?, _ client: RegistryClient)
+    private static func storage(
+        _ place: CacheAddress.Place, isExport: Bool, _ owner: (any BuildCaller)?, _ client: RegistryClient
+    )
         -> any CacheStorage
     {
         switch place {
@@ -98,7 +110,7 @@ struct BuildCaches: Sendable {
             LayoutStorage(
                 owner?.cacheLayout(directory) ?? CacheDirectory(FilePath(directory.path), tag: directory.tag),
                 name: directory.path,
-                keepsEntries: !directory.isReset)
+                for: !isExport ? .reading : directory.isReset ? .replacing : .adding)
         }
     }
 
@@ -122,7 +134,7 @@ struct BuildCaches: Sendable {
     private func usedSteps(of images: [SolvedImage]) async -> UsedSteps {
         var used = UsedSteps(images)
         guard let mesh else {
-            if !fetcher.remoteCaches.isEmpty { used.save(in: runner.steps) }
+            used.save(importsOf: imports, in: runner.steps)
             return used
         }
         let build = mesh.remoteBuild(fetcher, inputs)

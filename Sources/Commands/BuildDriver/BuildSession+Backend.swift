@@ -120,7 +120,7 @@ extension BuildSession {
         let nodes = try mesh.join(
             Worker(runner: runner), slots: flags.slots,
             transfers: environment.repos.isLocal ? Self.transfersMax : Self.meshTransfersMax,
-            fetcher, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
+            caches, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
         // An agent that happens to be there must not fail a step that older nodes run without one.
         let workers = nodes.first.map(\.capacity).filter(\.sharesWork)
         if !workers.isEmpty, workers.allSatisfy({ $0.versions.upperBound < ProtocolVersion.sshAgents }) {

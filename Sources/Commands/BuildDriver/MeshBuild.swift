@@ -19,7 +19,6 @@ import PeerConnections
 import Publishing
 import RPC
 import Registry
-import RemoteCaching
 import RemoteExecution
 import Reports
 import Sandbox
@@ -68,14 +67,16 @@ struct MeshBuild {
     /// The nodes of a build: this process, which publishes and, where the config says so or nobody else is there, builds
     /// too; and those of the mesh that answer.
     func join(
-        _ own: any WorkerLink, slots: Int, transfers: Int, _ fetcher: LayerFetcher, _ inputs: InputTable,
+        _ own: any WorkerLink, slots: Int, transfers: Int, _ caches: BuildCaches, _ inputs: InputTable,
         hasStapel: Bool, isDryRun: Bool
     ) throws -> Coordinator.Nodes {
+        let fetcher = caches.fetcher
         let own = environment.sharing(own, on: "") { [layers] layer, holder in
             layers.note([holder], have: layer.diffID)
             try await fetcher.bring([layer]) { _ in }
         }
-        let build = remoteBuild(fetcher, inputs)
+        var build = remoteBuild(fetcher, inputs)
+        build.imports = caches.importedSteps
         let (work, ownSlots) =
             environment.obstacle == nil ? (workHere, min(slots, client.settings.slots)) : (.never, 0)
         let capabilities = hasStapel ? Capabilities.ofHost.union(.client) : .client
@@ -94,7 +95,7 @@ struct MeshBuild {
             standby.capacity.run = 0
         }
         workers.whenAlone(work == .auto ? (alone: here, withOthers: standby) : nil)
-        let arrivals = workers.start { [environment, layers, note = self.note] node in
+        let arrivals = workers.start { [build, environment, layers, note = self.note] node in
             let remote = RemoteWorker(build, at: node.address)
             var worker: any WorkerLink = NotingWorker(worker: remote, note: note)
             if let limits = environment.siblings?.olderNodes,
@@ -124,7 +125,6 @@ struct MeshBuild {
             sshExchange: { try inputs.sshExchange($0) })
         build.signedSteps = environment.siblings?.signedSteps
         build.remoteCache = remoteCache
-        build.imports = fetcher.remoteCaches.compactMap { $0 as? CacheImports }.first
         build.groups = workers.groups
         return build
     }

@@ -1,4 +1,4 @@
-// Deletes the least recently used entries of the remote caches in one repository.
+// Deletes the superseded and the least recently used manifests of the remote caches in one repository.
 import Digests
 package import Images
 import Publishing
@@ -6,7 +6,7 @@ package import Registry
 package import RemoteCaching
 import Tasks
 
-/// It takes no lock. An entry that a build has written again has another digest and stays, and a lost one is a cache miss.
+/// It takes no lock. What a build writes meanwhile has a new tag and stays, and a lost entry is a cache miss.
 package struct CachePruning: Sendable {
     private static let requestsAtOnce = 10
 
@@ -26,6 +26,9 @@ package struct CachePruning: Sendable {
         {
             entries[entry.manifest, default: (entry, [])].tags.append(tag)
         }
+        let obsolete = await RegistryStorage(repository, scope: "", client: client).obsoleteTags(among: tags)
+        // A marker keeps its manifest: a gap in the markers' numbers would hide later refreshes from nodes.
+        for (digest, found) in entries { entries[digest]?.entry.isObsolete = found.tags.allSatisfy(obsolete.contains) }
         let plan = PrunePlan(entries.values.map(\.entry), limits)
         guard let deleter, !plan.deleted.isEmpty else { return plan }
         let deletions = plan.deleted.reversed().map {

@@ -27,9 +27,7 @@ package struct StepStore: StepSource {
 
     /// The records whose layers the store has. They are leased.
     package func records(_ keys: [StageDigest], by scope: StepScope) -> [StageDigest: StepRecord] {
-        Dictionary(grouping: candidates(for: keys, by: scope), by: \.key).compactMapValues {
-            StepChoice($0).ranked.first(where: \.isAvailable)?.record
-        }
+        StepChoice.bestRecords(among: candidates(for: keys, by: scope))
     }
 
     package func candidates(for keys: [StageDigest], by scope: StepScope) -> [StepCandidate] {

@@ -1,4 +1,4 @@
-// One remote cache: reads and checks its entries, writes them, and moves their blobs to and from the store.
+// One remote cache: reads and checks its entries, appends new ones, and moves their blobs to and from the store.
 import BlobStore
 import Digests
 import Fetching
@@ -11,174 +11,195 @@ import Stages
 import Synchronization
 import Tasks
 
+/// A write only ever adds a tag. So writers need no lock and lose nothing, tags may be immutable, and no manifest is left
+/// without a tag.
 package final class CacheEndpoint: Sendable {
-    static let readsAtOnce = 16
-    /// Below the timeout of the RPC with which a client asks a node.
-    private static let readTimeout = Duration.seconds(15)
-    /// Applies from a failure until the cache answers again.
-    private static let probeTimeout = Duration.seconds(3)
-    /// After a failed lookup all others are misses for so long: each step would otherwise wait for the timeout.
-    private static let restTime = Duration.seconds(60)
-    /// A write reads its entries again if its uploads took longer.
-    private static let readAgeMax = Duration.milliseconds(500)
-
     let storage: any CacheStorage
     let host: CacheHost
-    /// Nil on a node, which retries in the background.
-    private let budget: RetryBudget?
-    private let reads = KeyedFlights<Bool>(width: readsAtOnce)
+    private let reads: TimedReads
+    private let lister: CacheLister
+    /// By class.
+    private let logs = Mutex<[String: CacheLog]>([:])
+    private let sequence = Mutex<Int64>(0)
+    /// The latest segment with a refresh, until its `RefreshMarker` is written. A retry finds the segment itself in the cache.
+    private let unmarked = Mutex<EncodedDocument?>(nil)
     private let downloads = KeyedFlights<BlobDigest>()
-    private let failedAt = Mutex<ContinuousClock.Instant?>(nil)
 
     package init(_ storage: any CacheStorage, on host: CacheHost) {
         self.storage = storage
         self.host = host
-        budget = storage.repository.flatMap(host.budget)
+        reads = TimedReads(budget: storage.repository.flatMap(host.budget))
+        lister = CacheLister(storage, reads: reads, usesMarkers: host.isNode)
     }
 
     var name: String { storage.name }
-    var hasFailed: Bool { failedAt.withLock { $0 != nil } }
+    var hasFailed: Bool { reads.hasFailed }
+
+    /// Lets the first lookup's listing overlap with the caller's other requests.
+    package func beginListing() { lister.begin() }
 
     /// Every request to the cache must run in here.
     func withinBudget<Value>(_ requests: () async throws -> Value) async throws -> Value {
-        try await RetryBudget.$current.withValue(budget, operation: requests)
+        try await reads.withinBudget(requests)
     }
 
-    // MARK: Entries
+    // MARK: Reading
 
     /// A failure is a warning and a miss.
-    func lookUp(_ key: StageDigest, of buildClass: String) async -> CacheEntry? {
-        func isResting(_ time: ContinuousClock.Instant?) -> Bool { time.map { .now < $0 + Self.restTime } ?? false }
-        return try? await reads.run(true) {
-            guard !isResting(failedAt.withLock { $0 }) else { return nil }
-            do { return try await read(key, of: buildClass) } catch {
-                try Task.checkCancellation()
-                let before = failedAt.withLock { exchange(&$0, with: .now) }
-                if !isResting(before) { host.warn("cannot read the cache \(name): \(error)") }
-                return nil
+    ///
+    /// - Parameter time: as in `CacheLister.listing`.
+    func lookUp(_ keys: [StageDigest], of buildClass: String, since time: ContinuousClock.Instant?) async -> CacheLookup
+    {
+        guard !keys.isEmpty, !reads.isPaused else { return CacheLookup() }
+        do {
+            var listing: CacheListing?
+            do { listing = try await lister.listing(since: time) } catch  where Self.concernsOnlyListing(error) {
+                warn(error)
             }
+            return try await read(keys, of: buildClass, in: listing)
+        } catch {
+            guard !Task.isCancelled else { return CacheLookup() }
+            reads.noteFailure()
+            warn(error)
+            return CacheLookup()
         }
     }
 
-    /// The entry that a write would replace. Docker's registry answers 500 for a manifest that is damaged on its disk.
-    func existing(_ key: StageDigest, of buildClass: String) async throws -> CacheEntry? {
-        do {
-            return try await read(key, of: buildClass)
-        } catch  where error is DamagedIndex || (error as? RegistryError)?.status == 500 { return nil }
+    /// A writer's lookup, which must not take a failure for a miss.
+    func existing(_ keys: [StageDigest], of buildClass: String, since time: ContinuousClock.Instant?) async throws
+        -> CacheLookup
+    {
+        try await read(keys, of: buildClass, in: try await lister.listing(since: time))
     }
 
-    /// Nil when the entry is absent, damaged or not trusted.
-    private func read(_ key: StageDigest, of buildClass: String) async throws -> CacheEntry? {
-        let tag = CacheTag.of(key, buildClass: buildClass, scope: storage.scope)
-        let bytes = try await manifest(at: tag)
-        guard let bytes else { return nil }
+    /// The segment's entries under the key that count.
+    func trusted(_ key: StageDigest, in segment: CacheSegment, of buildClass: String) -> [CacheEntry] {
         let refreshMax = StepChoice.refreshMax(at: host.now() * 1_000)
+        return segment[key].filter { $0.generation <= refreshMax && host.trust.accepts($0, of: buildClass) }
+    }
+
+    /// Without a listing, only entries of format 1 can be found.
+    private func read(_ keys: [StageDigest], of buildClass: String, in listing: CacheListing?) async throws
+        -> CacheLookup
+    {
+        async let older = mapBounded(keys, atOnce: CacheLog.readsAtOnce) {
+            try await self.format1Segment($0, of: buildClass, listed: listing?.format1Tags)
+        }
+        var needed = [[CacheSegment]](repeating: [], count: keys.count)
+        if let listing { needed = try await log(of: buildClass).segments(for: keys, in: listing) }
+        var lookup = CacheLookup()
+        var seen: Set<ObjectIdentifier> = []
+        for (key, segments) in zip(keys, zip(needed, try await older).map { $0 + [$1].compactMap(\.self) }) {
+            lookup.entries[key] = segments.flatMap { trusted(key, in: $0, of: buildClass) }
+            lookup.segments += segments.filter { seen.insert(ObjectIdentifier($0)).inserted }
+        }
+        return lookup
+    }
+
+    private func format1Segment(_ key: StageDigest, of buildClass: String, listed: Set<String>?) async throws
+        -> CacheSegment?
+    {
+        guard listed?.isEmpty != true else { return nil }
+        let tag = Format1.tag(of: key, buildClass: buildClass, scope: storage.scope)
+        guard listed?.contains(tag) ?? true,
+            let bytes = try await reads.run({ [storage] in try await storage.manifest(at: tag) })
+        else { return nil }
         guard case .image(let manifest)? = try? ManifestDocument(bytes, contentType: nil),
-            let entry = CacheEntry(manifest),
-            entry.buildClass == buildClass, entry.keys.contains(key),
-            (entry.results + entry.omitted).allSatisfy({ $0.record.refreshedAt <= refreshMax })
+            let segment = Format1.segment(manifest, of: buildClass), segment.entries[0].keys.contains(key)
         else {
-            host.warn("the cache \(name) has a damaged entry, which counts as a miss")
+            host.warn(damage)
             return nil
         }
-        return host.trust.accepts(entry) ? entry : nil
+        return segment
     }
 
-    private func manifest(at tag: String) async throws -> [UInt8]? {
-        let start = ContinuousClock.now
-        let limit = try min(hasFailed ? Self.probeTimeout : Self.readTimeout, budget?.remaining() ?? Self.readTimeout)
-        let timeout = CacheError("a lookup, with its retries, took more than \(limit.components.seconds) s")
-        do {
-            let bytes = try await withinBudget {
-                try await Deadline.within(limit, otherwise: timeout) { [storage] in try await storage.manifest(at: tag)
-                }
-            }
-            failedAt.withLock { if let time = $0, time < start { $0 = nil } }
-            return bytes
-        } catch {
-            budget?.charge(since: start)
-            throw error
+    private func log(of buildClass: String) -> CacheLog {
+        logs.withLock { logs in
+            if let log = logs[buildClass] { return log }
+            let log = CacheLog(
+                CacheTag.log(scope: storage.scope, buildClass: buildClass),
+                noteDamage: { [host, damage] in host.warn(damage) },
+                fetch: { [storage, reads] tag in try await reads.run { try await storage.document(tag.blob) } })
+            logs[buildClass] = log
+            return log
         }
     }
 
-    /// Writes a step unless the cache has it, or has a later refresh of it or of a step that it depends on. Otherwise the
-    /// last writer wins.
+    /// Credentials may lack the right to list tags, and a repository may have too many.
+    private static func concernsOnlyListing(_ error: any Error) -> Bool {
+        guard let kind = (error as? RegistryError)?.kind else { return error is ReadTimeout }
+        return ![.rateLimited, .unavailable, .unreachable].contains(kind)
+    }
+
+    private var damage: String { "the cache \(name) has a damaged entry, which counts as a miss" }
+
+    private func warn(_ error: any Error) {
+        if reads.mayWarn() { host.warn("cannot read the cache \(name): \(error)") }
+    }
+
+    // MARK: Writing
+
+    /// Adds the entries as one segment, and an index if one is due. The cache must have their blobs.
     ///
-    /// - Parameters:
-    ///   - draft: the entry without its blobs.
-    ///   - upload: makes the cache have a layer. It gives nil for one that is lost.
-    /// - Returns: whether the entry was written.
-    func write(_ draft: CacheEntry, upload: (LayerName) async throws -> CacheBlob?) async throws -> Bool {
-        let start = ContinuousClock.now
-        guard var update = try await update(for: draft) else { return false }
-        var entry = CacheEntry(buildClass: draft.buildClass)
-        for result in draft.results {
-            if let layer = result.record.layer, entry.blob(of: layer) == nil {
-                guard let blob = try await upload(layer) else { break }
-                entry.blobs.append(blob)
-            }
-            entry.results.append(result)
+    /// - Parameter isRefresh: an entry outdates what the cache had under its key.
+    func append(_ entries: [CacheEntry], of buildClass: String, isRefresh: Bool = false) async throws {
+        let log = log(of: buildClass)
+        if !entries.isEmpty {
+            let segment = CacheSegment(entries.map { [now = host.now()] in stamped($0, at: now, for: buildClass) })
+            let image = try await put(.segment, in: log, segment.encoded, naming: segment.blobs)
+            log.note(segment, at: image.tag)
+            lister.note(image.tag.description)
+            if isRefresh, host.isNode { unmarked.withLock { $0 = image.manifest } }
         }
-        guard !entry.results.isEmpty else { return false }
-        // Registries have no conditional write, so only a recent read protects a refresh that came during the uploads.
-        if start.duration(to: .now) > Self.readAgeMax {
-            guard let again = try await self.update(for: draft) else { return false }
-            update = again
+        if let manifest = unmarked.withLock({ $0 }) {
+            let marker = try await lister.unusedMarker()
+            try await withinBudget { try await storage.put(manifest, at: marker.description) }
+            unmarked.withLock { if $0?.digest == manifest.digest { $0 = nil } }
         }
-        let lost = draft.results.dropFirst(entry.results.count).map(\.unsigned)
-        entry.omitted = Array((update.later + lost + draft.omitted).prefix(CacheEntry.omittedMax))
-        entry.results[0].record.createdAt = update.createdAt
-        if try await !put(entry), update.isRefresh {
-            host.warn(
-                "cannot write the cache \(name): its tags are immutable, so builds that read it still get the results "
-                    + "from before --no-cache. Let the tags `weft-cache-*` be overwritten, or use another cache")
-        }
-        return true
+        // Readers do without an index, and a later writer tries again.
+        guard let index = try? await log.dueIndex(in: lister.listing(since: nil)),
+            let image = try? await put(.index, in: log, index.encoded, naming: [])
+        else { return }
+        lister.note(image.tag.description)
     }
 
-    private struct Update {
-        /// The draft has a refresh that the cache lacks.
-        let isRefresh: Bool
-        /// Refreshes that the draft lacks. The entry keeps them, so its readers learn of both sides' and build the step again.
-        let later: [CachedResult]
-        /// The earliest of the writers that built the same result, so that an image of cache hits keeps its digest.
-        let createdAt: Int64?
+    /// Ends an export. What is obsolete stays so, whatever other writers add.
+    func commit(_ buildClass: String) async throws {
+        let obsolete =
+            storage.repository != nil
+            ? nil : try? await log(of: buildClass).obsoleteTags(in: lister.listing(since: nil))
+        try await storage.commit(dropping: Set(obsolete ?? []))
     }
 
-    /// Nil if the draft is not to be written.
-    private func update(for draft: CacheEntry) async throws -> Update? {
-        guard let result = draft.results.first else { return nil }
-        var old: [CachedResult] = []
-        for key in result.keys {
-            guard let entry = try await existing(key, of: draft.buildClass) else { continue }
-            if key == result.keys[0], host.has(result, in: entry) { return nil }
-            old += entry.results + entry.omitted
-        }
-        let new = draft.results + draft.omitted
-        let later = old.outdating(new).map(\.unsigned)
-        let isRefresh = !new.outdating(old).isEmpty
-        guard later.isEmpty || isRefresh else { return nil }
-        let times = (old + [result]).filter { $0.record.isSameResult(as: result.record) }.compactMap(\.record.createdAt)
-        return Update(isRefresh: isRefresh, later: later, createdAt: times.min())
-    }
-
-    /// The cache must have the entry's blobs. False if an immutable tag kept its old entry.
-    ///
-    /// - Parameter keys: those whose tags are set; nil for all of the entry's.
-    @discardableResult
-    func put(_ entry: CacheEntry, at keys: [StageDigest]? = nil) async throws -> Bool {
+    private func stamped(_ entry: CacheEntry, at now: Int64, for buildClass: String) -> CacheEntry {
         var entry = entry
-        (entry.usedAt, entry.seal) = (host.now(), entry.seal ?? host.trust.seal(of: entry))
-        let (manifest, parts) = try entry.documents()
-        let tags = (keys ?? entry.keys).map { CacheTag.of($0, buildClass: entry.buildClass, scope: storage.scope) }
-        let hasMovedAll = try await withinBudget {
-            for part in parts {
-                try await storage.write(part.descriptor, mountFrom: nil, replacing: false, source: part.source)
-            }
-            return try await storage.put(manifest, at: tags)
+        entry.usedAt = now
+        entry.seal = entry.seal ?? host.trust.seal(of: entry, for: buildClass)
+        return entry
+    }
+
+    func segmentCount(of buildClass: String) async -> Int {
+        (try? await lister.listing(since: nil))?[log(of: buildClass).name].segments.count ?? 0
+    }
+
+    /// The sequence number is above all that this writer has seen, whatever clocks gave those.
+    private func put(_ kind: LogTag.Kind, in log: CacheLog, _ contents: [UInt8], naming blobs: [CacheBlob]) async throws
+        -> CacheImage
+    {
+        let (listed, now) = (try await lister.listing(since: nil)[log.name].sequence, host.now())
+        let number = sequence.withLock { last in
+            last = min(max(now, max(listed, last) + 1), LogTag.sequenceMax)
+            return last
         }
-        failedAt.withLock { $0 = nil }
-        return hasMovedAll
+        let image = try CacheImage(kind, log: log.name, sequence: number, contents: contents, blobs: blobs, usedAt: now)
+        try await withinBudget {
+            _ = try await mapBounded(image.parts, atOnce: image.parts.count) { [storage] part in
+                try await storage.write(part.descriptor, mountFrom: nil, replacing: true, source: part.source)
+            }
+            try await storage.put(image.manifest, at: image.tag.description)
+        }
+        reads.noteAnswer()
+        return image
     }
 
     // MARK: Blobs

@@ -22,28 +22,32 @@ package enum CacheTrust: Sendable {
     case node(Check, any StepWitness)
 
     /// Whether the entry's blobs are known to be those that its text means.
-    func vouches(for entry: CacheEntry) -> Bool {
+    func vouches(for entry: CacheEntry, of buildClass: String) -> Bool {
         switch self {
-        case .writers: true
+        case .writers: return true
         case .client(let check), .node(let check, _):
-            entry.seal != nil && check(entry.sealed.step.signed(entry.seal), entry.sealed.key, entry.buildClass)
+            guard entry.seal != nil else { return false }
+            let (key, step) = entry.sealed(for: buildClass)
+            return check(step.signed(entry.seal), key, buildClass)
         }
     }
 
-    func accepts(_ entry: CacheEntry) -> Bool {
+    /// A client takes an omitted step unsigned, as that can only cause a miss.
+    func accepts(_ entry: CacheEntry, of buildClass: String) -> Bool {
         func isSigned(_ check: Check) -> Bool {
-            entry.results.allSatisfy { result in result.keys.allSatisfy { check(result.record, $0, entry.buildClass) } }
+            entry.record.map { record in entry.keys.allSatisfy { check(record, $0, buildClass) } } ?? true
         }
         return switch self {
         case .writers: true
-        case .client(let check): entry.mount == nil && isSigned(check)
-        case .node(let check, _): isSigned(check) && vouches(for: entry)
+        case .client(let check): entry.isOmitted || entry.mount == nil && isSigned(check)
+        case .node(let check, _): isSigned(check) && vouches(for: entry, of: buildClass)
         }
     }
 
-    func seal(of entry: CacheEntry) -> StepStatement? {
+    func seal(of entry: CacheEntry, for buildClass: String) -> StepStatement? {
         guard case .node(_, let witness) = self else { return nil }
-        return witness.statement(of: entry.sealed.step, as: entry.sealed.key, for: entry.buildClass)
+        let (key, step) = entry.sealed(for: buildClass)
+        return witness.statement(of: step, as: key, for: buildClass)
     }
 }
 
@@ -75,9 +79,11 @@ package final class CacheHost: Sendable {
         self.report = report
     }
 
+    var isNode: Bool { if case .node = trust { true } else { false } }
+
     /// Imports and exports share it. A node has none.
     func budget(of repository: RepositoryName) -> RetryBudget? {
-        if case .node = trust { return nil }
+        if isNode { return nil }
         return budgets.withLock { budgets in
             if budgets[repository] == nil { budgets[repository] = RetryBudget(Self.waitMax) }
             return budgets[repository]
@@ -91,14 +97,7 @@ package final class CacheHost: Sendable {
     }
 
     /// Whether the entry's blobs and its time of use need no update.
-    func isCurrent(_ entry: CacheEntry) -> Bool {
+    func isFresh(_ entry: CacheEntry) -> Bool {
         abs(now() - entry.usedAt) < CacheEntry.useInterval && !entry.blobs.contains(where: isDamaged)
-    }
-
-    /// Whether writing `result` would change nothing that matters.
-    func has(_ result: CachedResult, in entry: CacheEntry?) -> Bool {
-        guard let entry, let old = entry.results.first else { return false }
-        return old.record.isSameResult(as: result.record) && result.keys.allSatisfy(old.keys.contains)
-            && old.record.createdAt ?? .max <= result.record.createdAt ?? .max && isCurrent(entry)
     }
 }

@@ -1,4 +1,4 @@
-// Decides which entries of a remote cache are deleted: the least recently used first.
+// Decides which manifests of a remote cache are deleted: the least recently used first.
 package import Digests
 package import Images
 
@@ -18,16 +18,20 @@ package struct PrunePlan: Sendable {
         package let manifest: BlobDigest
         let usedAt: Int64
         let blobs: [Descriptor]
+        /// No reader needs it, so it is deleted whatever the limits say.
+        package var isObsolete = false
 
         /// Nil for a document that weft did not write. A damaged entry, or one of a later format, is pruned like any other.
         package init?(_ digest: BlobDigest, _ document: ManifestDocument?) {
             guard case .image(let image) = document,
-                [CacheEntry.Annotation.text, CacheEntry.Annotation.used].contains(
-                    where: image.annotations.keys.contains)
+                [Format1.textKey, CacheImage.usedKey].contains(where: image.annotations.keys.contains)
             else { return nil }
-            (manifest, usedAt, blobs) = (digest, CacheEntry.usedAt(image), [image.config] + image.layers)
+            (manifest, usedAt, blobs) = (digest, CacheImage.usedAt(image), [image.config] + image.layers)
         }
     }
+
+    /// Seconds by which a writer's clock may be ahead. An entry with a later time of use would never be pruned.
+    private static let clockSkewMax: Int64 = 86_400
 
     /// Digests of manifests.
     package private(set) var kept: [BlobDigest] = []
@@ -56,7 +60,8 @@ package struct PrunePlan: Sendable {
         }
         // An entry that does not fit leaves the rest of the budget to older ones.
         for entry in newestFirst {
-            let isInUse = entry.usedAt >= limits.usedSince && entry.usedAt < limits.now + CacheEntry.clockSkewMax
+            let isInUse =
+                !entry.isObsolete && entry.usedAt >= limits.usedSince && entry.usedAt < limits.now + Self.clockSkewMax
             if isInUse, newBytes(entry) <= limits.bytes - keptBytes { keep(entry) } else { dropped.append(entry) }
         }
         for entry in dropped where protected.contains(entry.manifest) { keep(entry) }

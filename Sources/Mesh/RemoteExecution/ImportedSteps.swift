@@ -41,14 +41,9 @@ extension RemoteWorker {
     {
         let keys = Array(query.steps.prefix(Self.queryMax))
         let found = await build.imports?.candidates(for: keys, by: StepScope(buildClass: build.buildClass)) ?? []
-        let records = Dictionary(grouping: found, by: \.key).compactMapValues {
-            StepChoice($0).ranked.first(where: \.isAvailable)?.record
-        }
+        let records = StepChoice.bestRecords(among: found)
         if query.restores {
-            let layers = records.values.compactMap(\.layer).map {
-                ShippedLayer(diffID: $0.diffID, blob: nil, byteCount: $0.byteCount, holders: [])
-            }
-            try await provide(layers, desk, report)
+            try await provide(records.values.compactMap(\.layer).map { ShippedLayer($0, holders: []) }, desk, report)
         }
         return RememberedSteps(steps: records)
     }

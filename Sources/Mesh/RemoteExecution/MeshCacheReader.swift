@@ -125,6 +125,7 @@ package final class MeshCacheReader: StepSource, CachedLayers {
     private func ask(_ node: NodePlace, for steps: [StageDigest], restores: Bool) async -> RememberedSteps? {
         var query = StepQuery(steps: steps, buildClass: buildClass)
         (query.asksRemoteCache, query.restores) = (true, restores)
+        query.isRepeated = state.withLock { $0.reader == node.name }
         guard let desk = try? await links.node(at: node.address).desk else { return nil }
         return try? await CallTimeout.$current.withValue(restores ? NodeDesk.layersTime : nil) {
             try await desk.remembered(query)

@@ -8,7 +8,7 @@ import Stages
 
 extension NodeCache {
     func answer(_ query: StepQuery, by scope: StepScope, on host: NodeHost) async -> RememberedSteps {
-        var hits = await candidates(for: query.steps, by: scope)
+        var hits = await candidates(for: query.steps, by: scope, since: query.isRepeated ? nil : .now)
         if query.restores {
             hits = host.facts.unpacksLayers ? await host.store.pins.serving { await restore(hits, by: scope) } : []
         }

@@ -91,10 +91,9 @@ package final class NodeHost: NodeServices {
         package var remoteCache: NodeCache?
         let recentSteps = RecentSteps()
 
-        /// Lets the runner use the remote cache, and records the steps that it uses for that and for a handover.
+        /// Lets the runner use the remote cache for mounts, and records the steps that it uses for that and for a handover.
         package func connect(_ runner: inout NodeRunner) {
             runner.remoteMounts = remoteCache
-            if let remoteCache { runner.stepSources = [remoteCache] }
             runner.steps.onUse = { [recentSteps, remoteCache] record, key, scope in
                 recentSteps.note(key, of: scope.buildClass)
                 remoteCache?.writer.add(record, as: key, by: scope)

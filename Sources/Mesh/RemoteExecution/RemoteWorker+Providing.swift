@@ -112,7 +112,7 @@ extension RemoteWorker.Build {
 }
 
 extension ShippedLayer {
-    fileprivate init(_ layer: LayerName, holders: [String]) {
+    init(_ layer: LayerName, holders: [String]) {
         self.init(
             diffID: layer.diffID, blob: nil, byteCount: layer.byteCount, holders: Array(holders.prefix(Self.holdersMax))
         )

@@ -1,7 +1,6 @@
 // The one layer of service images and of images without files: a tar without entries, compressed.
 package import Digests
 package import Images
-import Layers
 
 package struct EmptyLayer {
     package let document: EncodedDocument
@@ -11,12 +10,8 @@ package struct EmptyLayer {
     private static let tar = [UInt8](repeating: 0, count: 1_024)
 
     package static func make() throws -> EmptyLayer {
-        let collected = Collected()
-        let chunks = unsafe ChunkStream(cores: 1) { unsafe collected.bytes += $0 }
-        try unsafe tar.withUnsafeBytes { try unsafe chunks.append($0) }
-        let stream = try chunks.finish()
-        return EmptyLayer(
-            document: EncodedDocument(bytes: collected.bytes, mediaType: .dockerLayerGzip), diffID: stream.content)
+        let layer = try GzipDocument(tar)
+        return EmptyLayer(document: layer.document, diffID: layer.diffID)
     }
 
     /// Marks the history entry of a layer that is there only because ECR rejects a manifest without one.
@@ -40,9 +35,5 @@ package struct EmptyLayer {
         config.history[0] = HistoryEntry(
             created: first.created, createdBy: first.createdBy, comment: "weft", isEmptyLayer: true)
         if first.createdBy.isEmpty { config.history.removeFirst() }
-    }
-
-    private final class Collected {
-        var bytes: [UInt8] = []
     }
 }

@@ -9,7 +9,7 @@ extension BuildMachine {
         case listed([String], secondary: [[String]] = [])
         case expanded(image: Int, Expansion)
         case expandedEarly(image: Int, EarlySteps?)
-        /// The step cache of each node that was asked.
+        /// The records that the build's step sources have for the image.
         case remembered(image: Int, [StepCandidate])
         case cachesFound(image: Int?, CacheQuery, [Scheduler.NodeID: CacheReport])
         /// Answers `describe` and `inspect`. Nil: the publication can't be used.

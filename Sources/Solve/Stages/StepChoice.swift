@@ -1,5 +1,5 @@
 // Decides which cached results of one step may be used, and which is best (StepCache.md#refreshes).
-import Digests
+package import Digests
 import Scheduling
 
 /// Guarantees that no result from before the step's latest known refresh is used, and that the order of the candidates
@@ -31,8 +31,15 @@ package struct StepChoice: Sendable {
     package static func refreshMax(at now: Int64) -> Int64 { now + 100 * 365 * 86_400_000 }
 
     /// Whether `record` is from a later refresh than `other`, and so must never be overwritten with it.
-    package static func outdates(_ record: StepRecord, _ other: StepRecord?) -> Bool {
-        record.refreshedAt > other?.refreshedAt ?? 0
+    package static func outdates(_ record: StepRecord, _ other: StepRecord) -> Bool {
+        record.refreshedAt > other.refreshedAt
+    }
+
+    /// For each key, the best record that can be had.
+    package static func bestRecords(among candidates: [StepCandidate]) -> [StageDigest: StepRecord] {
+        Dictionary(grouping: candidates, by: \.key).compactMapValues {
+            StepChoice($0).ranked.first(where: \.isAvailable)?.record
+        }
     }
 
     /// Of duplicate runs the earliest wins: a later one must not displace the layer that other steps are cached on. The
@@ -41,7 +48,7 @@ package struct StepChoice: Sendable {
         func rank(_ candidate: StepCandidate) -> [Int64] {
             [
                 candidate.isReused ? 1 : 0, candidate.isAvailable ? 0 : 1, candidate.place.distance,
-                candidate.record.createdAt ?? 0,
+                candidate.isSuperseded ? 1 : 0, candidate.record.createdAt ?? 0,
             ]
         }
         func name(_ candidate: StepCandidate) -> [UInt8] {

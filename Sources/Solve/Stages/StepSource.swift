@@ -35,6 +35,8 @@ package struct StepCandidate: Hashable, Sendable {
     package let isReused: Bool
     /// False if the source knows of the result but can't supply it. It is no cache hit, yet it outdates older results.
     package var isAvailable = true
+    /// The source has a later record under this key, and keeps this one for the steps that were built on it.
+    package var isSuperseded = false
 
     package init(_ record: StepRecord, as key: StageDigest, at place: Place, by scope: StepScope = .owner) {
         self.key = key

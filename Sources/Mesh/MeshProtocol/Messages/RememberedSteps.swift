@@ -14,6 +14,8 @@ package struct StepQuery: Hashable, Sendable {
     /// With `asksRemoteCache`, the node fetches the layers too, and answers with the steps that it has then. A client that
     /// is asked sends them to the node.
     package var restores = false
+    /// With `asksRemoteCache`: the node has answered this build before, so its listing of the cache is recent enough.
+    package var isRepeated = false
 
     package init(steps: [StageDigest], buildClass: String, caches: CacheQuery = CacheQuery()) {
         self.caches = caches
@@ -43,6 +45,7 @@ extension StepQuery: Message {
         fields.messages(4, caches.items)
         fields.flag(5, asksRemoteCache)
         fields.flag(6, restores)
+        fields.flag(7, isRepeated)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -53,6 +56,7 @@ extension StepQuery: Message {
             items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
         asksRemoteCache = try fields.flag(5, "asksRemoteCache")
         restores = try fields.flag(6, "restores")
+        isRepeated = try fields.flag(7, "isRepeated")
     }
 }
 

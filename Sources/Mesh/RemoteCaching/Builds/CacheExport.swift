@@ -13,6 +13,8 @@ package final class CacheExport: Sendable {
     private static let writesAtOnce = 8
     /// Milliseconds that other builds of the host may keep a mount busy.
     private static let mountPatience: Int64 = 2_000
+    /// The listing of the build's import serves the export too, unless it is older.
+    private static let listingAgeMax = Duration.seconds(10)
 
     private let target: NamedCache
     private let imports: CacheImports
@@ -32,15 +34,12 @@ package final class CacheExport: Sendable {
 
     /// A failure is a warning, and what was written until then counts.
     package func run(_ used: UsedSteps, _ local: LocalCacheMounts?) async {
-        async let mountProblems = target.hasMounts ? exportMounts(used, local) : []
+        let since = ContinuousClock.now - Self.listingAgeMax
+        async let mountProblems = target.hasMounts ? exportMounts(used, local, since: since) : []
         var problems: [String] = []
-        do {
-            _ = try await mapBounded(used.steps.keys.sorted(), atOnce: Self.writesAtOnce) { [self] in
-                for draft in used.entries(of: $0, for: target) { try await export(draft) }
-            }
-        } catch { problems.append("\(error)") }
+        do { try await exportSteps(used, since: since) } catch { problems.append("\(error)") }
         problems += await mountProblems
-        do { try await cache.storage.commit() } catch { problems.append("\(error)") }
+        do { try await cache.commit(target.buildClass) } catch { problems.append("\(error)") }
         // Later ones mostly have the same cause.
         if let first = problems.first { warn(first) }
     }
@@ -51,9 +50,35 @@ package final class CacheExport: Sendable {
 
     // MARK: Steps
 
-    private func export(_ draft: CacheEntry) async throws {
-        guard !host.has(draft.results[0], in: imports.entry(draft.keys[0], in: target)) else { return }
-        _ = try await cache.write(draft, upload: blob)
+    private func exportSteps(_ used: UsedSteps, since: ContinuousClock.Instant) async throws {
+        let keys = Set(used.steps.flatMap { UsedSteps.keys($0.key, $0.value.record) })
+        let known = try await cache.existing(Array(keys), of: target.buildClass, since: since)
+        let plan = ExportPlan(
+            used.steps, in: used.order, hasAllSteps: target.hasAllSteps, beside: known, isFresh: host.isFresh)
+        for batch in plan.batches { try await write(batch) }
+        if plan.batches.isEmpty { try await cache.append([], of: target.buildClass) }
+    }
+
+    /// After a failed upload it still writes the steps whose layers have arrived, and the refreshes of the others.
+    private func write(_ batch: ExportPlan.Batch) async throws {
+        let layers = (batch.inputs.reversed() + batch.new).filter { !$0.isOmitted }.compactMap(\.record?.layer)
+        var failure: (any Error)?
+        do {
+            _ = try await mapBounded(layers, atOnce: Self.writesAtOnce) { try await self.blob(of: $0) }
+        } catch  where !Task.isCancelled { failure = error }
+        let new = batch.new.map(withBlob)
+        if new.contains(where: { !$0.isOmitted || $0.generation > 0 }) {
+            do { try await cache.append(new + batch.inputs.map(withBlob), of: target.buildClass) } catch {
+                throw failure ?? error
+            }
+        }
+        if let failure { throw failure }
+    }
+
+    private func withBlob(_ entry: CacheEntry) -> CacheEntry {
+        guard !entry.isOmitted, let layer = entry.record?.layer else { return entry }
+        guard let blob = uploaded.withLock({ $0[layer.diffID] ?? nil }) else { return entry.omitting }
+        return CacheEntry(keys: entry.keys, content: entry.content, blobs: [blob])
     }
 
     private func blob(of layer: LayerName) async throws -> CacheBlob? {
@@ -88,7 +113,9 @@ package final class CacheExport: Sendable {
     // MARK: Cache mounts
 
     /// Gives what went wrong.
-    private func exportMounts(_ used: UsedSteps, _ local: LocalCacheMounts?) async -> [String] {
+    private func exportMounts(_ used: UsedSteps, _ local: LocalCacheMounts?, since: ContinuousClock.Instant) async
+        -> [String]
+    {
         guard let local, let audience = local.mountAudience else { return [] }
         let export = MountExport(cache: cache, caches: local.caches, audience: audience)
         var problems: [String] = []
@@ -98,7 +125,7 @@ package final class CacheExport: Sendable {
             }
             do {
                 for use in own {
-                    try await export.export(use, patience: Self.mountPatience)
+                    try await export.export(use, patience: Self.mountPatience, since: since)
                 }
                 if own.isEmpty { for mount in mounts { try await carryOver(mount) } }
             } catch { problems.append("a cache mount is left out: \(error)") }
@@ -114,10 +141,11 @@ package final class CacheExport: Sendable {
         for source in [target] + imports.sources where source.hasMounts && source.buildClass == target.buildClass {
             let entries = await MountImport(cache: source.endpoint, buildClass: source.buildClass).entries(
                 of: mount.id, for: mount.use.step)
-            guard let entry = entries.first else { continue }
-            if source.endpoint === cache, host.isCurrent(entry) { return }
+            guard var entry = entries.first else { continue }
+            if source.endpoint === cache, host.isFresh(entry) { return }
             for blob in entry.blobs { try await cache.upload(blob, from: source.endpoint) }
-            try await cache.put(entry, at: (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains))
+            entry.keys = (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains)
+            if !entry.keys.isEmpty { try await cache.append([entry], of: target.buildClass) }
             return
         }
     }

@@ -26,17 +26,19 @@ package final class CacheImports: StepSource, CachedLayers {
         let blob: CacheBlob
         /// As `CacheTrust.vouches`.
         let isTrusted: Bool
+        var hasFailed = false
     }
 
-    private struct Question: Hashable {
-        let source: Int
-        let key: StageDigest
+    /// What the lookups have found in one cache.
+    private struct Found {
+        var entries: [StageDigest: [CacheEntry]] = [:]
+        var segments: [CacheSegment] = []
     }
 
     private struct State {
-        var answers: [Question: CacheEntry?] = [:]
-        var candidates: [StageDigest: Set<StepCandidate>] = [:]
-        /// By diff ID, without those that have failed.
+        /// By the source's number.
+        var found: [Int: Found] = [:]
+        /// By diff ID.
         var locations: [BlobDigest: [Location]] = [:]
         /// Each failed layer costs the build one of its few retries, so after the first, lookups fetch what they find.
         var hasFailed = false
@@ -53,60 +55,82 @@ package final class CacheImports: StepSource, CachedLayers {
         self.isImported = isImported
     }
 
+    package var isEmpty: Bool { sources.isEmpty }
+
     // MARK: Steps
 
-    /// An entry also names the results that its step was built with, whatever other writers have put under their keys since.
     package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
-        let questions = keys.flatMap { key in sources.indices.map { Question(source: $0, key: key) } }
-        _ = try? await mapBounded(questions, atOnce: CacheEndpoint.readsAtOnce) { await self.ask($0) }
-        var found = state.withLock { state in keys.flatMap { state.candidates[$0] ?? [] } }
+        let answers = try? await mapBounded(Array(sources.indices), atOnce: CacheLog.readsAtOnce) {
+            await self.ask($0, for: keys)
+        }
+        var found: [StepCandidate] = []
+        for (source, answer) in zip(sources, answers ?? []) {
+            for key in keys { found += candidates(for: key, among: answer, in: source) }
+        }
         for index in found.indices where found[index].isAvailable {
             found[index].isAvailable = await isUsable(found[index].record)
         }
         return found
     }
 
-    package func reads(_ cache: NamedCache) -> Bool { index(of: cache) != nil }
-
-    /// What a lookup has found in that cache.
-    func entry(_ key: StageDigest, in cache: NamedCache) -> CacheEntry? {
-        guard let source = index(of: cache) else { return nil }
-        return state.withLock { $0.answers[Question(source: source, key: key)] ?? nil }
+    package func reads(_ cache: NamedCache) -> Bool {
+        sources.contains { $0.endpoint === cache.endpoint && $0.buildClass == cache.buildClass }
     }
 
-    /// One directory may hold several caches, so only those of registries are compared.
-    private func index(of cache: NamedCache) -> Int? {
-        guard cache.endpoint.storage.repository != nil else { return nil }
-        return sources.firstIndex { $0.endpoint.name == cache.endpoint.name && $0.buildClass == cache.buildClass }
+    func hasFound(_ key: StageDigest) -> Bool {
+        state.withLock { state in state.found.values.contains { $0.segments.contains { !$0[key].isEmpty } } }
     }
 
     /// A registry does not tell a missing cache from one with other steps.
     package func warnOfEmptySources() {
         for (number, cache) in sources.map(\.endpoint).enumerated() where !cache.hasFailed {
-            let answers = state.withLock { $0.answers.filter { $0.key.source == number }.map(\.value) }
-            guard !answers.isEmpty, answers.allSatisfy({ $0 == nil }) else { continue }
+            let entries = state.withLock { $0.found[number]?.entries } ?? [:]
+            guard !entries.isEmpty, entries.values.allSatisfy(\.isEmpty) else { continue }
             cache.host.warn(
                 "the cache \(cache.name) has no entry for this build: weft reads only what its own --cache-to wrote")
         }
     }
 
-    private func ask(_ question: Question) async {
-        guard !state.withLock({ $0.answers.keys.contains(question) }) else { return }
-        let cache = sources[question.source].endpoint
-        let entry = await cache.lookUp(question.key, of: sources[question.source].buildClass)
-        guard !Task.isCancelled else { return }
-        let isTrusted = entry.map(cache.host.trust.vouches) ?? false
-        state.withLock { state in
-            state.answers[question] = .some(entry)
-            for (results, isAvailable) in [(entry?.results ?? [], isImported), (entry?.omitted ?? [], false)] {
-                for candidate in results.flatMap({ $0.candidates(isAvailable: isAvailable) }) {
-                    state.candidates[candidate.key, default: []].insert(candidate)
-                }
-            }
-            for blob in entry?.blobs ?? []
-            where state.locations[blob.diffID]?.contains(where: { $0.cache === cache && $0.blob == blob }) != true {
-                state.locations[blob.diffID, default: []].append(
-                    Location(cache: cache, blob: blob, isTrusted: isTrusted))
+    /// Gives all that was found in the source so far.
+    private func ask(_ number: Int, for keys: [StageDigest]) async -> Found {
+        let source = sources[number]
+        let open = state.withLock { state in keys.filter { state.found[number]?.entries[$0] == nil } }
+        let lookup = await source.endpoint.lookUp(open, of: source.buildClass, since: nil)
+        return state.withLock { state in
+            var found = state.found.removeValue(forKey: number) ?? Found()
+            if !Task.isCancelled { for key in open { found.entries[key] = lookup[key] } }
+            found.segments += lookup.segments.filter { new in !found.segments.contains { $0 === new } }
+            state.found[number] = found
+            return found
+        }
+    }
+
+    /// Beside the key's latest entry there are those that the entries of other keys were built with.
+    private func candidates(for key: StageDigest, among found: Found, in source: NamedCache) -> [StepCandidate] {
+        let latest = found.entries[key] ?? []
+        var entries = latest
+        for segment in found.segments where !segment[key].allSatisfy(entries.contains) {
+            entries += source.endpoint.trusted(key, in: segment, of: source.buildClass).filter { !latest.contains($0) }
+        }
+        let current = CacheLookup(entries: [key: latest]).current(key)
+        return entries.compactMap { entry in
+            guard let record = entry.record else { return nil }
+            note(blobsOf: entry, in: source)
+            var candidate = StepCandidate(record, as: key, at: .remoteCache)
+            candidate.isAvailable = isImported && !entry.isOmitted
+            candidate.isSuperseded = entry != current
+            return candidate
+        }
+    }
+
+    private func note(blobsOf entry: CacheEntry, in source: NamedCache) {
+        let cache = source.endpoint
+        for blob in entry.blobs {
+            let isTrusted = cache.host.trust.vouches(for: entry, of: source.buildClass)
+            state.withLock { state in
+                let known = state.locations[blob.diffID] ?? []
+                guard !known.contains(where: { $0.cache === cache && $0.blob == blob }) else { return }
+                state.locations[blob.diffID] = known + [Location(cache: cache, blob: blob, isTrusted: isTrusted)]
             }
         }
     }
@@ -120,7 +144,9 @@ package final class CacheImports: StepSource, CachedLayers {
 
     /// Of a blob that may be named without being read.
     func location(of diffID: BlobDigest) -> Location? {
-        state.withLock { $0.locations[diffID] }?.first { $0.isTrusted && !$0.cache.host.isDamaged($0.blob) }
+        state.withLock { $0.locations[diffID] }?.first {
+            $0.isTrusted && !$0.hasFailed && !$0.cache.host.isDamaged($0.blob)
+        }
     }
 
     package func knows(_ diffID: BlobDigest) -> Bool { state.withLock { $0.locations[diffID] != nil } }
@@ -132,26 +158,14 @@ package final class CacheImports: StepSource, CachedLayers {
     package func restoreOnNode(_ diffID: BlobDigest) {}
 
     package func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
-        for location in state.withLock({ $0.locations[layer.diffID] ?? [] }) {
+        for (index, location) in state.withLock({ $0.locations[layer.diffID] ?? [] }).enumerated()
+        where !location.hasFailed {
             if try await location.cache.fetchLayer(location.blob) { return true }
             state.withLock { state in
                 state.hasFailed = true
-                state.locations[layer.diffID]?.removeAll { $0.cache === location.cache && $0.blob == location.blob }
+                state.locations[layer.diffID]?[index].hasFailed = true
             }
         }
         return false
-    }
-}
-
-extension CachedResult {
-    fileprivate func candidates(isAvailable: Bool) -> [StepCandidate] {
-        var record = record
-        // In an entry of 0.3.0, the tags are all that is known of the record's keys.
-        if record.keys.isEmpty { record.keys = keys }
-        return keys.map { key in
-            var candidate = StepCandidate(record, as: key, at: .remoteCache)
-            candidate.isAvailable = isAvailable
-            return candidate
-        }
     }
 }

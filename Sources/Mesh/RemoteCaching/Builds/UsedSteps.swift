@@ -1,4 +1,4 @@
-// The results that a finished build used, and the entries of a remote cache that hold them.
+// The results that a finished build used.
 package import Digests
 package import Executor
 package import Solver
@@ -15,10 +15,12 @@ package struct UsedSteps: Sendable {
         /// Its layer is part of an image.
         var isInImage: Bool
         /// What a cache can hold of it: one record with all keys, or on a mesh a signed one for each key.
-        var results: [CachedResult] = []
+        var entries: [CacheEntry] = []
     }
 
     private(set) var steps: [StageDigest: Step] = [:]
+    /// The digests of `steps`, each after those of its inputs.
+    private(set) var order: [StageDigest] = []
     /// The cache mounts of all steps.
     private(set) var mounts: Set<MountedCache> = []
 
@@ -37,45 +39,29 @@ package struct UsedSteps: Sendable {
         var unsignedCount = 0
         for (digest, step) in steps {
             guard let layer = step.layer else { continue }
-            let results = Self.keys(digest, step.record).compactMap { key in
-                let same = byKey[key, default: []].filter {
+            let keys = Self.keys(digest, step.record)
+            let records = StepChoice.bestRecords(
+                among: keys.flatMap { byKey[$0] ?? [] }.filter {
                     $0.record.layer == layer && $0.record.base == step.record?.base ?? $0.record.base
-                }
-                return StepChoice(same).ranked.first.map { CachedResult(keys: [key], record: $0.record) }
+                })
+            steps[digest]?.entries = keys.compactMap { key in
+                records[key].map { CacheEntry(keys: [key], content: .step($0)) }
             }
-            steps[digest]?.results = results
-            if results.isEmpty { unsignedCount += 1 }
+            if records.isEmpty { unsignedCount += 1 }
         }
         return unsignedCount
     }
 
     /// Lets later builds without the flags use the imported results, and outdates the ones that those replace.
-    package func save(in store: StepStore) {
+    package func save(importsOf imports: CacheImports, in store: StepStore) {
         for (digest, step) in steps {
-            guard let record = step.record else { continue }
-            for key in Self.keys(digest, record) { try? store.save(record.signed(nil), as: key, by: .owner) }
+            let keys = Self.keys(digest, step.record)
+            guard let record = step.record, keys.contains(where: imports.hasFound) else { continue }
+            for key in keys { try? store.save(record.signed(nil), as: key, by: .owner) }
         }
     }
 
-    /// The step's entries, without their blobs. The first also has the steps that it depends on, the nearest first.
-    func entries(of digest: StageDigest, for target: NamedCache) -> [CacheEntry] {
-        func isExported(_ step: Step) -> Bool { !step.results.isEmpty && (target.hasAllSteps || step.isInImage) }
-        guard let top = steps[digest], isExported(top) else { return [] }
-        var entry = CacheEntry(buildClass: target.buildClass)
-        var open = [digest][...]
-        var seen: Set<StageDigest> = []
-        while let next = open.popFirst() {
-            guard seen.insert(next).inserted, let step = steps[next] else { continue }
-            open += step.inputs
-            if isExported(step), entry.results.count < CacheEntry.resultsMax { entry.results.append(step.results[0]) }
-            // A step that is exported only under its content key would be missing from a lookup by digests.
-            guard !isExported(step) || step.results[0].keys[0] != next, let record = step.record else { continue }
-            entry.omitted.append(CachedResult(keys: [next], record: record.signed(nil)))
-        }
-        return [entry] + top.results.dropFirst().map { CacheEntry(buildClass: target.buildClass, results: [$0]) }
-    }
-
-    private static func keys(_ digest: StageDigest, _ record: StepRecord?) -> [StageDigest] {
+    static func keys(_ digest: StageDigest, _ record: StepRecord?) -> [StageDigest] {
         [digest] + (record?.keys.dropFirst().filter { $0 != digest } ?? [])
     }
 
@@ -101,10 +87,10 @@ package struct UsedSteps: Sendable {
             let isInImage = inImage.contains(number) || steps[digest]?.isInImage == true
             var step = Step(record: record, layer: layer, inputs: inputs, isInImage: isInImage)
             if layer != nil, let record {
-                step.results = [CachedResult(keys: Self.keys(digest, record), record: record.signed(nil))]
+                step.entries = [CacheEntry(keys: Self.keys(digest, record), content: .step(record.signed(nil)))]
             }
             if layer != nil { mounts.formUnion(stage.caches) }
-            steps[digest] = step
+            if steps.updateValue(step, forKey: digest) == nil { order.append(digest) }
         }
     }
 }

@@ -26,28 +26,35 @@ struct MountExport: Sendable {
     private var host: CacheHost { cache.host }
 
     /// Throws `CacheUnavailable` if steps use the copy for longer than `patience`, in milliseconds.
-    func export(_ use: MountUse, patience: Int64) async throws {
+    ///
+    /// - Parameter since: as in `CacheLister.listing`.
+    func export(_ use: MountUse, patience: Int64, since: ContinuousClock.Instant) async throws {
         let (buildClass, mount) = (use.request.buildClass, use.request.need.cache)
         let isAllowed = caches.mayExport(use.request, to: audience)
         guard isAllowed || use.wasEmptied else { return }
         let steps: [BlobDigest?] = use.steps.sorted().prefix(StepRecord.keysMax - 1).map(Optional.some) + [nil]
-        var summary = MountSummary(
-            keys: steps.map { MountSummary.key(of: mount, step: $0) }, directory: use.request.directory)
-        let own = try await cache.existing(summary.keys[0], of: buildClass)
-        let latest = try await cache.existing(MountSummary.key(of: mount, step: nil), of: buildClass)
-        summary.epoch = (latest?.mount?.epoch ?? 0) + (use.wasEmptied ? 1 : 0)
+        let keys = steps.map { MountSummary.key(of: mount, step: $0) }
+        let known = try await cache.existing([keys[0], keys[keys.count - 1]], of: buildClass, since: since)
+        let (own, latest) = (known.current(keys[0]), known.current(keys[keys.count - 1]))
+        var summary = MountSummary(directory: use.request.directory)
+        summary.epoch = max(latest?.generation ?? 0, own?.generation ?? 0) + (use.wasEmptied ? 1 : 0)
+        func append(_ summary: MountSummary, _ blobs: [CacheBlob]) async throws {
+            let entry = CacheEntry(keys: keys, content: .mount(summary), blobs: blobs)
+            try await cache.append([entry], of: buildClass, isRefresh: use.wasEmptied)
+        }
         guard isAllowed else {
             // An entry without blobs only ends the earlier epoch.
-            if own ?? latest != nil { try await cache.put(CacheEntry(buildClass: buildClass, mount: summary)) }
+            if own ?? latest != nil { try await append(summary, []) }
             return
         }
         // An emptied mount must leave none of the old files in the cache.
         let packs = await packs(of: use.wasEmptied ? nil : own ?? latest)
-        guard let (entry, added) = try await snapshot(use, patience, summary, earlier: own?.mount, packs) else {
+        guard let (measured, blobs, added) = try await snapshot(use, patience, summary, earlier: own?.mount, packs)
+        else {
             return
         }
         for blob in added { try await cache.upload(blob) }
-        do { try await cache.put(entry) } catch {
+        do { try await append(measured, blobs) } catch {
             // An earlier pack may be gone.
             for (_, blob) in packs { host.note(blob, isDamaged: true) }
             throw error
@@ -64,7 +71,7 @@ struct MountExport: Sendable {
     @concurrent private func snapshot(
         _ use: MountUse, _ patience: Int64, _ summary: MountSummary, earlier: MountSummary?,
         _ packs: [(ContentPack, CacheBlob)]
-    ) async throws -> (entry: CacheEntry, added: [CacheBlob])? {
+    ) async throws -> (summary: MountSummary, blobs: [CacheBlob], added: [CacheBlob])? {
         var (need, summary) = (use.request.need, summary)
         need.patience = patience
         let copy = try await caches.sender.freeze(
@@ -88,9 +95,7 @@ struct MountExport: Sendable {
             header: copy.header, history: history, listing: copy.listing.encoded, packs: (kept + new).map(\.0)
         ).encoded
         let index = try compress { bytes.take() }
-        let entry = CacheEntry(
-            buildClass: use.request.buildClass, mount: summary, blobs: [index] + (kept + new).map(\.1))
-        return (entry, [index] + new.map(\.1))
+        return (summary, [index] + (kept + new).map(\.1), [index] + new.map(\.1))
     }
 
     /// Makes a blob of the store.

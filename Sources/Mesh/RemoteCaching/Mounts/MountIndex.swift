@@ -37,13 +37,8 @@ extension MountIndex {
         try await cache.download(blob)
         let index = try await cache.host.threads.run {
             try cache.host.store.layers.reading(blob.descriptor.digest) { source in
-                var bytes: [UInt8] = []
-                let stream = source.inflated
-                while case let piece = try stream.next(atMost: 1 << 20), !piece.isEmpty {
-                    bytes += piece
-                    guard bytes.count <= bytesMax else {
-                        throw CacheError("its list of files has more than \(bytesMax) bytes")
-                    }
+                guard let bytes = try source.inflated.all(atMost: bytesMax) else {
+                    throw CacheError("its list of files has more than \(bytesMax) bytes")
                 }
                 return try MountIndex(encoded: bytes)
             }

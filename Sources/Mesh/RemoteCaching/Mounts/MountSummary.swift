@@ -11,7 +11,6 @@ struct MountSummary: Equatable, Sendable {
     /// A mount that was found not to pay off is tried again after so many seconds.
     private static let trialInterval: Int64 = 86_400
 
-    var keys: [StageDigest]
     /// `CacheRequest.directory`.
     let directory: BlobDigest
     var restoreTime: Int64 = 0
@@ -48,12 +47,12 @@ struct MountSummary: Equatable, Sendable {
 }
 
 extension MountSummary {
-    init?(keys: [StageDigest], text: Substring) {
+    init?(text: Substring) {
         let words = text.split(separator: " ")
         let numbers = words.dropFirst().compactMap { Int64($0) }.filter { (0..<1 << 60).contains($0) }
         guard numbers.count == 5, let directory = BlobDigest(hex: words[0]) else { return nil }
         self.init(
-            keys: keys, directory: directory, restoreTime: numbers[0], coldRun: numbers[1], warmRun: numbers[2],
+            directory: directory, restoreTime: numbers[0], coldRun: numbers[1], warmRun: numbers[2],
             measuredAt: numbers[3], epoch: numbers[4])
     }
 }

@@ -17,7 +17,7 @@ package final class CacheCounts: Sendable {
 
     package subscript(outcome: Outcome) -> Int { values.withLock { $0[outcome] ?? 0 } }
 
-    package func add(_ outcome: Outcome) { values.withLock { $0[outcome, default: 0] += 1 } }
+    package func add(_ outcome: Outcome, _ count: Int = 1) { values.withLock { $0[outcome, default: 0] += count } }
 }
 
 package final class CacheWriter: Sendable {
@@ -31,8 +31,7 @@ package final class CacheWriter: Sendable {
     private let start = ContinuousClock.now
     private let queue = Mutex(WriteQueue())
     private let wakeups = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    /// By diff ID: the keys of a step share its layer.
-    private let uploads = KeyedFlights<BlobDigest>()
+    private let uploads = KeyedFlights<Bool>(width: writesAtOnce)
 
     init(_ cache: CacheEndpoint, steps: StepStore, mounts: HostCaches, counts: CacheCounts) {
         self.cache = cache
@@ -78,43 +77,95 @@ package final class CacheWriter: Sendable {
 
     private func work() async {
         while pendingCount > 0, !Task.isCancelled {
-            guard let job = queue.withLock({ $0.next(now: now) }) else {
+            let jobs = queue.withLock { $0.next(now: now) }
+            guard let first = jobs.first else {
                 _ = await Ticks.next(Self.pollInterval)
                 continue
             }
-            let outcome = await host.store.pins.withScope(for: nil) { await perform(job) }
-            queue.withLock { $0.finish(job, outcome, now: now) }
+            let outcomes = await host.store.pins.withScope(for: nil) {
+                if case .mount(let use) = first.work { [await export(use)] } else { await writeSteps(jobs) }
+            }
+            queue.withLock { queue in for (job, outcome) in zip(jobs, outcomes) { queue.finish(job, outcome, now: now) }
+            }
         }
     }
 
-    private func perform(_ job: WriteQueue.Job) async -> WriteQueue.Outcome {
+    private func export(_ use: MountUse) async -> WriteQueue.Outcome {
         do {
-            if case .step(let key, let scope) = job.key { return try await write(key, scope) }
-            if case .mount(let use) = job.work { try await mounts.export(use, patience: 0) }
+            try await mounts.export(use, patience: 0, since: .now)
             return .done
-        } catch is CacheUnavailable {
-            return .busy
-        } catch {
-            if !Task.isCancelled { host.warn("cannot write the cache \(cache.name): \(error)") }
-            return .failed
-        }
+        } catch is CacheUnavailable { return .busy } catch { return fail(error) }
+    }
+
+    private func fail(_ error: any Error) -> WriteQueue.Outcome {
+        if !Task.isCancelled { host.warn("cannot write the cache \(cache.name): \(error)") }
+        return .failed
+    }
+
+    // MARK: Steps
+
+    private struct Step {
+        let job: Int
+        let key: StageDigest
+        /// Nil if the store does not have the step.
+        let entry: CacheEntry?
     }
 
     /// A result goes to the class that it was built for, whichever class used it.
-    private func write(_ key: StageDigest, _ scope: StepScope) async throws -> WriteQueue.Outcome {
-        guard let record = steps.records([key], by: scope)[key], let buildClass = record.statement?.buildClass else {
-            // This fails if the entry's blob is gone, and no retry would help.
-            if let entry = await cache.lookUp(key, of: scope.buildClass), !host.isCurrent(entry) {
-                _ = try? await cache.put(entry)
+    private func writeSteps(_ jobs: [WriteQueue.Job]) async -> [WriteQueue.Outcome] {
+        var byClass: [String: [Step]] = [:]
+        for (number, job) in jobs.enumerated() {
+            guard case .step(let key, let scope) = job.key else { continue }
+            let record = steps.records([key], by: scope)[key].flatMap { $0.statement == nil ? nil : $0 }
+            byClass[record?.statement?.buildClass ?? scope.buildClass, default: []].append(
+                Step(job: number, key: key, entry: record.map { CacheEntry(keys: [key], content: .step($0)) }))
+        }
+        var outcomes = [WriteQueue.Outcome](repeating: .touched, count: jobs.count)
+        let start = ContinuousClock.now
+        for (buildClass, steps) in byClass {
+            var failed: Set<StageDigest>
+            do { failed = try await write(steps, of: buildClass, since: start) } catch {
+                _ = fail(error)
+                failed = Set(steps.map(\.key))
             }
-            return .touched
+            for step in steps where step.entry != nil {
+                outcomes[step.job] = failed.contains(step.key) ? .failed : .done
+            }
         }
-        let draft = CacheEntry(buildClass: buildClass, results: [CachedResult(keys: [key], record: record)])
-        let isWritten = try await cache.write(draft) { layer in
-            try await uploads.share(layer.diffID) { try await upload(layer) }
+        return outcomes
+    }
+
+    /// Gives the keys whose layers could not be uploaded.
+    private func write(_ steps: [Step], of buildClass: String, since: ContinuousClock.Instant) async throws
+        -> Set<StageDigest>
+    {
+        let known = try await cache.existing(steps.map(\.key), of: buildClass, since: since)
+        let new = steps.compactMap(\.entry).filter { !known.outdates($0) && !known.has($0, isFresh: host.isFresh) }
+        let blobs = try await upload(Set(new.compactMap(\.record?.layer)))
+        let whole = new.map(known.backdating).map { entry in
+            let blob = entry.record?.layer.flatMap { blobs[$0.diffID] }
+            return CacheEntry(keys: entry.keys, content: entry.content, blobs: blob.map { [$0] } ?? [])
+        }.filter(\.isWhole)
+        let isRefresh = whole.contains(where: known.isRefresh)
+        try await cache.append(whole, of: buildClass, isRefresh: isRefresh)
+        counts.add(.written, whole.count)
+        // This fails if a blob is gone, and no retry would help.
+        let used = steps.filter { $0.entry == nil }.compactMap { known.current($0.key) }.filter { !host.isFresh($0) }
+        try? await cache.append(used.filter { !$0.blobs.contains(where: host.isDamaged) }, of: buildClass)
+        let count = await cache.segmentCount(of: buildClass)
+        queue.withLock { $0.note(segmentCount: count) }
+        return Set(new.flatMap(\.keys)).subtracting(whole.flatMap(\.keys))
+    }
+
+    /// By diff ID, without the layers that failed.
+    private func upload(_ layers: Set<LayerName>) async throws -> [BlobDigest: CacheBlob] {
+        let blobs = try await mapBounded(Array(layers), atOnce: Self.writesAtOnce) { [self] layer -> CacheBlob? in
+            do { return try await uploads.run(true) { try await upload(layer) } } catch {
+                _ = fail(error)
+                return nil
+            }
         }
-        if isWritten { counts.add(.written) }
-        return .done
+        return Dictionary(blobs.compactMap(\.self).map { ($0.diffID, $0) }) { first, _ in first }
     }
 
     private func upload(_ layer: LayerName) async throws -> CacheBlob {

@@ -7,7 +7,7 @@ package import Stages
 import Synchronization
 import Tasks
 
-package final class NodeCache: StepSource, RemoteCacheMounts {
+package final class NodeCache: RemoteCacheMounts {
     /// `RegistryStorage.scope` of what nodes write.
     package static let scope = "mesh"
     private static let layersAtOnce = 4
@@ -30,25 +30,44 @@ package final class NodeCache: StepSource, RemoteCacheMounts {
     package var mountAudience: BlobDigest? { mounts == nil ? nil : MountExport.audience(of: [cache]) }
     package var repository: RepositoryName? { cache.storage.repository }
 
-    /// For each key, the record of the first class of `scope` that has one.
-    package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
-        let hits = try? await mapBounded(keys, atOnce: CacheEndpoint.readsAtOnce) { [self] key -> StepCandidate? in
-            for buildClass in scope.buildClasses {
-                guard let entry = await cache.lookUp(key, of: buildClass), let record = entry.results.first?.record
-                else { continue }
-                writer.counts.add(.hit)
-                if !cache.host.isCurrent(entry) { writer.add(record, as: key, by: StepScope(buildClass: buildClass)) }
-                if let blob = entry.blob(of: record.layer) { blobs.withLock { $0[blob.diffID] = blob } }
-                return StepCandidate(record, as: key, at: .remoteCache, by: scope)
-            }
-            writer.counts.add(.miss)
-            return nil
+    /// The cache for one request to run a step. It has the refreshes that were written before the request came.
+    package func source() -> any StepSource { Source(cache: self, since: .now) }
+
+    private struct Source: StepSource {
+        let cache: NodeCache
+        let since: ContinuousClock.Instant
+
+        func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
+            await cache.candidates(for: keys, by: scope, since: since)
         }
-        return hits?.compactMap(\.self) ?? []
+
+        func fetch(_ candidate: StepCandidate) async -> Bool { await cache.fetch(candidate) }
+    }
+
+    /// For each key, the record of the first class of `scope` that has one.
+    ///
+    /// - Parameter time: as in `CacheLister.listing`.
+    package func candidates(for keys: [StageDigest], by scope: StepScope, since time: ContinuousClock.Instant?) async
+        -> [StepCandidate]
+    {
+        var (open, hits) = (keys, [StepCandidate]())
+        for buildClass in scope.buildClasses {
+            let lookup = await cache.lookUp(open, of: buildClass, since: time)
+            for key in open {
+                guard let entry = lookup.current(key), let record = entry.record else { continue }
+                if !cache.host.isFresh(entry) { writer.add(record, as: key, by: StepScope(buildClass: buildClass)) }
+                if let blob = entry.blobs.first { blobs.withLock { $0[blob.diffID] = blob } }
+                hits.append(StepCandidate(record, as: key, at: .remoteCache, by: scope))
+            }
+            open.removeAll { lookup.current($0)?.record != nil }
+        }
+        writer.counts.add(.hit, hits.count)
+        writer.counts.add(.miss, open.count)
+        return hits
     }
 
     /// The layer is fetched at once, because the client takes this node for its holder.
-    package func fetch(_ candidate: StepCandidate) async -> Bool {
+    private func fetch(_ candidate: StepCandidate) async -> Bool {
         guard let layer = candidate.record.layer else { return true }
         guard let blob = blobs.withLock({ $0[layer.diffID] }) else { return false }
         return (try? await cache.fetchLayer(blob)) == true
@@ -68,8 +87,9 @@ package final class NodeCache: StepSource, RemoteCacheMounts {
 
     package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
         guard let mounts else { return nil }
-        return await MountImport(cache: cache, buildClass: request.buildClass, audience: mountAudience).restore(
-            request, for: step, into: mounts)
+        return await MountImport(cache: cache, buildClass: request.buildClass, audience: mountAudience, since: .now)
+            .restore(
+                request, for: step, into: mounts)
     }
 
     package func note(_ use: MountUse) { if mounts != nil { writer.add(use) } }

@@ -21,6 +21,8 @@ struct WriteQueue: Sendable {
         var work: Work
         fileprivate var dueAt: Duration
         fileprivate var failures = 0
+
+        fileprivate var isStep: Bool { if case .step = work { true } else { false } }
     }
 
     enum Outcome: Sendable {
@@ -39,6 +41,10 @@ struct WriteQueue: Sendable {
     static let retryTime = Duration.seconds(10)
     /// A step that is used again sooner is taken to be in the cache still.
     static let checkInterval = Duration.seconds(600)
+    /// A step waits for others that can share its manifest. The wait grows with the cache, because each manifest makes the
+    /// listing of its tags longer.
+    static let stepDelays = Duration.seconds(2)...Duration.seconds(30)
+    private static let delayPerSegment = Duration.milliseconds(10)
     /// The next step of the build often uses the mount, too.
     static let mountDelay = Duration.seconds(2)
     /// After a mount's export the next one waits so many times as long, as each holds steps back.
@@ -48,6 +54,7 @@ struct WriteQueue: Sendable {
     private var running: [Key: Duration] = [:]
     /// Until when a key that was written rests, and the result that it had.
     private var written = BoundedCache<Key, (until: Duration, step: StepRecord?)>(capacity: jobsMax / 4)
+    private var stepDelay = stepDelays.lowerBound
     private var restsUntil = Duration.zero
     private var isFlushing = false
     /// Whether a write has failed since `flush`.
@@ -65,16 +72,26 @@ struct WriteQueue: Sendable {
             job.work = .mount(use)
             if waiting[key] == nil, !isFlushing { job.dueAt = max(now + Self.mountDelay, written[key]?.until ?? now) }
         case (_, .step(let step)) where written[key].map { $0.step == step && now < $0.until } == true: return
-        default: job.work = work
+        default:
+            job.work = work
+            if case .step = work, waiting[key] == nil, !isFlushing { job.dueAt = now + stepDelay }
         }
         waiting[key] = job
     }
 
-    mutating func next(now: Duration) -> Job? {
-        guard now >= restsUntil, let job = waiting.values.first(where: { $0.dueAt <= now && running[$0.key] == nil })
-        else { return nil }
-        (waiting[job.key], running[job.key]) = (nil, now)
-        return job
+    mutating func note(segmentCount: Int) {
+        stepDelay = min(
+            max(Self.delayPerSegment * segmentCount, Self.stepDelays.lowerBound), Self.stepDelays.upperBound)
+    }
+
+    /// One mount, or the steps of one segment; none if nothing is due. A step that is due takes along those that still wait.
+    mutating func next(now: Duration) -> [Job] {
+        let idle = waiting.values.lazy.filter { [running] in running[$0.key] == nil }
+        guard now >= restsUntil, let due = idle.first(where: { $0.dueAt <= now }) else { return [] }
+        let others = idle.filter { $0.isStep && $0.key != due.key && ($0.failures == 0 || $0.dueAt <= now) }
+        let jobs = [due] + (due.isStep ? Array(Array(others).prefix(CacheSegment.stepsMax - 1)) : [])
+        for job in jobs { (waiting[job.key], running[job.key]) = (nil, now) }
+        return jobs
     }
 
     mutating func finish(_ job: Job, _ outcome: Outcome, now: Duration) {

@@ -1,4 +1,4 @@
-// A remote cache in an OCI layout, where one index lists the manifests of all entries.
+// A remote cache in an OCI layout, where one index lists all manifests.
 package import Digests
 package import Images
 package import Registry
@@ -29,6 +29,12 @@ package struct CacheIndex: Sendable {
         ManifestIndex(mediaType: .ociIndex, manifests: manifests, annotations: Self.marker).encoded()
     }
 
+    var tags: [String] { manifests.compactMap { $0.annotations[Self.tagKey] } }
+
+    func removing(_ tags: Set<String>) -> CacheIndex {
+        CacheIndex(manifests: manifests.filter { !tags.contains($0.annotations[Self.tagKey] ?? "") })
+    }
+
     subscript(tag: String) -> Descriptor? { manifests.first { $0.annotations[Self.tagKey] == tag } }
 
     mutating func append(_ manifest: Descriptor, as tag: String) {
@@ -54,56 +60,70 @@ extension CacheIndex {
     }
 }
 
-struct DamagedIndex: Error, CustomStringConvertible {
-    let description = "its index is damaged, and the next export replaces it"
-}
-
 package final class LayoutStorage: CacheStorage {
+    package enum Use: Sendable {
+        case reading
+        /// A damaged index counts as an empty one.
+        case adding
+        /// Drops all that this export does not write.
+        case replacing
+    }
+
     package let name: String
     package let scope = ""
     package var readers: String { layout.readers }
     package let repository: RepositoryName? = nil
     private let layout: any CacheLayout
-    private let keepsEntries: Bool
+    private let use: Use
     private let state = Mutex<(known: CacheIndex??, added: CacheIndex)>((nil, CacheIndex()))
     /// By blob; nil for reading the index.
     private let flights = KeyedFlights<BlobDigest?>()
 
-    /// - Parameter keepsEntries: false drops all that this export does not write.
-    package init(_ layout: any CacheLayout, name: String, keepsEntries: Bool) {
-        (self.layout, self.name, self.keepsEntries) = (layout, name, keepsEntries)
+    package init(_ layout: any CacheLayout, name: String, for use: Use) {
+        self.layout = layout
+        self.name = name
+        self.use = use
     }
 
-    /// Nil when it is damaged. Another program's index counts as an empty one.
-    private func index() async throws -> CacheIndex? {
-        try await flights.run(nil) {
+    /// Another program's index counts as an empty one.
+    private func index() async throws -> CacheIndex {
+        let index: CacheIndex? = try await flights.run(nil) {
             if let known = state.withLock({ $0.known }) { return known }
             var index: CacheIndex? = CacheIndex()
             do {
-                if keepsEntries, let root = try layout.root() {
-                    index = CacheIndex(try ManifestDocument(await document(root), contentType: nil)) ?? index
+                if use != .replacing, let root = try layout.root() {
+                    index = CacheIndex(try ManifestDocument(await document(root) ?? [], contentType: nil)) ?? index
                 }
             } catch  where !Task.isCancelled { index = nil }
             state.withLock { $0.known = .some(index) }
             return index
         }
+        guard index != nil || use != .reading else {
+            throw CacheError("its index is damaged, and the next export replaces it")
+        }
+        return index ?? CacheIndex()
     }
 
-    /// Empty when it is missing or damaged.
-    private func document(_ digest: BlobDigest) async throws -> [UInt8] {
+    /// Nil when it is missing or damaged.
+    private func document(_ digest: BlobDigest, bytesMax: Int64 = Int64(Manifest.bytesMax)) async throws -> [UInt8]? {
         var bytes: [UInt8] = []
         try? await layout.read(digest) { piece in
             bytes += piece
-            guard bytes.count <= Manifest.bytesMax else { throw CacheError("a manifest is too large") }
+            guard bytes.count <= bytesMax else { throw CacheError("a blob is too large") }
         }
         try Task.checkCancellation()
-        return BlobDigest(of: bytes) == digest ? bytes : []
+        return BlobDigest(of: bytes) == digest ? bytes : nil
     }
 
+    package func tags() async throws -> [String] { try await index().tags }
+
     package func manifest(at tag: String) async throws -> [UInt8]? {
-        guard let index = try await index() else { throw DamagedIndex() }
-        guard let manifest = index[tag] else { return nil }
-        return try await document(manifest.digest)
+        guard let manifest = try await index()[tag] else { return nil }
+        return try await document(manifest.digest) ?? []
+    }
+
+    package func document(_ blob: Descriptor) async throws -> [UInt8]? {
+        try await document(blob.digest, bytesMax: blob.size)
     }
 
     package func read(_ blob: Descriptor, restart: () throws -> Void, _ take: ([UInt8]) throws -> Void) async throws {
@@ -116,21 +136,15 @@ package final class LayoutStorage: CacheStorage {
         try await flights.run(blob.digest) { try await layout.write(blob, replacing: replacing, source: source) }
     }
 
-    package func put(_ manifest: EncodedDocument, at tags: [String]) async throws -> Bool {
+    package func put(_ manifest: EncodedDocument, at tag: String) async throws {
         try await write(manifest.descriptor, mountFrom: nil, replacing: true, source: manifest.source)
-        state.withLock { for tag in tags { $0.added.append(manifest.descriptor, as: tag) } }
-        return true
+        state.withLock { $0.added.append(manifest.descriptor, as: tag) }
     }
 
-    package func commit() async throws {
+    package func commit(dropping obsolete: Set<String>) async throws {
         let added = state.withLock { $0.added }
-        try await layout.update(known: try await index() ?? CacheIndex()) {
-            added.followed(by: keepsEntries ? $0 : CacheIndex())
-        }
-        guard added.manifests.count <= ManifestIndex.manifestsMax else {
-            throw CacheError(
-                "a directory holds \(ManifestIndex.manifestsMax) keys, and this build has \(added.manifests.count): use type=registry"
-            )
+        try await layout.update(known: try await index()) {
+            added.followed(by: use == .replacing ? CacheIndex() : $0.removing(obsolete))
         }
     }
 }

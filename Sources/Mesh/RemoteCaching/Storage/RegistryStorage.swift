@@ -1,5 +1,6 @@
-// A remote cache in a repository, with a tag for each key so that writers never merge anything.
+// A remote cache in a repository.
 package import Images
+import Publishing
 package import Registry
 
 package struct RegistryStorage: CacheStorage {
@@ -16,12 +17,22 @@ package struct RegistryStorage: CacheStorage {
     package var name: String { "\(place):\(scope)" }
     package var repository: RepositoryName? { place }
 
+    package func tags() async throws -> [String] { try await client.tagsOrNone(of: place) }
+
     package func manifest(at tag: String) async throws -> [UInt8]? {
         do {
             return try await client.manifest(.tag(tag), of: place).bytes
         } catch let error as RegistryError where [.notFound, .broken, .tooLarge].contains(error.kind) {
             return error.isNotFound ? nil : []
         }
+    }
+
+    package func document(_ blob: Descriptor) async throws -> [UInt8]? {
+        var bytes: [UInt8] = []
+        do {
+            try await read(blob, restart: { bytes = [] }, { bytes += $0 })
+        } catch let error as RegistryError where [.notFound, .broken, .tooLarge].contains(error.kind) { return nil }
+        return bytes
     }
 
     package func read(_ blob: Descriptor, restart: () throws -> Void, _ take: ([UInt8]) throws -> Void) async throws {
@@ -35,19 +46,11 @@ package struct RegistryStorage: CacheStorage {
             blob.digest, size: blob.size, to: place, mountFrom: other, asksFirst: !replacing, source: source)
     }
 
-    package func put(_ manifest: EncodedDocument, at tags: [String]) async throws -> Bool {
-        var hasMovedAll = true
-        // One at a time: each rewrites the repository's link to the manifest in Docker's registry 2.
-        // The first tag goes last, as an export that finds it looks at no other.
-        for tag in tags.reversed() {
-            do {
-                try await client.putManifest(manifest, at: .tag(tag), of: place)
-            } catch let error as RegistryError where error.existingManifest != nil && !error.isForbidden {
-                hasMovedAll = false
-            }
-        }
-        return hasMovedAll
+    package func put(_ manifest: EncodedDocument, at tag: String) async throws {
+        do {
+            try await client.putManifest(manifest, at: .tag(tag), of: place)
+        } catch let error as RegistryError where error.existingManifest != nil && !error.isForbidden {}
     }
 
-    package func commit() {}
+    package func commit(dropping obsolete: Set<String>) {}
 }

@@ -1,0 +1,47 @@
+// Reads the remote caches that 0.3.0 wrote: a manifest for each step or mount, with a tag for each of its keys.
+import Digests
+package import Images
+import Stages
+
+package enum Format1 {
+    static let version = "weft-cache 1"
+    static let textKey = "weft.cache.entry"
+    private static let checksumKey = "weft.cache.checksum"
+    private static let sealKey = "weft.cache.seal"
+    private static let entriesMax = 64
+
+    static func tag(of key: StageDigest, buildClass: String, scope: String) -> String {
+        CacheTag.prefix + StageDigest(of: [version, scope, buildClass, key.hex]).hex
+    }
+
+    /// A manifest that is read by its tag has no digest to be checked against.
+    static func checksum(of text: String, _ blobs: [CacheBlob]) -> BlobDigest {
+        BlobDigest(of: Array((text + blobs.map { "\n\($0.descriptor.digest) \($0.descriptor.size)" }.joined()).utf8))
+    }
+
+    /// The first entry is the one that the tags name, and the others are steps that it depends on. Nil for a damaged
+    /// manifest, or one of another class. Signatures are not checked.
+    package static func segment(_ manifest: Manifest, of buildClass: String) -> CacheSegment? {
+        let text = manifest.annotations[textKey, default: ""]
+        let lines = text.split(separator: "\n")
+        guard lines.count > 2, lines[0] == version, lines[1] == "class " + buildClass else { return nil }
+        let diffIDs = lines.dropFirst(2).prefix { $0.hasPrefix("blob ") }.compactMap { BlobDigest($0.dropFirst(5)) }
+        let blobs = zip(diffIDs, manifest.layers).map { CacheBlob($0, digest: $1.digest, size: $1.size) }
+        let rest = lines.dropFirst(2 + blobs.count)
+        guard manifest.annotations[checksumKey] == "\(checksum(of: text, blobs))", (1...entriesMax).contains(rest.count)
+        else { return nil }
+        var entries: [CacheEntry] = []
+        for line in rest {
+            guard var entry = CacheEntry(line: line) else { return nil }
+            let layer = entry.record?.layer?.diffID
+            entry.blobs = entry.mount != nil ? blobs : Array(blobs.filter { $0.diffID == layer }.prefix(1))
+            entry.usedAt = CacheImage.usedAt(manifest)
+            // The tags are all that is known of the record's keys.
+            entry.updateRecord { [keys = entry.keys] in $0.keys = keys }
+            guard entry.isWhole else { return nil }
+            entries.append(entry)
+        }
+        entries[0].seal = manifest.annotations[sealKey].flatMap { StepRecord(text: $0.utf8)?.statement }
+        return CacheSegment(entries)
+    }
+}

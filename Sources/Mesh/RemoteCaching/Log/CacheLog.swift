@@ -1,0 +1,198 @@
+// Reads the log of one class in one cache: its latest index, the segments beyond that, and those that a key needs.
+import BlobStore
+import Digests
+import Synchronization
+import Tasks
+
+final class CacheLog: Sendable {
+    /// Gives the blob that the tag names, or nil if that is missing or damaged.
+    typealias Fetch = @Sendable (LogTag) async throws -> [UInt8]?
+
+    static let readsAtOnce = 16
+    /// So many segments beyond the latest index call for a new one. A log of N segments waits for √N, as its indexes are large.
+    private static let unindexedMax = 8
+
+    private struct State {
+        var index = KeyIndex()
+        var tags = CacheListing.Log()
+        /// That of the listing which `tags` is from.
+        var version = Int.min
+        /// `index` covers all of `tags`, and points to no damaged segment.
+        var isComplete = false
+        /// The segments below this sequence number were in an index that `dueIndex` gave.
+        var indexedBelow: Int64 = 0
+        /// The stored index that `index` began as.
+        var origin: LogTag?
+        /// The latest stored index misleads its readers: it is damaged, or names segments that are damaged or gone.
+        var isStoredIndexStale = false
+        var damaged: Set<LogTag.ID> = []
+        var segments = BoundedCache<LogTag.ID, CacheSegment>(capacity: 256)
+    }
+
+    let name: String
+    private let fetch: Fetch
+    private let noteDamage: @Sendable () -> Void
+    private let state = Mutex(State())
+    /// By segment; nil for an update of the index.
+    private let flights = KeyedFlights<LogTag.ID?>()
+
+    init(_ name: String, noteDamage: @escaping @Sendable () -> Void, fetch: @escaping Fetch) {
+        self.name = name
+        self.noteDamage = noteDamage
+        self.fetch = fetch
+    }
+
+    /// For each key the segments that it needs, the latest first.
+    func segments(for keys: [StageDigest], in listing: CacheListing) async throws -> [[CacheSegment]] {
+        while true {
+            try await follow(listing)
+            let found = state.withLock { state -> (ids: [[LogTag.ID]], tags: [LogTag])? in
+                guard state.isComplete else { return nil }
+                let ids = keys.map(state.index.segments)
+                return (ids, Set(ids.joined()).compactMap { state.tags.segments[$0] })
+            }
+            guard let (ids, tags) = found else { continue }
+            let read = try await mapBounded(tags, atOnce: Self.readsAtOnce) { try await self.segment(at: $0) }
+            // Earlier segments take the place of a damaged one.
+            if read.contains(where: { $0 == nil }) {
+                state.withLock { $0.isComplete = false }
+                continue
+            }
+            let byID = Dictionary(uniqueKeysWithValues: zip(tags.map(\.id), read.compactMap(\.self)))
+            return ids.map { $0.compactMap { byID[$0] } }
+        }
+    }
+
+    /// Saves the download of a segment that this process has written.
+    func note(_ segment: CacheSegment, at tag: LogTag) { state.withLock { $0.segments[tag.id] = segment } }
+
+    /// The index that a writer should add to the log, if any. A damaged segment is covered, so that no reader tries it again.
+    func dueIndex(in listing: CacheListing) async throws -> KeyIndex? {
+        try await follow(listing)
+        return state.withLock { state in
+            let segments = state.tags.segments.keys
+            let indexed = max(state.tags.indexes.last?.id.sequence ?? 0, state.indexedBelow)
+            let limit = max(Self.unindexedMax, Int(Double(segments.count).squareRoot()))
+            guard state.isComplete,
+                state.isStoredIndexStale || segments.count(where: { $0.sequence >= indexed }) >= limit
+            else { return nil }
+            state.isStoredIndexStale = false
+            state.indexedBelow = state.tags.sequence + 1
+            return state.index
+        }
+    }
+
+    /// The tags that no reader needs: superseded segments, and all indexes but the latest.
+    func obsoleteTags(in listing: CacheListing) async throws -> [String] {
+        try await follow(listing)
+        return state.withLock { state in
+            guard state.isComplete else { return [] }
+            let superseded = state.index.covered.subtracting(state.index.needed)
+            return (superseded.compactMap { state.tags.segments[$0] } + state.tags.indexes.dropLast()).map(
+                \.description)
+        }
+    }
+
+    // MARK: Following the listing
+
+    private func follow(_ listing: CacheListing) async throws {
+        while state.withLock({ $0.version < listing.version || !$0.isComplete }) {
+            try await flights.share(nil) { try await update(to: listing) }
+        }
+    }
+
+    /// Lookups wait meanwhile, so that none sees an index that covers only a part of the log.
+    private func update(to listing: CacheListing) async throws {
+        let (tags, stored) = state.withLock { state -> (CacheListing.Log, LogTag?) in
+            if state.version < listing.version {
+                state.tags = listing[name]
+                state.version = listing.version
+            }
+            state.isComplete = false
+            let tags = state.tags
+            let unknownCount = tags.segments.keys.count { !state.index.covered.contains($0) }
+            let isBehind = state.index.covered.isEmpty || unknownCount > Self.readsAtOnce
+            return (tags, isBehind && tags.indexes.last != state.origin ? tags.indexes.last : nil)
+        }
+        if let stored {
+            // The segments beyond the index are read at the same time.
+            let later = tags.segments.values.filter { $0.id.sequence >= stored.id.sequence }
+            async let _ = mapBounded(Array(later.prefix(Self.readsAtOnce)), atOnce: Self.readsAtOnce) {
+                try await self.segment(at: $0)
+            }
+            try await start(from: stored)
+            try await cover(tags)
+        } else {
+            try await cover(tags)
+        }
+        state.withLock { $0.isComplete = true }
+    }
+
+    private func start(from tag: LogTag) async throws {
+        let index = try await contents(at: tag).flatMap { try? KeyIndex(encoded: $0) }
+        state.withLock { state in
+            state.origin = tag
+            state.isStoredIndexStale = index == nil
+            if let index { state.index = index }
+        }
+    }
+
+    /// New segments are added before missing ones are removed: most that pruning deletes are superseded by new ones.
+    private func cover(_ tags: CacheListing.Log) async throws {
+        repeat {
+            let open = state.withLock { state in tags.segments.values.filter { !state.index.covered.contains($0.id) } }
+            _ = try await mapBounded(open, atOnce: Self.readsAtOnce) { [self] tag in
+                let entries = try await segment(at: tag)?.entries ?? []
+                state.withLock { $0.index.add(entries, as: tag.id) }
+            }
+        } while state.withLock({ Self.removeMissing(from: &$0) })
+    }
+
+    /// Whether that left listed segments uncovered.
+    private static func removeMissing(from state: inout State) -> Bool {
+        let damaged = state.damaged.filter { state.tags.segments[$0] != nil }
+        state.index.remove(state.index.covered.filter { state.tags.segments[$0] == nil }.union(damaged))
+        for id in damaged { state.index.add([], as: id) }
+        state.damaged = damaged
+        guard state.index.covered.count < state.tags.segments.count else { return false }
+        state.isStoredIndexStale = state.isStoredIndexStale || !state.tags.indexes.isEmpty
+        return true
+    }
+
+    // MARK: Blobs
+
+    /// Nil for a damaged one.
+    private func segment(at tag: LogTag) async throws -> CacheSegment? {
+        try await flights.share(tag.id) {
+            let (known, isDamaged) = state.withLock { ($0.segments[tag.id], $0.damaged.contains(tag.id)) }
+            if known != nil || isDamaged { return known }
+            let segment = try await contents(at: tag).flatMap { CacheSegment(encoded: $0) }
+            state.withLock { state in
+                state.segments[tag.id] = segment
+                guard segment == nil else { return }
+                state.damaged.insert(tag.id)
+                state.isStoredIndexStale = true
+            }
+            if segment == nil { noteDamage() }
+            return segment
+        }
+    }
+
+    private func contents(at tag: LogTag) async throws -> ArraySlice<UInt8>? {
+        guard tag.size <= tag.kind.bytesMax else { return nil }
+        return try await fetch(tag).flatMap { CacheImage.contents(of: $0, at: tag) }
+    }
+}
+
+extension CacheStorage {
+    /// Of all logs among the tags. Those of a log that can't be read are all needed.
+    package func obsoleteTags(among tags: [String]) async -> Set<String> {
+        let listing = CacheListing(tags, scope: scope)
+        var obsolete: Set<String> = []
+        for name in listing.logs.keys {
+            let log = CacheLog(name, noteDamage: {}, fetch: { try await self.document($0.blob) })
+            obsolete.formUnion((try? await log.obsoleteTags(in: listing)) ?? [])
+        }
+        return obsolete
+    }
+}
