@@ -254,7 +254,7 @@ def damage_blobs(play, host, change, seed, share):
 def damage_cache(play, kind, seed, share):
     caches = [play.hosts.cache(kind, None)] if kind == 'registry' else [
         LocalCache(path) for path in sorted(Path(play.hosts.world.folder).glob('cache-*'))]
-    # An entry can be damaged once: the helper needs the annotations and blobs that it removes.
+    # A second damage to a blob could undo the first.
     for cache in caches:
         if str(cache.name) not in play.damaged_caches and cache.manifests():
             play.damaged_caches.add(str(cache.name))

@@ -45,8 +45,7 @@ class Promises:
             if 'no_cache' not in job.options or job.options['way'] == 'werf':
                 continue
             places = [place_of_steps(job)] * ('here' not in job.options)
-            # A writer that read an entry before the refresh wrote it can still overwrite it (RemoteCache.md#limits).
-            if 'cache_min' not in job.options and 'here' not in job.options and len(jobs) == 1:
+            if 'cache_min' not in job.options and 'here' not in job.options:
                 places += [place_of_cache(job, 'cache_to', image) for image in job.images]
             self.refreshes |= {place: began for place in places if place}
 

@@ -14,6 +14,7 @@ from mesh_join import Hosts
 from mesh_world import CLIENT, Mesh, Node
 from registry_access import auths
 from released_world import command_line, older_binary, running
+from remote_cache_world import RegistryCache
 from services import wait_until
 from tiers import long, slow
 from world import Skipped, need
@@ -132,14 +133,9 @@ class Team:
         builder.flags = ['--insecure-registry']
         return builder.image(directory, *flags)
 
-    def entries(self):
-        """Tag → manifest."""
-        tags = self.registry.tags('cache')
-        assert tags and all(re.fullmatch('weft-cache-[0-9a-f]{56}', tag) for tag in tags), tags
-        return {tag: self.registry.manifest('cache', tag)[0] for tag in tags}
-
-    def put(self, tag, manifest):
-        self.registry.push_manifest('cache', tag, json.dumps(manifest).encode(), manifest['mediaType'])
+    @property
+    def cache(self):
+        return RegistryCache(self.registry)
 
     def layers(self, repository):
         return {layer['digest'] for tag in self.registry.tags(repository)
@@ -187,7 +183,7 @@ def test_an_unchanged_push_needs_no_worker_and_moves_no_layer(world):
     team.start('a')
     first = team.build_twice('first')
     team.kill('a')
-    layers = team.layers('app') | team.layers('cache')
+    layers = team.layers('app') | {*team.cache.layers()}
     team.relay.fault = lambda method, path: requests.append((method, path))
     for name in 'vb':
         team.start(name)
@@ -275,44 +271,33 @@ def test_a_revocation_reaches_steps_that_a_node_has_already_read(world):
     assert not reused(team.build_twice('first'), first)
 
 
-@long
-def test_entries_with_other_layers_are_misses(world):
+def assert_swaps_are_misses(world, pattern):
+    """Each match in the cache's text is replaced by another one."""
     team, first = with_a_cache_and_no_node(world)
-    entries = team.entries()
-    layers = [manifest['layers'][0] for manifest in entries.values()]
-    for tag, manifest in entries.items():
-        manifest['layers'][0] = next(layer for layer in layers if layer['digest'] != manifest['layers'][0]['digest'])
-        team.put(tag, manifest)
+    found = [part for manifest in team.cache.manifests() for part in re.findall(pattern, team.cache.text(manifest))]
+    team.cache.rewrite(lambda text: re.sub(pattern, lambda own: next(other for other in found if other != own[0]), text))
     assert_rebuilt_and_repaired(team, first)
+
+
+@long
+def test_entries_with_other_blobs_are_misses(world):
+    assert_swaps_are_misses(world, r'(?m)(?<=^ blob sha256:.{64} ).*')
 
 
 @long
 def test_entries_without_their_own_seal_are_misses(world):
-    """Their checksums are right."""
-    team, first = with_a_cache_and_no_node(world)
-    entries = team.entries()
-    seals = [manifest['annotations']['weft.cache.seal'] for manifest in entries.values()]
-    for number, (tag, manifest) in enumerate(entries.items()):
-        own = manifest['annotations'].pop('weft.cache.seal')
-        if number % 2:
-            manifest['annotations']['weft.cache.seal'] = next(seal for seal in seals if seal != own)
-        team.put(tag, manifest)
-    assert_rebuilt_and_repaired(team, first)
+    assert_swaps_are_misses(world, r'(?m)^ seal .*')
 
 
 @long
 def test_entries_under_another_key_are_misses(world):
-    team, first = with_a_cache_and_no_node(world)
-    entries = team.entries()
-    for tag, manifest in entries.items():
-        team.put(tag, next(other for other in entries.values() if other['layers'] != manifest['layers']))
-    assert_rebuilt_and_repaired(team, first)
+    assert_swaps_are_misses(world, r'(?m)(?:(?<=^step )|(?<=^mount ))\S+')
 
 
 @long
 def test_missing_blobs_are_misses_for_a_push(world):
     team, first = with_a_cache_and_no_node(world)
-    for digest in team.layers('cache') - team.layers('base'):
+    for digest in team.cache.layers():
         team.registry.lose_blob(digest)
     assert_rebuilt_and_repaired(team, first)
 
@@ -320,7 +305,7 @@ def test_missing_blobs_are_misses_for_a_push(world):
 @long
 def test_missing_blobs_are_misses_for_a_step_above_them(world):
     team, first = with_a_cache_and_no_node(world)
-    for digest in team.layers('cache') - team.layers('base'):
+    for digest in team.cache.layers():
         team.registry.lose_blob(digest)
     team.start('bc')
     for image in team.build(['ann', 'bob']):
@@ -388,7 +373,7 @@ def test_flags_carry_signed_steps_to_new_nodes(world):
 def test_flags_import_nothing_unsigned_revoked_or_of_another_class(world):
     team = Team(world, 'abc', has_setting=False, **CLASSES)
     unsigned = team.build_without_mesh('first', f'--cache-to={team.repo}')
-    assert team.entries()
+    assert team.cache.segments()
     team.start('a')
     signed = team.build_twice('first', f'--cache-from={team.repo}', f'--cache-to=type=local,dest={world.path("cache")}')
     assert not reused(signed, unsigned)

@@ -9,6 +9,7 @@ from mesh_login import log_in
 from mesh_rebuilds import causes
 from mesh_world import Mesh
 from oidc_world import GitLab, login_variables
+from registry_proxy import error, start_proxy
 from released_docker import assert_mounts_are_kept
 from released_world import CACHE_RELEASES, HOUR, FixtureRegistry, for_each
 from remote_cache_world import LocalCache, RegistryCache
@@ -21,6 +22,14 @@ ISSUER_URL = 'https://127.0.0.1:5443'
 def a_cache_in_a_registry_gives_steps_and_cache_mounts(world, release):
     context, registry = release.project(world, 'remote-cache.tar.gz', 'service'), FixtureRegistry(world)
     assert_mounts_are_kept(world, context, registry, release.expected('remote cache'), RegistryCache(registry).read)
+
+
+@for_each(CACHE_RELEASES)
+def a_cache_in_a_registry_needs_no_right_to_list_tags(world, release):
+    context, registry = release.project(world, 'remote-cache.tar.gz', 'service'), FixtureRegistry(world)
+    proxy = start_proxy(world, lambda request: request.kind == 'tags' and error(403, 'DENIED', 'no right to list'), registry)
+    cache = RegistryCache(registry, host=proxy.host)
+    assert_mounts_are_kept(world, context, registry, release.expected('remote cache'), cache.read)
 
 
 @for_each(CACHE_RELEASES)

@@ -11,7 +11,6 @@ from remote_cache_world import (
     DAMAGED,
     EMPTY,
     IGNORED,
-    MANIFEST_DAMAGES,
     STEPS,
     UNFETCHED,
     UNREADABLE,
@@ -68,7 +67,7 @@ def test_a_cache_that_asks_for_a_long_wait_is_not_waited_for(world):
     steps = ''.join(step(f'n{number}', f'touch /c{number}/file', f'--mount=type=cache,target=/c{number}') for number in range(3))
     for methods, warns in (['GET', 'PUT'], [UNREADABLE, UNWRITABLE]), (['PUT'], [UNWRITABLE]):
         proxy.handle = lambda request, methods=methods: (
-            request.method in methods and request.kind == 'manifests'
+            request.method in methods and request.kind in ('manifests', 'tags')
             and error(429, 'TOOMANYREQUESTS', 'slow down', **{'Retry-After': '60'}))
         run = job(builder, builder.directory(steps), *cache.both, runs='n0 n1 n2', warns=warns)
         assert 'waits at most 18 s' in run.errors and not cache.tags(), run
@@ -78,8 +77,10 @@ def test_a_cache_that_asks_for_a_long_wait_is_not_waited_for(world):
 def test_an_export_that_is_cut_short_is_completed_later(world):
     builder, proxy = Builder(world), start_proxy(world)
     cache, directory = RegistryCache(proxy.registry, host=proxy.host), builder.directory(STEPS, {'source': '1'})
-    proxy.handle = lambda request: request in proxy.seen('PUT', 'manifests')[2:] and error(403, 'DENIED', 'over the quota')
+    proxy.handle = lambda request: (
+        request in proxy.seen('PUT', 'uploads')[2:3] and error(403, 'DENIED', 'over the quota'))
     job(builder, directory, cache.write, runs=ALL, warns=[UNWRITABLE])
+    cache.check_format()
     proxy.handle = lambda request: None
     second = job(builder, directory, *cache.both, runs=None).image
     assert second['/seen'].data == second['/deps'].data + b'1'
@@ -95,20 +96,30 @@ def test_a_build_that_fails_exports_nothing(world):
     assert [cache.manifests() for cache in caches] == [[], []]
 
 
+@slow
+def test_a_damaged_segment_is_a_miss_until_the_next_export(world):
+    builder = Builder(world)
+    directory, other = builder.directory(step('app')), builder.directory(step('other'))
+    for cache in both_kinds(world):
+        job(builder, other, cache.write, runs='other')
+        job(builder, directory, cache.write, runs='app')
+        # From the second time on, an index names the segment.
+        for damage in *BLOB_DAMAGES.values(), corrupt:
+            damage(cache.records_of([*cache.segments().values()][-1]))
+            repaired = job(builder, directory, *cache.both, runs='app', warns=[DAMAGED]).image
+            assert job(builder, directory, cache.read, runs='').image == repaired
+        job(builder, other, cache.read, runs='')
+
+
 @long
-def test_damaged_entries(world):
+def test_a_segment_counts_only_whole_and_under_its_own_tag(world):
     builder = Builder(world)
     directory = builder.directory(step('app'))
-    for cache in both_kinds(world):
-        job(builder, builder.directory(step('other')), cache.write, runs='other')
-        other = cache.manifests()[0]
+    for change in lambda text: text.replace(' s ', ' s 1', 1), lambda text: text.rpartition('\n blob ')[0]:
+        cache = RegistryCache(world.registry())
         job(builder, directory, cache.write, runs='app')
-        for name, damage in MANIFEST_DAMAGES.items():
-            cache.rewrite(lambda manifest, damage=damage, other=other: manifest['layers'] == other['layers']
-                          or damage(manifest, other))
-            run, repaired = builder.with_empty_store().attempt(directory, *cache.both)
-            assert repaired and ran(run) == 'app' and (DAMAGED in run.all or name == 'another entry'), (name, run)
-            assert job(builder, directory, cache.read, runs='').image == repaired, name
+        cache.rewrite(change)
+        job(builder, directory, cache.read, runs='app', warns=[DAMAGED])
 
 
 def check_damaged_layer(world, builder, cache, damage, source):

@@ -93,14 +93,15 @@ def test_only_entries_are_deleted_and_only_when_asked(world):
 def test_a_refused_deletion_does_not_stop_the_others(world):
     builder, proxy = Builder(world), start_proxy(world)
     cache = RegistryCache(proxy.registry, host=proxy.host)
-    job(builder, builder.directory(''.join(step(f'n{number}') for number in range(12))), cache.write, runs=None)
+    for number in range(5):
+        job(builder, builder.directory(step(f'n{number}')), cache.write, runs=None)
     proxy.handle = lambda request: (
         request.method == 'DELETE' and request.reference == proxy.seen('DELETE', 'manifests')[0].reference
         and error(412, 'PRECONDITION', 'the tag is configured as immutable'))
     run = run_prune(world, cache.place, '--json', '--budget=0B')
     report = json.loads(run.output)
     assert run.code == 1 and 'refused to delete 1 of' in run.errors and len(cache.manifests()) == 1, run
-    assert (report['keptEntries'], report['deletedEntries']) == (1, 11), report
+    assert (report['keptEntries'], report['deletedEntries']) == (1, 4), report
 
 
 @long
@@ -156,10 +157,10 @@ def test_cleanup_and_purge_pass_over_the_cache(world):
     kept = shop.release(cache.write)
     dropped = shop.release(cache.write, branch='draft', pushes=False)
     shop.git('checkout', '-q', 'main')
-    before = cache.entries()
+    before = cache.tagged()
     proxy.requests.clear()
     report = shop.cleanup()
     assert kept in items(report, 'kept') and dropped in items(report, 'deleted'), report
     purge = world.weft(shop.project, 'purge', f'--repo={shop.repo}')
-    assert before and cache.entries() == before and not shop.stages()
+    assert before and cache.tagged() == before and not shop.stages()
     assert 'weft-cache-' not in f'{report}{shop.run.all}{purge.all}{[request.reference for request in proxy.requests]}'

@@ -1,5 +1,4 @@
 """What the tests of the remote cache share: its two kinds, ways to damage it, and CI jobs that start with an empty store."""
-import copy
 import gzip
 import json
 import re
@@ -10,9 +9,12 @@ from image_contents import layer_entries
 from images import sha256
 from world import need
 
-TAG = re.compile(r'weft-cache-[0-9a-f]{56}')
+# A segment or an index, a node's marker of a refresh, and an entry of format 1.
+LOG_TAG = re.compile(r'weft-cache-(?P<log>[0-9a-f]{16})-(?P<kind>[si])-(?P<sequence>\d+)-\d+-[0-9a-f]{64}')
+MARKER_TAG, FORMAT_1_TAG = re.compile(r'weft-cache-0-[0-9a-f]{16}-\d+'), re.compile(r'weft-cache-[0-9a-f]{56}')
+TAG = re.compile('|'.join(each.pattern for each in (LOG_TAG, MARKER_TAG, FORMAT_1_TAG)))
 OCI_MANIFEST, OCI_INDEX = 'application/vnd.oci.image.manifest.v1+json', 'application/vnd.oci.image.index.v1+json'
-ENTRY, CHECKSUM, USED = 'weft.cache.entry', 'weft.cache.checksum', 'weft.cache.used'
+ENTRY, USED, LAYOUT_TAG = 'weft.cache.entry', 'weft.cache.used', 'weft.cache.tag'
 UNREADABLE, UNWRITABLE, EMPTY = 'cannot read the cache', 'cannot write the cache', 'has no entry for this build'
 DAMAGED, UNFETCHED, IGNORED = 'has a damaged entry', 'cannot fetch', 'is ignored'
 DAY_SECONDS = 86400
@@ -75,9 +77,25 @@ class Cache:
         self.write = f'{self.write_min},mode=max'
         self.both = self.read, self.write
 
+    def manifests(self):
+        return list({json.dumps(manifest): manifest for manifest in self.tagged().values()}.values())
+
+    def segments(self, kind='s'):
+        """Tag → manifest, the earliest first. The kind `i` gives the indexes."""
+        found = [(match, manifest) for tag, manifest in self.tagged().items() if (match := LOG_TAG.fullmatch(tag))]
+        found.sort(key=lambda each: int(each[0]['sequence']))
+        return {match[0]: manifest for match, manifest in found if match['kind'] == kind}
+
+    def text(self, manifest):
+        """The lines of a segment, or of an entry of format 1."""
+        return manifest['annotations'].get(ENTRY) or unpacked(self.records_of(manifest).read_bytes()).decode()
+
+    def records_of(self, manifest):
+        return self.blob_path(manifest['layers'][0]['digest'])
+
     def layers(self):
-        """Digest → size."""
-        return {layer['digest']: layer['size'] for manifest in self.manifests() for layer in manifest['layers']}
+        """Digest → size, of the blobs that entries name."""
+        return {layer['digest']: layer['size'] for manifest in self.segments().values() for layer in manifest['layers'][1:]}
 
     def holding(self, data):
         """The files of all blobs that have these bytes, whether or not an entry names them."""
@@ -88,14 +106,25 @@ class Cache:
         [path] = [path for path in map(self.blob_path, self.layers()) if word in layer_entries(unpacked(path.read_bytes()))]
         return path
 
+    def rewrite(self, change, days=0):
+        """Writes each segment anew, `days` older and with the text that `change` makes of its own."""
+        for tag, manifest in self.segments().items():
+            used = str(int(manifest['annotations'][USED]) - days * DAY_SECONDS)
+            text = re.sub(r'(?m)^used \d+$', f'used {used}', change(self.text(manifest))).encode()
+            config = json.loads(self.blob_path(manifest['config']['digest']).read_bytes())
+            config['rootfs']['diff_ids'][0] = sha256(text)
+            manifest['layers'][0].update(records := self.save_blob(gzip.compress(text)))
+            manifest['config'].update(self.save_blob(json.dumps(config).encode()))
+            manifest['annotations'][USED] = used
+            self.replace(tag, f'{tag.rsplit("-", 2)[0]}-{records["size"]}-{records["digest"].removeprefix("sha256:")}', manifest)
+
     def age(self, days):
-        self.rewrite(lambda manifest: manifest['annotations'].update(
-            {USED: str(int(manifest['annotations'][USED]) - days * DAY_SECONDS)}))
+        self.rewrite(lambda text: text, days)
 
     def check_format(self):
         assert self.manifests()
         for manifest in self.manifests():
-            assert manifest['mediaType'] == OCI_MANIFEST and {ENTRY, CHECKSUM, USED} <= manifest['annotations'].keys(), manifest
+            assert manifest['mediaType'] == OCI_MANIFEST and USED in manifest['annotations'], manifest
             descriptors = [manifest['config'], *manifest['layers']]
             blobs = [self.blob_path(each['digest']).read_bytes() for each in descriptors]
             assert [(sha256(blob), len(blob)) for blob in blobs] == [(each['digest'], each['size']) for each in descriptors]
@@ -115,23 +144,23 @@ class RegistryCache(Cache):
     def tags(self):
         return [tag for tag in self.registry.tags(self.repository) if TAG.fullmatch(tag)]
 
-    def entries(self):
-        """Each manifest with its tags."""
-        found = {}
-        for tag in self.tags():
-            manifest, digest = self.registry.manifest(self.repository, tag)
-            found.setdefault(digest, (manifest, []))[1].append(tag)
-        return list(found.values())
+    def tagged(self):
+        return {tag: self.registry.manifest(self.repository, tag)[0] for tag in self.tags()}
 
-    def manifests(self):
-        return [manifest for manifest, _ in self.entries()]
+    def untagged(self):
+        """The digests of manifests that were replaced, which only a garbage collection would delete."""
+        links = Path(self.registry.folder, 'data/docker/registry/v2/repositories', self.repository, '_manifests/revisions/sha256')
+        stored = {f'sha256:{link.parent.name}' for link in links.glob('*/link')}
+        return stored - set(self.registry.digests(self.repository).values())
 
-    def rewrite(self, change):
-        """`change` edits each manifest in place."""
-        for manifest, tags in self.entries():
-            change(manifest)
-            for tag in tags:
-                self.registry.push_manifest(self.repository, tag, json.dumps(manifest).encode(), OCI_MANIFEST)
+    def save_blob(self, data):
+        """What a descriptor says of it."""
+        self.registry.push_blob(self.repository, data, sha256(data))
+        return {'digest': sha256(data), 'size': len(data)}
+
+    def replace(self, old, tag, manifest):
+        self.registry.delete_manifest(self.repository, self.registry.manifest(self.repository, old)[1])
+        self.registry.push_manifest(self.repository, tag, json.dumps(manifest).encode(), OCI_MANIFEST)
 
     def blob_path(self, digest):
         digits = digest.removeprefix('sha256:')
@@ -150,26 +179,22 @@ class LocalCache(Cache):
     def load(self, descriptor):
         return json.loads(self.blob_path(descriptor['digest']).read_bytes())
 
-    def save(self, document):
-        """What a descriptor says of it."""
-        data = json.dumps(document).encode()
+    def save_blob(self, data):
         self.blob_path(sha256(data)).write_bytes(data)
         return {'digest': sha256(data), 'size': len(data)}
 
-    def manifests(self):
-        tags = json.loads(self.index.read_bytes())['manifests'] if self.index.exists() else []
-        return list({item['digest']: self.load(item) for tag in tags for item in self.load(tag)['manifests']}.values())
+    def tagged(self):
+        roots = json.loads(self.index.read_bytes())['manifests'] if self.index.exists() else []
+        return {item['annotations'][LAYOUT_TAG]: self.load(item) for root in roots for item in self.load(root)['manifests']}
 
-    def rewrite(self, change):
-        top, changed = json.loads(self.index.read_bytes()), {}
-        for tag in top['manifests']:
-            index = self.load(tag)
+    def replace(self, old, tag, manifest):
+        top = json.loads(self.index.read_bytes())
+        for root in top['manifests']:
+            index = self.load(root)
             for item in index['manifests']:
-                if item['digest'] not in changed:
-                    change(manifest := self.load(item))
-                    changed[item['digest']] = self.save(manifest)
-                item.update(changed[item['digest']])
-            tag.update(self.save(index))
+                if item['annotations'][LAYOUT_TAG] == old:
+                    item.update(self.save_blob(json.dumps(manifest).encode()), annotations={LAYOUT_TAG: tag})
+            root.update(self.save_blob(json.dumps(index).encode()))
         self.index.write_text(json.dumps(top))
 
     def blob_path(self, digest):
@@ -184,32 +209,12 @@ def both_kinds(world):
     return RegistryCache(world.registry()), LocalCache(world.path('cache'))
 
 
-def alter_text(manifest, _):
-    text = manifest['annotations'][ENTRY]
-    at = len(text) // 2
-    manifest['annotations'][ENTRY] = text[:at] + ('1' if text[at] == '0' else '0') + text[at + 1:]
-
-
-# Name → a function that damages a manifest in place, given another one of the same cache.
-MANIFEST_DAMAGES = {
-    'altered text': alter_text,
-    'no annotations': lambda manifest, _: manifest.pop('annotations'),
-    'layers of another entry': lambda manifest, other: manifest.update(layers=other['layers'], config=other['config']),
-    'another entry': lambda manifest, other: manifest.update(copy.deepcopy(other)),
-}
 BLOB_DAMAGES = {'lost blob': Path.unlink, 'corrupt blob': corrupt}
 
 
 def damage_at_random(cache, random, share):
-    """Damages about this share of the entries, and of the layers."""
-    manifests, layers = cache.manifests(), cache.layers()
-
-    def damage(manifest):
-        if random.random() < share:
-            random.choice(list(MANIFEST_DAMAGES.values()))(manifest, random.choice(manifests))
-
-    if manifests:
-        cache.rewrite(damage)
-    for digest in layers:
-        if random.random() < share:
+    """Damages about this share of the segments, of the indexes and of the layers."""
+    records = [manifest['layers'][0]['digest'] for kind in 'si' for manifest in cache.segments(kind).values()]
+    for digest in [*records, *cache.layers()]:
+        if random.random() < share and cache.blob_path(digest).exists():
             random.choice(list(BLOB_DAMAGES.values()))(cache.blob_path(digest))

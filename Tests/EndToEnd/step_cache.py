@@ -7,7 +7,7 @@ from mesh_remote_cache import Team
 from mesh_world import shifted_clock
 from registry_proxy import start_proxy
 from registry_pushes import ECR_IMMUTABLE, immutable
-from remote_cache_world import DAY_SECONDS, UNWRITABLE, LocalCache, RegistryCache, build, job, step
+from remote_cache_world import DAY_SECONDS, LocalCache, RegistryCache, build, job, step
 from tiers import long, slow
 
 # Where the step is looked up: by its digest while planning, or by its content key when it is about to run.
@@ -152,13 +152,27 @@ def test_the_later_refresh_wins_whatever_the_clocks_show(world):
     assert build(ahead, directory, cache.read, runs='').image == second
 
 
-@long
-def test_a_refresh_that_immutable_tags_refuse_is_a_warning(world):
+def test_a_refresh_reaches_a_cache_with_immutable_tags(world):
     builder, proxy = Builder(world), start_proxy(world, immutable(ECR_IMMUTABLE))
     cache, directory = RegistryCache(proxy.registry, host=proxy.host), builder.directory(step('update'))
-    for _ in range(2):
-        job(builder, directory, cache.write, runs='update')
-    assert 'immutable' in job(builder, directory, cache.write, '--no-cache', runs='update', warns=[UNWRITABLE]).errors
+    job(builder, directory, cache.write, runs='update')
+    refreshed = job(builder, directory, cache.write, '--no-cache', runs='update').image
+    assert job(builder, directory, cache.read, runs='').image == refreshed
+
+
+def test_a_refresh_survives_a_writer_that_read_the_cache_before_it(world):
+    """The old writer's manifest is held until the refresh has ended. Its clock is ahead, so its segment is the later one."""
+    builder, proxy = Builder(world), start_proxy(world)
+    cache, slow_cache = RegistryCache(proxy.registry), RegistryCache(proxy.registry, host=proxy.host)
+    directory, refreshed = builder.directory(BEHIND_A_COPY), []
+
+    def refresh_first(request):
+        if request.method == 'PUT' and request.kind == 'manifests':
+            refreshed.append(job(builder, directory, cache.write_min, '--no-cache-filter=packages', runs='compile update').image)
+
+    proxy.handle = refresh_first
+    job(builder, directory, slow_cache.write, runs='compile update', env=shifted_clock(world, 3600))
+    assert len(cache.segments()) == 2 and [job(builder, directory, cache.read, runs='').image] == refreshed
 
 
 # Digests

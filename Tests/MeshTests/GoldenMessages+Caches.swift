@@ -50,7 +50,14 @@ extension GoldenMessages {
             origins: nil)
         order.refreshedAt = 3
         order.hasCacheImports = true
-        return [("record.result", result), ("record.order", order)]
+        var (skipping, repeated, failed) = (order, StepQuery(steps: [], buildClass: "ci"), RememberedSteps(steps: [:]))
+        skipping.skipsRemoteCache = true
+        repeated.isRepeated = true
+        failed.hasFailed = true
+        return [
+            ("record.result", result), ("record.order", order), ("remote.skipped", skipping),
+            ("remote.repeated", repeated), ("remote.failed", failed),
+        ]
     }
 
     static var deltaLayers: [(String, any Message)] {

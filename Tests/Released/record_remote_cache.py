@@ -13,7 +13,7 @@ from recording import pack, past_clock, program
 from released_docker import pushed
 from released_remote_cache import CachingMesh
 from released_world import FixtureRegistry
-from remote_cache_world import ENTRY, LocalCache, RegistryCache
+from remote_cache_world import LocalCache, RegistryCache
 
 NODE = '''name: a
 store: node-store
@@ -41,10 +41,10 @@ WITHOUT_IMAGE = ['repositories/app']
 
 
 def assert_steps_and_mounts(cache):
-    entries = [manifest['annotations'][ENTRY] for manifest in cache.manifests()]
-    assert all(entry.startswith('weft-cache 1\n') for entry in entries), entries
-    assert sum('\nstep ' in entry for entry in entries) >= 4, entries
-    assert sum('\nmount ' in entry and '\nblob ' in entry for entry in entries) == 2, entries
+    entries = [cache.text(manifest) for manifest in cache.manifests()]
+    assert all(entry.startswith('weft-cache ') for entry in entries), entries
+    assert sum(entry.count('\nstep ') for entry in entries) >= 4, entries
+    assert sum('\nmount ' in entry and 'blob ' in entry for entry in entries) == 2, entries
 
 
 def record_remote_cache(world, out, _):

@@ -25,63 +25,66 @@ private struct PlainWitness: StepWitness {
 
     private var client: CacheTrust { .client(Self.check) }
     private var node: CacheTrust { .node(Self.check, PlainWitness(name: "node")) }
-    private var signed: CacheEntry { CacheEntry(buildClass: "ci", results: [result()], blobs: [Sample.blob("a")]) }
 
-    private func result(by name: String = "node", for buildClass: String = "ci") -> CachedResult {
+    private func signed(by name: String = "node", for buildClass: String = "ci") -> CacheEntry {
         let statement = PlainWitness(name: name).statement(of: Sample.step("a"), as: Sample.key("a"), for: buildClass)
-        return CachedResult(keys: [Sample.key("a")], record: Sample.step("a").signed(statement))
+        var entry = Sample.entry()
+        entry.updateRecord { $0.statement = statement }
+        return entry
     }
 
     private func sealed(_ entry: CacheEntry, by name: String = "node") -> CacheEntry {
         var copy = entry
-        copy.seal = CacheTrust.node(Self.check, PlainWitness(name: name)).seal(of: entry)
+        copy.seal = CacheTrust.node(Self.check, PlainWitness(name: name)).seal(of: entry, for: "ci")
         return copy
     }
 
     @Test func `needs no signature without a mesh`() {
         for entry in [Sample.entry(), Sample.mount] {
-            #expect(CacheTrust.writers.accepts(entry))
-            #expect(CacheTrust.writers.vouches(for: entry))
+            #expect(CacheTrust.writers.accepts(entry, of: "ci"))
+            #expect(CacheTrust.writers.vouches(for: entry, of: "ci"))
         }
     }
 
     @Test func `outlasts a later use of a sealed entry`() throws {
-        var used = sealed(signed)
+        var used = sealed(signed())
         used.usedAt = 100
-        let manifest = try Sample.manifest(of: used)
-        let entry = try #require(CacheEntry(manifest))
-        #expect(node.accepts(entry))
-        #expect(client.accepts(entry))
-        #expect(client.vouches(for: entry))
+        let entry = try #require(CacheSegment(encoded: CacheSegment([used]).encoded[...])).entries[0]
+        #expect(node.accepts(entry, of: "ci"))
+        #expect(client.accepts(entry, of: "ci"))
+        #expect(client.vouches(for: entry, of: "ci"))
     }
 
-    @Test func `needs each result signed for each of its keys and for the class`() {
-        let aliased = CachedResult(keys: [Sample.key("a"), Sample.key("b")], record: result().record)
-        for bad in [Sample.entry().results[0], result(by: "revoked"), result(for: "forks"), aliased] {
-            for results in [[bad], [result(), bad]] {
-                let entry = sealed(CacheEntry(buildClass: "ci", results: results, blobs: signed.blobs))
-                #expect(!client.accepts(entry))
-                #expect(!node.accepts(entry))
-            }
+    @Test func `needs a result signed for each of its keys and for the class`() {
+        var aliased = signed()
+        aliased.keys.append(Sample.key("b"))
+        for bad in [Sample.entry(), signed(by: "revoked"), signed(for: "forks"), aliased] {
+            #expect(!client.accepts(sealed(bad), of: "ci"))
+            #expect(!node.accepts(sealed(bad), of: "ci"))
         }
     }
 
-    @Test func `covers blobs only under a good seal`() {
-        var swapped = sealed(signed)
+    @Test func `covers blobs and refreshes only under a good seal`() {
+        var (swapped, refreshed) = (sealed(signed()), sealed(signed()))
         swapped.blobs = [CacheBlob(Sample.digest("a"), digest: Sample.digest("other"), size: 10)]
-        for entry in [signed, sealed(signed, by: "revoked"), swapped] {
-            #expect(client.accepts(entry))
-            #expect(!client.vouches(for: entry))
-            #expect(!node.accepts(entry))
+        refreshed.updateRecord { $0.refreshedAt = 1 }
+        for entry in [signed(), sealed(signed(), by: "revoked"), swapped, refreshed] {
+            #expect(client.accepts(entry, of: "ci"))
+            #expect(!client.vouches(for: entry, of: "ci"))
+            #expect(!node.accepts(entry, of: "ci"))
         }
+    }
+
+    @Test func `gives an omitted step only to clients`() {
+        #expect(client.accepts(signed().omitting, of: "ci"))
+        #expect(!node.accepts(sealed(signed().omitting), of: "ci"))
     }
 
     @Test func `gives a mount only to nodes, and only for its class`() {
         let entry = sealed(Sample.mount)
-        let moved = CacheEntry(buildClass: "release", mount: entry.mount, blobs: entry.blobs, seal: entry.seal)
-        #expect(node.accepts(entry))
-        #expect(!client.accepts(entry))
-        #expect(!node.accepts(Sample.mount))
-        #expect(!node.accepts(moved))
+        #expect(node.accepts(entry, of: "ci"))
+        #expect(!client.accepts(entry, of: "ci"))
+        #expect(!node.accepts(Sample.mount, of: "ci"))
+        #expect(!node.accepts(entry, of: "release"))
     }
 }

@@ -39,6 +39,17 @@ import Testing
         #expect(prune(["a": 1, "bcd": 2, "e": 100_000], bytes: 20).kept == [Sample.digest("a")])
     }
 
+    @Test func `deletes what is obsolete whatever its age`() throws {
+        var entry = try #require(PrunePlan.Entry(Sample.digest("a"), image(["a"], ["weft.cache.used": "10"])))
+        entry.isObsolete = true
+        #expect(PrunePlan([entry], CacheLimits(usedSince: 0, bytes: nil, now: 10)).deleted == [Sample.digest("a")])
+    }
+
+    @Test(arguments: ["", "soon", "-9223372036854775808", "99999999999999999999"])
+    func `takes a damaged time of use for none`(time: String) {
+        #expect(PrunePlan.Entry(Sample.digest("a"), image(["a"], ["weft.cache.used": time]))?.usedAt == 0)
+    }
+
     @Test func `keeps the lower steps of one build`() {
         #expect(prune(["a": 1, "ab": 1, "abc": 1], bytes: 20).deleted == [Sample.digest("abc")])
     }

@@ -1,5 +1,6 @@
 // Entries of a remote cache and their parts, each made from a name.
 import Digests
+import Foundation
 import Images
 import Stages
 
@@ -16,18 +17,25 @@ enum Sample {
         StepRecord(layer: LayerName(diffID: digest(name), byteCount: 1_024), on: .chain(nil))
     }
 
-    static func entry(of step: StepRecord = Sample.step("a")) -> CacheEntry {
-        let result = CachedResult(keys: [key("a")], record: step)
-        return CacheEntry(buildClass: "", results: [result], blobs: step.layer == nil ? [] : [blob("a")])
+    /// A step whose layer has the name `result`.
+    static func entry(_ name: String = "a", result: String? = nil, refreshedAt: Int64 = 0) -> CacheEntry {
+        var record = step(result ?? name)
+        record.refreshedAt = refreshedAt
+        return CacheEntry(keys: [key(name)], content: .step(record), blobs: [blob(result ?? name)])
     }
 
     static var summary: MountSummary {
-        MountSummary(
-            keys: [key("mount")], directory: digest("directory"), restoreTime: 1, coldRun: 2, warmRun: 3, measuredAt: 4,
-            epoch: 5)
+        MountSummary(directory: digest("directory"), restoreTime: 1, coldRun: 2, warmRun: 3, measuredAt: 4, epoch: 5)
     }
 
-    static var mount: CacheEntry { CacheEntry(buildClass: "ci", mount: summary, blobs: [blob("index"), blob("pack")]) }
+    static var mount: CacheEntry {
+        CacheEntry(keys: [key("mount")], content: .mount(summary), blobs: [blob("index"), blob("pack")])
+    }
+
+    static func input(_ name: String) throws -> [UInt8] {
+        let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Inputs/" + name)
+        return [UInt8](try Data(contentsOf: file))
+    }
 
     static func manifest(_ bytes: [UInt8]) throws -> Manifest {
         guard case .image(let manifest) = try ManifestDocument(bytes, contentType: nil) else {
@@ -35,6 +43,4 @@ enum Sample {
         }
         return manifest
     }
-
-    static func manifest(of entry: CacheEntry) throws -> Manifest { try manifest(entry.documents().manifest.bytes) }
 }

@@ -10,8 +10,9 @@ import Testing
     private var queue = WriteQueue()
     private var now = Duration.zero
 
-    private func add(_ name: String, result: String = "result") {
+    private func add(_ name: String, result: String = "result", waits: Bool = true) {
         queue.add(.step(Sample.step(result)), as: .step(Sample.key(name), .owner), now: now)
+        if waits { now += WriteQueue.stepDelays.lowerBound }
     }
 
     private func addMount(step: String, wasEmptied: Bool = false) {
@@ -25,12 +26,13 @@ import Testing
 
     private var isIdle: Bool {
         var copy = queue
-        return copy.next(now: now) == nil
+        return copy.next(now: now).isEmpty
     }
 
     private func take() throws -> WriteQueue.Job {
-        let job = queue.next(now: now)
-        return try #require(job)
+        let jobs = queue.next(now: now)
+        try #require(jobs.count == 1)
+        return jobs[0]
     }
 
     private func run(_ outcome: WriteQueue.Outcome, taking time: Duration = .zero) throws {
@@ -50,6 +52,24 @@ import Testing
         try run(.done)
         add("a", result: "other")
         #expect(queue.count == 1)
+    }
+
+    @Test func `writes the steps that wait together with the first that is due`() {
+        addMount(step: "a")
+        for number in 0...CacheSegment.stepsMax { add("\(number)", waits: false) }
+        #expect(isIdle)
+        now += WriteQueue.stepDelays.lowerBound
+        add("late", waits: false)
+        let counts = (0..<4).map { _ in queue.next(now: now).count }.sorted()
+        #expect(counts == [0, 1, 2, CacheSegment.stepsMax])
+    }
+
+    @Test func `waits longer for more steps in a large cache`() {
+        queue.note(segmentCount: 1_000_000)
+        add("a")
+        #expect(isIdle)
+        now += WriteQueue.stepDelays.upperBound
+        #expect(!isIdle)
     }
 
     @Test func `does not take a touched step for a written one`() throws {
@@ -76,9 +96,8 @@ import Testing
         add("b")
         #expect(isIdle)
         now += WriteQueue.retryTime
-        try run(.done)
-        try run(.done)
-        #expect(queue.count == 0)
+        let jobs = queue.next(now: now)
+        #expect(jobs.count == 2)
     }
 
     @Test func `gives up a write that always fails`() throws {

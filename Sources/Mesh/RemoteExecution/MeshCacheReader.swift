@@ -26,8 +26,10 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         var held: Set<BlobDigest> = []
         /// The node that answered last. It is asked first, so that an outage of the cache costs one node's timeout.
         var reader: String?
-        /// From then on the build plans without the cache's layers. Nodes still read it, with the layer, before they run a step.
+        /// A layer could not be fetched. From then on the build plans without the cache's layers. Nodes still read it, with the layer, before they run a step.
         var hasFailed = false
+        /// A node has reported that it can't read the cache.
+        var isUnreadable = false
     }
 
     /// Steps in one request, which must be answered within the timeout of its RPC.
@@ -46,11 +48,13 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         (self.buildClass, self.verdicts) = (buildClass, verdicts)
     }
 
+    var isUnreadable: Bool { state.withLock { $0.isUnreadable } }
+
     /// It is asked for steps that nodes have, too: one of those may have been away during a refresh.
     package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
         var hits: [StepCandidate] = []
         for part in keys.parts(of: Self.queryMax) {
-            guard let (node, answer) = await askAnyNode(for: part) else { break }
+            guard !isUnreadable, let (node, answer) = await askAnyNode(for: part) else { break }
             for step in part {
                 guard let record = answer.steps[step], verdicts.refusal(of: record, as: step, from: node.name) == nil
                 else { continue }
@@ -116,7 +120,10 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         let readers = nodes.cacheReaders(acceptingWork: false).shuffled()
         for node in (readers.filter { $0.name == last } + readers.filter { $0.name != last }).prefix(Self.attemptsMax) {
             guard let answer = await ask(node, for: steps, restores: false) else { continue }
-            state.withLock { $0.reader = node.name }
+            state.withLock { state in
+                state.reader = node.name
+                state.isUnreadable = state.isUnreadable || answer.hasFailed
+            }
             return (node, answer)
         }
         return nil

@@ -14,6 +14,7 @@ extension NodeCache {
         }
         var answer = RememberedSteps(steps: Dictionary(hits.map { ($0.key, $0.record) }) { $1 })
         answer.repository = repository?.description ?? ""
+        answer.hasFailed = hits.isEmpty && hasFailed
         answer.blobs = hits.compactMap { hit in
             guard let layer = hit.record.layer, let blob = blob(of: layer) else { return nil }
             return LayerBlob(diffID: layer.diffID, blob: blob.digest, byteCount: blob.size)

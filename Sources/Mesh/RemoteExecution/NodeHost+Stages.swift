@@ -92,7 +92,7 @@ extension NodeHost {
         let cache = await runner.cache(for: order.order)
         let peers = surroundings.claims.map { PeerSteps(host: self, claims: $0, shipped: order, voice: voice) }
         if let peers { cache.add(peers) }
-        if let remote = surroundings.remoteCache { cache.add(remote.source()) }
+        if let remote = surroundings.remoteCache, !order.order.skipsRemoteCache { cache.add(remote.source()) }
         if order.order.hasCacheImports { cache.add(ImportedSteps(host: self, shipped: order, voice: voice)) }
         func cached(at producer: String? = nil) async -> StageOutcome? {
             if let producer { peers?.note(producer: producer) }

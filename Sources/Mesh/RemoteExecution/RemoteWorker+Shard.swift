@@ -106,6 +106,7 @@ extension RemoteWorker {
         }
         var (rooted, layers) = try await rooted(order)
         rooted.hasCacheImports = build.imports != nil
+        rooted.skipsRemoteCache = build.remoteCache?.isUnreadable == true
         let shipped = ShippedOrder(
             build: build.name, order: rooted, contexts: shipment.contexts, layers: layers, secrets: shipment.secrets,
             watcher: watcher, buildClass: build.buildClass, groups: build.groups)

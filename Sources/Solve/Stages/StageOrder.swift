@@ -27,6 +27,8 @@ package struct StageOrder: Sendable {
     package var refreshedAt: Int64 = 0
     /// The client has `--cache-from`, and answers a node's lookups in it.
     package var hasCacheImports = false
+    /// The nodes' remote cache has failed this build, which does not wait for it on a second node.
+    package var skipsRemoteCache = false
     /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
     package var existingDirectories: [String] = []
     /// One for each of its caches. None from a client before protocol version 7, whose steps' writes are not tracked.

@@ -62,7 +62,7 @@ struct StepCacheMounts {
         var cache = cache
         if let (node, bytes) = try await host.obtain(cache.request) {
             cache.arrival = "moved from \(node) (\(ReadableNumber.bytes(bytes)) sent)"
-        } else if let remote, !order.ignoresCache,
+        } else if let remote, !order.ignoresCache, !order.skipsRemoteCache,
             let (name, bytes) = try await host.restore(cache.request, for: cache.mounted.use.step, from: remote)
         {
             (cache.arrival, cache.isRestored) = ("restored from \(name) (\(ReadableNumber.bytes(bytes)))", true)

@@ -31,6 +31,8 @@ package struct RememberedSteps: Hashable, Sendable {
     /// From a remote cache: its repository, and the gzip blobs in which that has the steps' layers.
     package var repository = ""
     package var blobs: [LayerBlob] = []
+    /// The node could not read its remote cache.
+    package var hasFailed = false
 
     package init(steps: [StageDigest: StepRecord], caches: CacheReport = CacheReport()) {
         (self.steps, self.caches) = (steps, caches)
@@ -164,6 +166,7 @@ extension RememberedSteps: Message {
         fields.messages(4, caches.items)
         fields.text(5, repository)
         fields.messages(6, blobs)
+        fields.flag(7, hasFailed)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -186,6 +189,7 @@ extension RememberedSteps: Message {
             items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
         repository = try fields.text(5, "repository")
         blobs = try fields.messages(6, "blobs")
+        hasFailed = try fields.flag(7, "hasFailed")
     }
 }
 

@@ -25,6 +25,7 @@ extension StageOrder: Message {
         fields.flag(15, isFinal)
         fields.count(16, refreshedAt)
         fields.flag(17, hasCacheImports)
+        fields.flag(18, skipsRemoteCache)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -51,6 +52,7 @@ extension StageOrder: Message {
         isFinal = try fields.flag(15, "isFinal")
         refreshedAt = try fields.count(16, "refreshedAt")
         hasCacheImports = try fields.flag(17, "hasCacheImports")
+        skipsRemoteCache = try fields.flag(18, "skipsRemoteCache")
     }
 }
 

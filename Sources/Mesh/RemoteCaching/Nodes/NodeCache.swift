@@ -28,6 +28,7 @@ package final class NodeCache: RemoteCacheMounts {
     }
 
     package var mountAudience: BlobDigest? { mounts == nil ? nil : MountExport.audience(of: [cache]) }
+    package var hasFailed: Bool { cache.hasFailed }
     package var repository: RepositoryName? { cache.storage.repository }
 
     /// The cache for one request to run a step. It has the refreshes that were written before the request came.

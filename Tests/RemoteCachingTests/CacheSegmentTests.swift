@@ -1,0 +1,93 @@
+// A segment is read as it was written, and its tag names it. Caches outlive releases, so the golden input never changes.
+import Digests
+import Images
+import Stages
+import Testing
+
+@testable import RemoteCaching
+
+@Suite struct `A segment of a remote cache` {
+    /// Has every field that an entry can have.
+    private var entries: [CacheEntry] {
+        var step = StepRecord(
+            layer: Sample.step("b").layer, on: .chain(Sample.digest("a")), reading: [nil, Sample.digest("source")],
+            refreshedAt: 7)
+        step.cacheWrite = Sample.digest("write")
+        step.createdAt = 6
+        step.keys = [Sample.key("b"), Sample.key("content"), Sample.key("output")]
+        let statement = StepStatement(certificate: [1], buildClass: "c i", madeAt: 2, signature: [3])
+        let top = CacheEntry(
+            keys: [Sample.key("b"), Sample.key("content")], content: .step(step.signed(statement)),
+            blobs: [Sample.blob("b")], seal: statement)
+        let empty = CacheEntry(keys: [Sample.key("empty")], content: .step(StepRecord(layer: nil, on: .anything)))
+        return [top, empty, Sample.entry("source").omitting, Sample.mount].map { entry in
+            var entry = entry
+            entry.usedAt = 9
+            return entry
+        }
+    }
+
+    private func read(_ text: String) -> [CacheEntry]? { CacheSegment(encoded: Array(text.utf8)[...])?.entries }
+
+    private var text: String { String(decoding: CacheSegment(entries).encoded, as: UTF8.self) }
+
+    @Test func `has the text that it had`() throws {
+        let golden = try Sample.input("segment-2")
+        #expect(CacheSegment(entries).encoded == golden)
+        #expect(CacheSegment(encoded: golden[...])?.entries == entries)
+    }
+
+    @Test func `skips the fields of a later release`() {
+        #expect(read(text.replacing("\n details", with: "\n origin a b c d\n details")) == entries)
+    }
+
+    @Test func `is refused with impossible contents`() {
+        let keys = (0...StepRecord.keysMax).map { Sample.key("\($0)") }
+        var bad = [CacheEntry](repeating: Sample.entry(), count: 6)
+        bad[0].blobs = []
+        bad[1].blobs = [Sample.blob("other")]
+        bad[2].keys = keys
+        bad[3].keys = []
+        bad[4].updateRecord { $0.refreshedAt = -1 }
+        bad[5].blobs = [CacheBlob(Sample.digest("a"), digest: Sample.digest("a"), size: -1)]
+        for entry in bad { #expect(CacheSegment(encoded: CacheSegment([entry]).encoded[...]) == nil, "\(entry)") }
+        for text in ["", "used -1", "used 1\n blob", "used 1\nstep"] { #expect(read(text) == nil) }
+    }
+
+    @Test func `is read without a crash when it is cut short or has a changed byte`() {
+        let bytes = CacheSegment(entries).encoded
+        for place in bytes.indices {
+            var changed = bytes
+            changed[place] = UInt8(ascii: " ")
+            for damaged in [changed[...], bytes[..<place]] {
+                #expect(CacheSegment(encoded: damaged)?.entries.allSatisfy(\.isWhole) != false)
+            }
+        }
+    }
+
+    @Test func `counts only under the tag that it was written for`() throws {
+        let log = CacheTag.log(scope: "main", buildClass: "")
+        let image = try CacheImage(.segment, log: log, sequence: 5, contents: [1, 2], blobs: [], usedAt: 9)
+        let (tag, blob) = (image.tag, image.parts[0].bytes)
+        #expect(LogTag(tag.description) == tag)
+        #expect(CacheImage.contents(of: blob, at: tag) == [1, 2])
+        let others = [("-s-5-", "-s-6-"), ("-s-", "-i-"), (log, CacheTag.log(scope: "main", buildClass: "ci"))]
+        for (old, new) in others {
+            let other = try #require(LogTag(tag.description.replacing(old, with: new)))
+            #expect(CacheImage.contents(of: blob, at: other) == nil)
+        }
+    }
+
+    @Test func `has the tags that it had, and no others count as a cache's`() {
+        let tag = LogTag(
+            log: CacheTag.log(scope: "mesh", buildClass: "ci"), kind: .index, sequence: LogTag.sequenceMax,
+            digest: Sample.digest("a"), size: Int64(LogTag.Kind.index.bytesMax))
+        let marker = RefreshMarker(scope: "mesh").next.description
+        #expect(tag.description == "weft-cache-795da73516732c4e-i-999999999999-134217728-\(Sample.digest("a").hex)")
+        #expect(marker == "weft-cache-0-cb697dd33b3d0550-1")
+        for name in [tag.description, marker] { #expect(CacheTag.matches(name) && ImageReference.isTag(name)) }
+        for name in ["weft-cache-latest", "\(tag)0", "\(marker)-1", "weft-cache-0-notes-1", Sample.key("a").hex] {
+            #expect(!CacheTag.matches(name))
+        }
+    }
+}
