@@ -45,6 +45,13 @@ def cache_hits_keep_the_digest(play, job):
                 return [f'image {name} has the time {created}, and had {sorted(earlier)}']
 
 
+@check
+def exports_move_no_tag(play, job):
+    """So a registry with immutable tags would have had the same history."""
+    if job.options.get('cache_to') == 'registry' and (replaced := play.hosts.cache('registry', None).untagged()):
+        return [f'manifests of the cache have lost their tags: {sorted(replaced)}']
+
+
 def has_only_hits(job):
     return job.options['way'] != 'werf' and not logged_steps(job.run.all)[1]
 

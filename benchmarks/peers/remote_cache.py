@@ -36,6 +36,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import zlib
 from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -63,7 +64,7 @@ MODULES = 200
 # What an edit, and what a new requirement may change in the image.
 CHANGES = {'unchanged': (), 'edit': ('app/',), 'requirement': ('app/', 'opt/venv/')}
 UNREPRODUCIBLE = re.compile(r'\.pyc$|^var/(log|cache)/|/hiredis[^/]*/(RECORD|[^/]*\.so)$')
-GZIP_AND_ZSTD = (b'\x1f\x8b', b'\x28\xb5\x2f\xfd')
+GZIP, ZSTD = b'\x1f\x8b', b'\x28\xb5\x2f\xfd'
 
 Sample = dict[str, float]
 Samples = dict[tuple[str, str], list[Sample]]
@@ -164,7 +165,11 @@ class Bench:
                 'up': traffic.up / 1e6, 'layers': sum(map(self.is_layer, traffic.blobs)), 'requests': requests.total()}
 
     def is_layer(self, digest: str) -> bool:
-        return bool(self.registry.request('GET', f'/v2/shop/blobs/{digest}', Range='bytes=0-3')[2].startswith(GZIP_AND_ZSTD))
+        """weft's records of steps are gzip blobs too."""
+        start: bytes = self.registry.request('GET', f'/v2/shop/blobs/{digest}', Range='bytes=0-1023')[2]
+        if start.startswith(GZIP):
+            return not zlib.decompressobj(wbits=31).decompress(start).startswith(b'weft-cache ')
+        return start.startswith(ZSTD)
 
     def checked_image(self, case: str) -> docker_peer.Files:
         """What every builder's image of this case must have."""

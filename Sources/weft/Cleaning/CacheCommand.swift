@@ -22,7 +22,7 @@ struct CacheCommand: AsyncParsableCommand {
         }
 
         static let configuration = CommandConfiguration(
-            commandName: "prune", abstract: "Delete the least recently used entries of a remote cache.",
+            commandName: "prune", abstract: "Delete superseded and least recently used entries of a remote cache.",
             discussion: """
                 Safe to run alongside builds. Images and BuildKit's caches stay. A registry frees the space at its next \
                 garbage collection.
