@@ -38,8 +38,10 @@ def test_by_age(world):
         cache.age(days=8)
         # A hit of the last step counts as a use of the steps that it depends on.
         job(builder, used, *cache.both, runs='')
+        # That export superseded the first one, which a directory has dropped already.
+        assert prune(world, cache, '--older-than=9d')['deletedEntries'] == isinstance(cache, RegistryCache)
         before = cache.manifests()
-        assert prune(world, cache, '--older-than=9d')['deletedEntries'] == 0
+        assert len(before) == 2
         planned = prune(world, cache, '--older-than=7d', '--dry-run')
         assert planned['dryRun'] and cache.manifests() == before
         assert prune(world, cache, '--older-than=7d') == {**planned, 'dryRun': False}

@@ -6,7 +6,7 @@ from docker_world import Builder
 from images import HandMade, entry, tar
 from mesh_remote_cache import Team, metric
 from registry_proxy import error, start_proxy
-from remote_cache_mounts import seen
+from remote_cache_mounts import APPEND, seen
 from remote_cache_prune import prune
 from remote_cache_world import BLOB_DAMAGES, MARKER_TAG, UNREADABLE, RegistryCache, both_kinds, job, step
 from tiers import slow
@@ -82,9 +82,12 @@ def test_a_lookup_reads_few_segments_of_a_long_log(world):
 def test_what_is_superseded_keeps_its_tag_until_it_is_pruned(world):
     """A directory needs no pruning for that."""
     builder, (registry, directory) = Builder(world), both_kinds(world)
+    # With other file times, the refreshed step would have another content key.
+    checkout = builder.directory(APPEND, {'source': 'er'})
     for cache in registry, directory:
-        assert [seen(builder, source, *cache.both) for source in ('old', 'er')] == ['old', 'older']
-        assert seen(builder, 'er', *cache.both, '--no-cache') == 'er'
+        assert seen(builder, 'old', *cache.both) == 'old'
+        for flags, expected in ([], b'older'), (['--no-cache'], b'er'):
+            assert job(builder, checkout, *cache.both, *flags, runs='app').image['/seen'].data == expected
     assert len(registry.manifests()) == 6 and not registry.untagged()
     assert prune(world, registry, '--older-than=1d')['deletedEntries'] == 3
     for cache in registry, directory:
