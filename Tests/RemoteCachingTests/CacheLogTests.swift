@@ -1,5 +1,6 @@
 // Readers of a log find the same entries with an index as without, whatever was pruned or damaged since it was written.
 import Digests
+import Images
 import Synchronization
 import TestSupport
 import Testing

@@ -39,7 +39,7 @@ import Testing
     @Test(arguments: ["", "1 2 3 4", "1 2 3 4 5 6", "1 2 -3 4 5", "1 2 3 4 9223372036854775807", "1 2 3 4 x"])
     func `is refused with bad numbers, or without its directory`(numbers: String) {
         for text in [numbers, Sample.digest("directory").hex + " " + numbers] {
-            #expect(MountSummary(keys: [], text: text[...]) == nil)
+            #expect(MountSummary(text: text[...]) == nil)
         }
     }
 }

@@ -24,8 +24,8 @@ package final class StepCache: Sendable {
         state = Mutex(([store] + sources, []))
     }
 
-    /// Later lookups ask this source too.
-    package func add(_ source: any StepSource) { state.withLock { $0.sources.append(source) } }
+    /// Later lookups ask these sources too.
+    package func add(_ sources: (any StepSource)?...) { state.withLock { $0.sources += sources.compactMap(\.self) } }
 
     /// The result of an earlier run of the same work on the same layers.
     func result() async -> StageResult? {

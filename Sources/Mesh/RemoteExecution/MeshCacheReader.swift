@@ -26,7 +26,8 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         var held: Set<BlobDigest> = []
         /// The node that answered last. It is asked first, so that an outage of the cache costs one node's timeout.
         var reader: String?
-        /// A layer could not be fetched. From then on the build plans without the cache's layers. Nodes still read it, with the layer, before they run a step.
+        /// A layer could not be fetched, so the build plans without the cache's layers. Nodes still read the cache, with the
+        /// layer, before they run a step.
         var hasFailed = false
         /// A node has reported that it can't read the cache.
         var isUnreadable = false

@@ -91,8 +91,7 @@ extension NodeHost {
         )
         let cache = await runner.cache(for: order.order)
         let peers = surroundings.claims.map { PeerSteps(host: self, claims: $0, shipped: order, voice: voice) }
-        if let peers { cache.add(peers) }
-        if let remote = surroundings.remoteCache, !order.order.skipsRemoteCache { cache.add(remote.source()) }
+        cache.add(peers, order.order.skipsRemoteCache ? nil : surroundings.remoteCache?.source())
         if order.order.hasCacheImports { cache.add(ImportedSteps(host: self, shipped: order, voice: voice)) }
         func cached(at producer: String? = nil) async -> StageOutcome? {
             if let producer { peers?.note(producer: producer) }

@@ -86,10 +86,13 @@ struct WriteQueue: Sendable {
 
     /// One mount, or the steps of one segment; none if nothing is due. A step that is due takes along those that still wait.
     mutating func next(now: Duration) -> [Job] {
-        let idle = waiting.values.lazy.filter { [running] in running[$0.key] == nil }
-        guard now >= restsUntil, let due = idle.first(where: { $0.dueAt <= now }) else { return [] }
-        let others = idle.filter { $0.isStep && $0.key != due.key && ($0.failures == 0 || $0.dueAt <= now) }
-        let jobs = [due] + (due.isStep ? Array(Array(others).prefix(CacheSegment.stepsMax - 1)) : [])
+        guard now >= restsUntil, let due = waiting.values.first(where: { $0.dueAt <= now && running[$0.key] == nil })
+        else { return [] }
+        var jobs = [due]
+        for job in waiting.values where job.isStep && job.key != due.key && running[job.key] == nil {
+            guard due.isStep, jobs.count < CacheSegment.stepsMax else { break }
+            if job.failures == 0 || job.dueAt <= now { jobs.append(job) }
+        }
         for job in jobs { (waiting[job.key], running[job.key]) = (nil, now) }
         return jobs
     }
