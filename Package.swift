@@ -469,7 +469,8 @@ let modules: [Target] = [
             "TLS", "Tasks", "TestSupport", "Transport", .httpTypes, .logging, .system,
         ], swiftSettings: .house),
     tests(
-        of: "RemoteCaching", with: ["BlobStore", "Digests", "Executor", "Images", "Mirroring", "Stages", "Wire"], inputs: true),
+        of: "RemoteCaching", with: ["BlobStore", "Digests", "Executor", "Images", "Mirroring", "Stages", "Wire"],
+        inputs: true),
     tests(of: "Settings", with: ["Images"], inputs: true),
     tests(of: "HTTPMessages"),
     .target(name: "LinkTesting", dependencies: ["TLS"], path: "Tests/LinkTesting", swiftSettings: .house),

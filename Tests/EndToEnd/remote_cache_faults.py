@@ -1,5 +1,6 @@
 """A remote cache that is missing, damaged or unwritable is a warning and a miss, and an export repairs it."""
 import shutil
+import time
 from pathlib import Path
 
 from buildx_world import Buildx, Server
@@ -71,6 +72,15 @@ def test_a_cache_that_asks_for_a_long_wait_is_not_waited_for(world):
             and error(429, 'TOOMANYREQUESTS', 'slow down', **{'Retry-After': '60'}))
         run = job(builder, builder.directory(steps), *cache.both, runs='n0 n1 n2', warns=warns)
         assert 'waits at most 18 s' in run.errors and not cache.tags(), run
+
+
+@long
+def test_late_answers_count_as_waiting(world):
+    builder, proxy = Builder(world), start_proxy(world)
+    cache, directory = RegistryCache(proxy.registry, host=proxy.host), builder.directory(step('app'))
+    job(builder, directory, cache.write, runs='app')
+    proxy.handle = lambda request: request.kind in ('tags', 'blobs') and time.sleep(12)
+    job(builder, directory, cache.read, runs='app', warns=[UNREADABLE])
 
 
 @long

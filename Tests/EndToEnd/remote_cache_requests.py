@@ -1,15 +1,16 @@
 """What a remote cache asks of a hosted registry, which counts requests and may never collect an untagged manifest."""
 import json
+import time
 
 from docker_mesh import NEVER
-from docker_world import Builder
+from docker_world import Builder, WebServer
 from images import HandMade, entry, tar
 from mesh_remote_cache import Team, metric
 from registry_proxy import error, start_proxy
 from remote_cache_mounts import APPEND, seen
 from remote_cache_prune import prune
-from remote_cache_world import BLOB_DAMAGES, MARKER_TAG, UNREADABLE, RegistryCache, both_kinds, job, step
-from tiers import slow
+from remote_cache_world import BLOB_DAMAGES, MARKER_TAG, UNREADABLE, LocalCache, RegistryCache, both_kinds, job, step
+from tiers import long, slow
 
 # So many segments call for an index.
 UNINDEXED_MAX = 8
@@ -95,6 +96,26 @@ def test_what_is_superseded_keeps_its_tag_until_it_is_pruned(world):
     assert not registry.untagged() and not directory.holding(b'older')
 
 
+@slow
+def test_a_directory_keeps_the_blobs_that_a_running_export_relies_on(world):
+    """A refresh reads the cache of its export before its steps run. One of those lets another job export."""
+    builder, cache, web = Builder(world), LocalCache(world.path('cache')), WebServer(world, {})
+    shared, counts = builder.directory(step('shared')), []
+    job(builder, shared, cache.write, runs='shared')
+
+    def supersede():
+        job(builder, shared, cache.write, runs='shared')
+        counts.append(len(cache.segments()))
+        return b''
+
+    web.pages['export'] = supersede
+    waiting = builder.directory(step('app', f'busybox wget -qO /dev/null {web.url}/export', '--network=host'))
+    job(builder, waiting, cache.write, '--no-cache', runs='app')
+    job(builder, shared, *cache.both, runs='')
+    assert counts == [2] and len(cache.segments()) == 2
+    cache.check_format()
+
+
 def test_credentials_that_cannot_list_tags_get_a_warning(world):
     builder, proxy, cache = behind_a_proxy(world)
     proxy.handle = lambda request: request.kind == 'tags' and error(403, 'DENIED', 'no right to list')
@@ -125,10 +146,19 @@ def test_a_node_writes_steps_together_and_a_warm_build_costs_one_request(world):
 
 
 @slow
-def test_a_job_waits_for_an_unreadable_cache_on_one_node_only(world):
+def test_a_job_asks_a_cache_that_refuses_on_one_node_only(world):
+    check_one_node_reads(world, lambda: (403, False))
+
+
+@long
+def test_a_job_waits_for_a_cache_that_hangs_on_one_node_only(world):
+    check_one_node_reads(world, lambda: time.sleep(60))
+
+
+def check_one_node_reads(world, fault):
     team = Team(world, 'ab')
     team.start('ab')
-    team.relay.fault = lambda method, path: (403, False) if path.startswith('/v2/cache/') else None
+    team.relay.fault = lambda method, path: fault() if path.startswith('/v2/cache/') else None
     builder = team.job('unused')[0]
     stages = ''.join(f'FROM BASE AS s{number}\n{step(f"n{number}", "sleep 1")}' for number in range(6))
     copied = ''.join(f'COPY --from=s{number} /n{number} /\n' for number in range(6))

@@ -10,7 +10,7 @@ from images import sha256
 from world import need
 
 # A segment or an index, a node's marker of a refresh, and an entry of format 1.
-LOG_TAG = re.compile(r'weft-cache-(?P<log>[0-9a-f]{16})-(?P<kind>[si])-(?P<sequence>\d+)-\d+-[0-9a-f]{64}')
+LOG_TAG = re.compile(r'weft-cache-(?P<log>[0-9a-f]{16})-(?P<kind>[sri])-(?P<sequence>\d+)-\d+-[0-9a-f]{64}')
 MARKER_TAG, FORMAT_1_TAG = re.compile(r'weft-cache-0-[0-9a-f]{16}-\d+'), re.compile(r'weft-cache-[0-9a-f]{56}')
 TAG = re.compile('|'.join(each.pattern for each in (LOG_TAG, MARKER_TAG, FORMAT_1_TAG)))
 OCI_MANIFEST, OCI_INDEX = 'application/vnd.oci.image.manifest.v1+json', 'application/vnd.oci.image.index.v1+json'
@@ -80,11 +80,11 @@ class Cache:
     def manifests(self):
         return list({json.dumps(manifest): manifest for manifest in self.tagged().values()}.values())
 
-    def segments(self, kind='s'):
-        """Tag → manifest, the earliest first. The kind `i` gives the indexes."""
+    def segments(self, kinds='sr'):
+        """Tag → manifest, the earliest first. The kind `r` is that of segments with a refresh, and `i` that of indexes."""
         found = [(match, manifest) for tag, manifest in self.tagged().items() if (match := LOG_TAG.fullmatch(tag))]
         found.sort(key=lambda each: int(each[0]['sequence']))
-        return {match[0]: manifest for match, manifest in found if match['kind'] == kind}
+        return {match[0]: manifest for match, manifest in found if match['kind'] in kinds}
 
     def text(self, manifest):
         """The lines of a segment, or of an entry of format 1."""
@@ -214,7 +214,7 @@ BLOB_DAMAGES = {'lost blob': Path.unlink, 'corrupt blob': corrupt}
 
 def damage_at_random(cache, random, share):
     """Damages about this share of the segments, of the indexes and of the layers."""
-    records = [manifest['layers'][0]['digest'] for kind in 'si' for manifest in cache.segments(kind).values()]
+    records = [manifest['layers'][0]['digest'] for manifest in cache.segments('sri').values()]
     for digest in [*records, *cache.layers()]:
         if random.random() < share and cache.blob_path(digest).exists():
             random.choice(list(BLOB_DAMAGES.values()))(cache.blob_path(digest))

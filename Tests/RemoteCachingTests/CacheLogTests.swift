@@ -22,7 +22,9 @@ private final class StoredLog: Sendable {
         return listing
     }
 
-    func reader() -> CacheLog { CacheLog(Self.name, noteDamage: {}, fetch: { tag in self.state.withLock { $0.blobs[tag] } }) }
+    func reader() -> CacheLog {
+        CacheLog(Self.name, noteDamage: {}, fetch: { tag in self.state.withLock { $0.blobs[tag] } })
+    }
 
     func set(_ blob: [UInt8]?, at tag: LogTag) {
         state.withLock { state in
@@ -39,7 +41,8 @@ private final class StoredLog: Sendable {
     }
 
     func entries(_ keys: [StageDigest], by reader: CacheLog) async throws -> [[CacheEntry]] {
-        zip(keys, try await reader.segments(for: keys, in: listing)).map { key, segments in segments.flatMap { $0[key] } }
+        zip(keys, try await reader.segments(for: keys, in: listing)).map { key, segments in segments.flatMap { $0[key] }
+        }
     }
 }
 
@@ -61,6 +64,26 @@ private final class StoredLog: Sendable {
         #expect(try await stored.reader().obsoleteTags(in: stored.listing) == [stored.tags[0].description])
     }
 
+    @Test func `gives nothing from before a damaged refresh, as long as that is listed`() async throws {
+        let (stored, entries) = (StoredLog(), Self.names.map { Sample.entry($0) })
+        let node = stored.reader()
+        try stored.add(.segment, CacheSegment([entries[0]]).encoded, sequence: 1)
+        #expect(try await stored.entries(Self.keys, by: node) == [[entries[0]], [], [], []])
+        let lost = try stored.add(.refresh, [], sequence: 3)
+        try stored.add(.segment, CacheSegment([entries[2]]).encoded, sequence: 4)
+        try stored.add(
+            .index, try #require(try await stored.reader().dueIndex(in: stored.listing)).encoded, sequence: 5)
+        try stored.add(.segment, CacheSegment([entries[1]]).encoded, sequence: 2)
+        for reader in [node, stored.reader()] {
+            #expect(try await stored.entries(Self.keys, by: reader) == [[], [], [entries[2]], []])
+            #expect(reader.hasLostRefresh)
+        }
+        stored.set(nil, at: lost)
+        for reader in [node, stored.reader()] {
+            #expect(try await stored.entries(Self.keys, by: reader) == entries.prefix(3).map { [$0] } + [[]])
+        }
+    }
+
     @Test(arguments: UInt64(0)..<20) func `gives the same entries to all its readers`(seed: UInt64) async throws {
         var random = SeededNumbers(seed: seed)
         let stored = StoredLog()
@@ -79,14 +102,19 @@ private final class StoredLog: Sendable {
                     intact[tag] = nil
                 }
             default:
-                let entries = Self.names.shuffled(using: &random).prefix(.random(in: 1...2, using: &random)).map { name in
+                let entries = Self.names.shuffled(using: &random).prefix(.random(in: 1...2, using: &random)).map {
+                    name in
                     let entry = Sample.entry(name, result: "\(round)", refreshedAt: .random(in: 0...2, using: &random))
                     return Int.random(in: 0..<4, using: &random) == 0 ? entry.omitting : entry
                 }
                 // A slow writer's segment sorts before some that are there already.
                 let sequence = 10 + round - .random(in: 0...5, using: &random)
                 let tag = try stored.add(.segment, CacheSegment(entries).encoded, sequence: sequence)
-                if Int.random(in: 0..<10, using: &random) == 0 { stored.set([0], at: tag) } else { intact[tag] = entries }
+                if Int.random(in: 0..<10, using: &random) == 0 {
+                    stored.set([0], at: tag)
+                } else {
+                    intact[tag] = entries
+                }
                 if let index = try await stored.reader().dueIndex(in: stored.listing) {
                     try stored.add(.index, index.encoded, sequence: 10 + round)
                 }
@@ -107,11 +135,11 @@ private final class StoredLog: Sendable {
 
     @Test func `has the index that it had`() throws {
         var index = KeyIndex()
-        index.add([Sample.entry(refreshedAt: 3).omitting], as: LogTag.ID(sequence: 1, hash: 2))
+        index.add(KeyIndex.keys(of: [Sample.entry(refreshedAt: 3).omitting]), as: LogTag.ID(sequence: 1, hash: 2))
         index.add([], as: LogTag.ID(sequence: 4, hash: 5))
         var key: [UInt8] = []
         key.append(varint: UInt64(leading: Sample.key("a").rawBytes))
-        let bytes = [1, 2, 1] + key + [3, 1, 4, 5, 0]
+        let bytes = [0, 0, 1, 2, 1] + key + [3, 1, 4, 5, 0]
         #expect(index.encoded == bytes)
         #expect(try KeyIndex(encoded: bytes[...]) == index)
         #expect(throws: (any Error).self) { try KeyIndex(encoded: bytes.dropLast()) }

@@ -7,7 +7,9 @@ import Testing
 
 @Suite struct `The plan of an export` {
     /// Each step is built on the one before it. Gives the new entries and the inputs of each batch.
-    private func plan(_ steps: [CacheEntry], beside cached: [CacheEntry] = [], inImage: Int? = nil, isFresh: Bool = true)
+    private func plan(
+        _ steps: [CacheEntry], beside cached: [CacheEntry] = [], inImage: Int? = nil, isFresh: Bool = true
+    )
         -> [[CacheEntry]]
     {
         var used: [StageDigest: UsedSteps.Step] = [:]
@@ -17,7 +19,9 @@ import Testing
                 isInImage: number == inImage, entries: [entry])
         }
         let cache = CacheLookup(entries: Dictionary(grouping: cached) { $0.keys[0] })
-        let plan = ExportPlan(used, in: steps.map { $0.keys[0] }, hasAllSteps: inImage == nil, beside: cache) { _ in isFresh }
+        let plan = ExportPlan(used, in: steps.map { $0.keys[0] }, hasAllSteps: inImage == nil, beside: cache) { _ in
+            isFresh
+        }
         return plan.batches.flatMap { [$0.new, $0.inputs] }
     }
 
@@ -26,7 +30,8 @@ import Testing
     @Test func `has what the cache lacks, with the steps below it`() {
         #expect(plan(steps, beside: steps) == [])
         #expect(plan(steps, beside: Array(steps[..<2])) == [[steps[2]], [steps[1], steps[0]]])
-        #expect(plan(steps, beside: [steps[0], Sample.entry("b", result: "other"), steps[2]]) == [[steps[1]], [steps[0]]])
+        #expect(
+            plan(steps, beside: [steps[0], Sample.entry("b", result: "other"), steps[2]]) == [[steps[1]], [steps[0]]])
         #expect(plan(steps, beside: steps, isFresh: false) == [steps, []])
     }
 

@@ -12,7 +12,9 @@ import Testing
         try #require(Format1.segment(try Sample.manifest(Sample.input(name)), of: "")).entries
     }
 
-    private func isRead(_ manifest: Manifest, layers: [Descriptor]? = nil, _ change: (inout [String: String]) -> Void) -> Bool {
+    private func isRead(_ manifest: Manifest, layers: [Descriptor]? = nil, _ change: (inout [String: String]) -> Void)
+        -> Bool
+    {
         var annotations = manifest.annotations
         change(&annotations)
         let changed = Manifest(config: manifest.config, layers: layers ?? manifest.layers, annotations: annotations)

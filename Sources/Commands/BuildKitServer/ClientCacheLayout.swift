@@ -21,13 +21,19 @@ struct ClientCacheLayout: CacheLayout {
         try await layouts.read(blob.description, in: store, take)
     }
 
+    /// If the session has failed instead, nothing can be written either.
+    func isPresent(_ blob: BlobDigest) -> Bool { false }
+
+    /// The client deletes no blob.
+    func beginExport() {}
+
     /// The client replaces no blob that it has.
     func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws {
         try await layouts.write(blob.digest.description, size: blob.size, in: store, read: source)
     }
 
-    func update(known: CacheIndex, _ change: (CacheIndex) -> CacheIndex) async throws {
-        let index = change(known).document
+    func update(known: CacheIndex, _ change: (CacheIndex, _ isOnlyExport: Bool) -> CacheIndex) async throws {
+        let index = change(known, true).document
         try await write(index.descriptor, replacing: false, source: index.source)
         updated(index.descriptor)
     }

@@ -6,7 +6,7 @@ package import Registry
 package import RemoteCaching
 import Tasks
 
-/// It takes no lock. What a build writes meanwhile has a new tag and stays, and a lost entry is a cache miss.
+/// It takes no lock. What a build writes meanwhile has a new tag, and stays.
 package struct CachePruning: Sendable {
     private static let requestsAtOnce = 10
 
@@ -20,35 +20,37 @@ package struct CachePruning: Sendable {
     /// - Parameter deleter: nil for a dry run.
     package func run(_ limits: CacheLimits, deleter: (any ManifestDeleter)?) async throws -> PrunePlan {
         let tags = try await client.tagsOrNone(of: repository).filter(CacheTag.matches)
-        var entries: [BlobDigest: (entry: PrunePlan.Entry, tags: [String])] = [:]
-        for case (let tag, let entry?) in zip(
-            tags, try await mapBounded(tags, atOnce: Self.requestsAtOnce) { try await read($0) })
-        {
-            entries[entry.manifest, default: (entry, [])].tags.append(tag)
-        }
-        let obsolete = await RegistryStorage(repository, scope: "", client: client).obsoleteTags(among: tags)
-        // A marker keeps its manifest: a gap in the markers' numbers would hide later refreshes from nodes.
-        for (digest, found) in entries { entries[digest]?.entry.isObsolete = found.tags.allSatisfy(obsolete.contains) }
-        let plan = PrunePlan(entries.values.map(\.entry), limits)
+        let items = try await mapBounded(tags, atOnce: Self.requestsAtOnce) { try await read($0) }
+        let inventory = CacheInventory(items.compactMap(\.self))
+        let plan = inventory.plan(limits)
         guard let deleter, !plan.deleted.isEmpty else { return plan }
-        let deletions = plan.deleted.reversed().map {
-            Deletion(id: Deletion.ID(repository: repository, digest: $0), tags: entries[$0]?.tags ?? [])
-        }
         try await deleter.prepare(repository)
-        let refusals = try await mapBounded(deletions, atOnce: Self.requestsAtOnce) { deletion -> String? in
-            do { try await deleter.delete(deletion) } catch  where PlanExecutor.isRejection(error) { return "\(error)" }
-            return nil
+        var (open, kept, refusals) = (Array(plan.deleted.reversed()), Set(plan.kept), [String]())
+        while case let next = inventory.guards.nextDeletions(among: open, keeping: kept), !next.isEmpty {
+            let answers = try await mapBounded(next, atOnce: Self.requestsAtOnce) { digest -> String? in
+                let id = Deletion.ID(repository: repository, digest: digest)
+                do {
+                    try await deleter.delete(Deletion(id: id, tags: inventory.tags[digest] ?? []))
+                } catch  where PlanExecutor.isRejection(error) { return "\(error)" }
+                return nil
+            }
+            kept.formUnion(zip(next, answers).filter { $1 != nil }.map(\.0))
+            refusals += answers.compactMap(\.self)
+            open.removeAll(where: Set(next).contains)
         }
-        let protected = Set(zip(deletions, refusals).filter { $1 != nil }.map(\.0.digest))
-        var outcome = PrunePlan(entries.values.map(\.entry), limits, protected: protected)
-        outcome.refusals = refusals.compactMap(\.self)
+        var outcome = plan.keeping(kept.union(open))
+        outcome.refusals = refusals
         return outcome
     }
 
-    private func read(_ tag: String) async throws -> PrunePlan.Entry? {
+    private func read(_ tag: String) async throws -> CacheInventory.Item? {
         do {
             let fetched = try await client.manifest(.tag(tag), of: repository)
-            return PrunePlan.Entry(fetched.digest, try? fetched.decoded())
+            var records: [UInt8]?
+            if let blob = CacheInventory.Item.records(at: tag) {
+                records = try await RegistryStorage(repository, scope: "", client: client).document(blob)
+            }
+            return CacheInventory.Item(at: tag, fetched.digest, try? fetched.decoded(), records: records)
         } catch let error as RegistryError where error.isNotFound || error.isBroken { return nil }
     }
 }

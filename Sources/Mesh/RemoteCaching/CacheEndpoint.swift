@@ -11,8 +11,8 @@ import Stages
 import Synchronization
 import Tasks
 
-/// A write only ever adds a tag. So writers need no lock and lose nothing, tags may be immutable, and no manifest is left
-/// without a tag.
+/// Each segment and index gets a new tag. So writers need no lock, tags may be immutable, and no manifest is left without
+/// a tag.
 package final class CacheEndpoint: Sendable {
     let storage: any CacheStorage
     let host: CacheHost
@@ -21,7 +21,7 @@ package final class CacheEndpoint: Sendable {
     /// By class.
     private let logs = Mutex<[String: CacheLog]>([:])
     private let sequence = Mutex<Int64>(0)
-    /// The latest segment with a refresh, until its `RefreshMarker` is written. A retry finds the segment itself in the cache.
+    /// The latest segment with a refresh, until its `RefreshMarker` is written. A retry does not write that segment again.
     private let unmarked = Mutex<EncodedDocument?>(nil)
     private let downloads = KeyedFlights<BlobDigest>()
 
@@ -52,15 +52,13 @@ package final class CacheEndpoint: Sendable {
     {
         guard !keys.isEmpty, !reads.isPaused else { return CacheLookup() }
         do {
-            var listing: CacheListing?
-            do { listing = try await lister.listing(since: time) } catch  where Self.concernsOnlyListing(error) {
-                warn(error)
-            }
-            return try await read(keys, of: buildClass, in: listing)
+            guard host.isNode else { return try await listAndRead(keys, of: buildClass, since: time) }
+            // A node has no budget, and must answer within the timeout of its client's RPC.
+            return try await reads.run { try await self.listAndRead(keys, of: buildClass, since: time) }
         } catch {
             guard !Task.isCancelled else { return CacheLookup() }
             reads.noteFailure()
-            warn(error)
+            warn("\(error)")
             return CacheLookup()
         }
     }
@@ -78,6 +76,21 @@ package final class CacheEndpoint: Sendable {
         return segment[key].filter { $0.generation <= refreshMax && host.trust.accepts($0, of: buildClass) }
     }
 
+    /// 0.3.0 did not list tags, so its users' credentials may lack that right.
+    private func listAndRead(_ keys: [StageDigest], of buildClass: String, since time: ContinuousClock.Instant?)
+        async throws -> CacheLookup
+    {
+        let listing: CacheListing
+        do {
+            listing = try await lister.listing(since: time)
+        } catch let error as RegistryError where ![.rateLimited, .unavailable, .unreachable].contains(error.kind) {
+            let lookup = try await read(keys, of: buildClass, in: nil)
+            warn("\(error); this build finds only what weft 0.3.0 wrote, which a later --no-cache may have replaced")
+            return lookup
+        }
+        return try await read(keys, of: buildClass, in: listing)
+    }
+
     /// Without a listing, only entries of format 1 can be found.
     private func read(_ keys: [StageDigest], of buildClass: String, in listing: CacheListing?) async throws
         -> CacheLookup
@@ -87,9 +100,10 @@ package final class CacheEndpoint: Sendable {
         }
         var needed = [[CacheSegment]](repeating: [], count: keys.count)
         if let listing { needed = try await log(of: buildClass).segments(for: keys, in: listing) }
+        let format1 = try await older.map { [isLost = log(of: buildClass).hasLostRefresh] in isLost ? nil : $0 }
         var lookup = CacheLookup()
         var seen: Set<ObjectIdentifier> = []
-        for (key, segments) in zip(keys, zip(needed, try await older).map { $0 + [$1].compactMap(\.self) }) {
+        for (key, segments) in zip(keys, zip(needed, format1).map { $0 + [$1].compactMap(\.self) }) {
             lookup.entries[key] = segments.flatMap { trusted(key, in: $0, of: buildClass) }
             lookup.segments += segments.filter { seen.insert(ObjectIdentifier($0)).inserted }
         }
@@ -125,16 +139,10 @@ package final class CacheEndpoint: Sendable {
         }
     }
 
-    /// Credentials may lack the right to list tags, and a repository may have too many.
-    private static func concernsOnlyListing(_ error: any Error) -> Bool {
-        guard let kind = (error as? RegistryError)?.kind else { return error is ReadTimeout }
-        return ![.rateLimited, .unavailable, .unreachable].contains(kind)
-    }
-
     private var damage: String { "the cache \(name) has a damaged entry, which counts as a miss" }
 
-    private func warn(_ error: any Error) {
-        if reads.mayWarn() { host.warn("cannot read the cache \(name): \(error)") }
+    private func warn(_ reason: String) {
+        if reads.mayWarn() { host.warn("cannot read the cache \(name): \(reason)") }
     }
 
     // MARK: Writing
@@ -146,7 +154,8 @@ package final class CacheEndpoint: Sendable {
         let log = log(of: buildClass)
         if !entries.isEmpty {
             let segment = CacheSegment(entries.map { [now = host.now()] in stamped($0, at: now, for: buildClass) })
-            let image = try await put(.segment, in: log, segment.encoded, naming: segment.blobs)
+            let kind: LogTag.Kind = entries.contains { $0.generation > 0 } ? .refresh : .segment
+            let image = try await put(kind, in: log, segment.encoded, naming: segment.blobs)
             log.note(segment, at: image.tag)
             lister.note(image.tag.description)
             if isRefresh, host.isNode { unmarked.withLock { $0 = image.manifest } }

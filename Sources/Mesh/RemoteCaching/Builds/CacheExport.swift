@@ -76,9 +76,8 @@ package final class CacheExport: Sendable {
     }
 
     private func withBlob(_ entry: CacheEntry) -> CacheEntry {
-        guard !entry.isOmitted, let layer = entry.record?.layer else { return entry }
-        guard let blob = uploaded.withLock({ $0[layer.diffID] ?? nil }) else { return entry.omitting }
-        return CacheEntry(keys: entry.keys, content: entry.content, blobs: [blob])
+        let stored = entry.withBlob { diffID in uploaded.withLock { $0[diffID] ?? nil } }
+        return stored.isWhole ? stored : entry.omitting
     }
 
     private func blob(of layer: LayerName) async throws -> CacheBlob? {

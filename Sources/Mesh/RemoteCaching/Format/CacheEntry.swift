@@ -56,6 +56,12 @@ struct CacheEntry: Equatable, Sendable {
     /// The same step without its layer.
     var omitting: CacheEntry { record.map { CacheEntry(keys: keys, content: .omitted($0.signed(nil))) } ?? self }
 
+    /// The step with its layer's blob, which is missing if `blob` gives nil.
+    func withBlob(_ blob: (_ diffID: BlobDigest) -> CacheBlob?) -> CacheEntry {
+        let layer = isOmitted ? nil : record?.layer
+        return CacheEntry(keys: keys, content: content, blobs: layer.flatMap { blob($0.diffID) }.map { [$0] } ?? [])
+    }
+
     /// Whether a step has exactly the blob of its layer.
     var isWhole: Bool {
         switch content {

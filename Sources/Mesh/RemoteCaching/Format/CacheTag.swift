@@ -36,10 +36,12 @@ package enum CacheTag {
 struct LogTag: Hashable, Sendable, CustomStringConvertible {
     enum Kind: String, Sendable {
         case segment = "s"
+        /// A segment that has a refreshed result. The tag shows this in case the contents are lost.
+        case refresh = "r"
         case index = "i"
 
         /// Of the contents, compressed or not.
-        var bytesMax: Int { self == .segment ? 32 << 20 : 128 << 20 }
+        var bytesMax: Int { self == .index ? 128 << 20 : 32 << 20 }
     }
 
     /// Orders a log. Writers that did not see each other can have one sequence number, and then the digest decides.
@@ -87,7 +89,7 @@ struct RefreshMarker: Sendable, CustomStringConvertible {
     let name: String
     private(set) var number: Int64 = 0
 
-    /// It stands before the scope's first marker.
+    /// Number 0, which is never written: `next` gives the scope's first marker.
     init(scope: String) { name = CacheTag.name([scope]) }
 
     init?(_ tag: String) {

@@ -20,11 +20,13 @@ package enum Format1 {
     }
 
     /// The first entry is the one that the tags name, and the others are steps that it depends on. Nil for a damaged
-    /// manifest, or one of another class. Signatures are not checked.
-    package static func segment(_ manifest: Manifest, of buildClass: String) -> CacheSegment? {
+    /// manifest, or one of another class than the given one. Signatures are not checked.
+    package static func segment(_ manifest: Manifest, of buildClass: String? = nil) -> CacheSegment? {
         let text = manifest.annotations[textKey, default: ""]
         let lines = text.split(separator: "\n")
-        guard lines.count > 2, lines[0] == version, lines[1] == "class " + buildClass else { return nil }
+        guard lines.count > 2, lines[0] == version, buildClass.map({ lines[1] == "class " + $0 }) ?? true else {
+            return nil
+        }
         let diffIDs = lines.dropFirst(2).prefix { $0.hasPrefix("blob ") }.compactMap { BlobDigest($0.dropFirst(5)) }
         let blobs = zip(diffIDs, manifest.layers).map { CacheBlob($0, digest: $1.digest, size: $1.size) }
         let rest = lines.dropFirst(2 + blobs.count)

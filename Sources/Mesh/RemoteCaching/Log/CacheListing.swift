@@ -40,7 +40,7 @@ struct CacheListing: Sendable {
 extension CacheListing.Log {
     fileprivate mutating func add(_ tag: LogTag) {
         sequence = max(sequence, tag.id.sequence)
-        if tag.kind == .segment {
+        if tag.kind != .index {
             segments[tag.id] = tag
         } else if !indexes.contains(tag) {
             indexes.insert(tag, at: indexes.lastIndex { $0.id < tag.id }.map { $0 + 1 } ?? 0)

@@ -42,6 +42,9 @@ final class CacheLog: Sendable {
         self.fetch = fetch
     }
 
+    /// As `KeyIndex.lostRefresh`, by what has been read so far. Entries of format 1 are earlier than all segments.
+    var hasLostRefresh: Bool { state.withLock { $0.index.lostRefresh != nil } }
+
     /// For each key the segments that it needs, the latest first.
     func segments(for keys: [StageDigest], in listing: CacheListing) async throws -> [[CacheSegment]] {
         while true {
@@ -53,7 +56,7 @@ final class CacheLog: Sendable {
             }
             guard let (ids, tags) = found else { continue }
             let read = try await mapBounded(tags, atOnce: Self.readsAtOnce) { try await self.segment(at: $0) }
-            // Earlier segments take the place of a damaged one.
+            // The index must first drop a damaged one.
             if read.contains(where: { $0 == nil }) {
                 state.withLock { $0.isComplete = false }
                 continue
@@ -88,8 +91,8 @@ final class CacheLog: Sendable {
         return state.withLock { state in
             guard state.isComplete else { return [] }
             let superseded = state.index.covered.subtracting(state.index.needed)
-            return (superseded.compactMap { state.tags.segments[$0] } + state.tags.indexes.dropLast()).map(
-                \.description)
+            let tags = superseded.compactMap { state.tags.segments[$0] } + state.tags.indexes.dropLast()
+            return tags.map(\.description) + (state.index.lostRefresh == nil ? [] : listing.format1Tags)
         }
     }
 
@@ -142,18 +145,18 @@ final class CacheLog: Sendable {
         repeat {
             let open = state.withLock { state in tags.segments.values.filter { !state.index.covered.contains($0.id) } }
             _ = try await mapBounded(open, atOnce: Self.readsAtOnce) { [self] tag in
-                let entries = try await segment(at: tag)?.entries ?? []
-                state.withLock { $0.index.add(entries, as: tag.id) }
+                let keys = KeyIndex.keys(of: try await segment(at: tag)?.entries ?? [])
+                state.withLock { $0.index.add(keys, as: tag.id) }
             }
         } while state.withLock({ Self.removeMissing(from: &$0) })
     }
 
     /// Whether that left listed segments uncovered.
     private static func removeMissing(from state: inout State) -> Bool {
-        let damaged = state.damaged.filter { state.tags.segments[$0] != nil }
-        state.index.remove(state.index.covered.filter { state.tags.segments[$0] == nil }.union(damaged))
-        for id in damaged { state.index.add([], as: id) }
-        state.damaged = damaged
+        let listed = state.tags.segments
+        state.index.retain { listed[$0] != nil }
+        state.damaged = state.damaged.filter { listed[$0] != nil }
+        for tag in state.damaged.compactMap({ listed[$0] }) { state.index.addDamaged(tag) }
         guard state.index.covered.count < state.tags.segments.count else { return false }
         state.isStoredIndexStale = state.isStoredIndexStale || !state.tags.indexes.isEmpty
         return true
@@ -181,18 +184,5 @@ final class CacheLog: Sendable {
     private func contents(at tag: LogTag) async throws -> ArraySlice<UInt8>? {
         guard tag.size <= tag.kind.bytesMax else { return nil }
         return try await fetch(tag).flatMap { CacheImage.contents(of: $0, at: tag) }
-    }
-}
-
-extension CacheStorage {
-    /// Of all logs among the tags. Those of a log that can't be read are all needed.
-    package func obsoleteTags(among tags: [String]) async -> Set<String> {
-        let listing = CacheListing(tags, scope: scope)
-        var obsolete: Set<String> = []
-        for name in listing.logs.keys {
-            let log = CacheLog(name, noteDamage: {}, fetch: { try await self.document($0.blob) })
-            obsolete.formUnion((try? await log.obsoleteTags(in: listing)) ?? [])
-        }
-        return obsolete
     }
 }

@@ -6,6 +6,13 @@ import Wire
 /// with a layer if the earlier entry has one. So the last writer wins, but never over a refresh, and the order in which
 /// segments are added changes nothing.
 struct KeyIndex: Equatable, Sendable {
+    /// What the index needs of an entry under one of its keys.
+    struct Key: Sendable {
+        let hash: UInt64
+        let generation: Int64
+        let isOmitted: Bool
+    }
+
     private struct Pointer: Equatable, Sendable {
         let segment: LogTag.ID
         let generation: Int64
@@ -21,6 +28,17 @@ struct KeyIndex: Equatable, Sendable {
     /// By the first 64 bits of the key, the latest segment first.
     private var pointers: [UInt64: [Pointer]] = [:]
 
+    /// The latest damaged segment that had a refreshed result. It may have outdated any earlier entry, so none of those counts.
+    private(set) var lostRefresh: LogTag.ID?
+
+    static func keys(of entries: [CacheEntry]) -> [Key] {
+        entries.flatMap { entry in
+            entry.keys.map {
+                Key(hash: UInt64(leading: $0.rawBytes), generation: entry.generation, isOmitted: entry.isOmitted)
+            }
+        }
+    }
+
     /// The segments that some key needs.
     var needed: Set<LogTag.ID> { Set(pointers.values.joined().map(\.segment)) }
 
@@ -29,23 +47,44 @@ struct KeyIndex: Equatable, Sendable {
         Set(pointers[UInt64(leading: key.rawBytes), default: []].map(\.segment)).sorted(by: >)
     }
 
-    mutating func add(_ entries: [CacheEntry], as segment: LogTag.ID) {
+    mutating func add(_ keys: [Key], as segment: LogTag.ID) {
         covered.insert(segment)
-        for entry in entries {
-            let pointer = Pointer(segment: segment, generation: entry.generation, isOmitted: entry.isOmitted)
-            for key in entry.keys { add(pointer, for: UInt64(leading: key.rawBytes)) }
+        if let lostRefresh, segment <= lostRefresh { return }
+        for key in keys {
+            add(Pointer(segment: segment, generation: key.generation, isOmitted: key.isOmitted), for: key.hash)
         }
     }
 
-    /// Forgets segments that were deleted or are damaged. If one of them was needed, all earlier segments are no longer
-    /// covered, because it may have superseded their entries.
-    mutating func remove(_ segments: Set<LogTag.ID>) {
-        guard !segments.isEmpty else { return }
-        covered.subtract(segments)
-        guard let latest = needed.intersection(segments).max() else { return }
-        covered = covered.filter { $0 > latest }
+    /// Covers a segment that can't be read. If it was needed, earlier ones are no longer covered, as in `retain`.
+    mutating func addDamaged(_ tag: LogTag) {
+        if covered.contains(tag.id), needed.contains(tag.id) { uncover(through: tag.id) }
+        covered.insert(tag.id)
+        guard tag.kind == .refresh, lostRefresh.map({ $0 < tag.id }) ?? true else { return }
+        lostRefresh = tag.id
+        removePointers(through: tag.id)
+    }
+
+    /// Forgets the segments that were deleted. If one of them was needed, all earlier segments are no longer covered,
+    /// because it may have superseded their entries.
+    mutating func retain(where exists: (LogTag.ID) -> Bool) {
+        if let lost = lostRefresh, !exists(lost) {
+            lostRefresh = nil
+            uncover(through: lost)
+        }
+        let deleted = covered.filter { !exists($0) }
+        guard !deleted.isEmpty else { return }
+        covered.subtract(deleted)
+        if let latest = needed.intersection(deleted).max() { uncover(through: latest) }
+    }
+
+    private mutating func uncover(through last: LogTag.ID) {
+        covered = covered.filter { $0 > last }
+        removePointers(through: last)
+    }
+
+    private mutating func removePointers(through last: LogTag.ID) {
         pointers = pointers.compactMapValues { all in
-            let rest = all.filter { $0.segment > latest }
+            let rest = all.filter { $0.segment > last }
             return rest.isEmpty ? nil : rest
         }
     }
@@ -59,8 +98,9 @@ struct KeyIndex: Equatable, Sendable {
     }
 }
 
-/// For each segment its sequence number, its hash and the count of its pointers; for each pointer the key's hash, the
-/// generation, and 1 if the entry is omitted. All are varints.
+/// First the sequence number and the hash of `lostRefresh`, or two zeros. Then for each segment its sequence number,
+/// its hash and the count of its pointers; for each pointer the key's hash, the generation, and 1 if the entry is omitted.
+/// All are varints.
 extension KeyIndex {
     var encoded: [UInt8] {
         var bySegment: [LogTag.ID: [(key: UInt64, pointer: Pointer)]] = [:]
@@ -68,6 +108,7 @@ extension KeyIndex {
             for pointer in all { bySegment[pointer.segment, default: []].append((key, pointer)) }
         }
         var bytes: [UInt8] = []
+        for value in [UInt64(lostRefresh?.sequence ?? 0), lostRefresh?.hash ?? 0] { bytes.append(varint: value) }
         for segment in covered.sorted() {
             let own = bySegment[segment, default: []].sorted {
                 ($0.key, $0.pointer.generation) < ($1.key, $1.pointer.generation)
@@ -84,8 +125,12 @@ extension KeyIndex {
 
     init(encoded bytes: ArraySlice<UInt8>) throws {
         var reader = ByteReader(bytes, varints: .canonical)
+        func id() throws -> LogTag.ID {
+            LogTag.ID(sequence: Int64(clamping: try reader.varint()), hash: try reader.varint())
+        }
+        if case let lost = try id(), lost != LogTag.ID(sequence: 0, hash: 0) { lostRefresh = lost }
         while !reader.isAtEnd {
-            let segment = LogTag.ID(sequence: Int64(clamping: try reader.varint()), hash: try reader.varint())
+            let segment = try id()
             covered.insert(segment)
             for _ in 0..<(try reader.varint()) {
                 let key = try reader.varint()

@@ -11,6 +11,9 @@ final class TimedReads: Sendable {
     /// After a failed lookup all others are misses for so long: each step would otherwise wait for the timeout.
     private static let pauseTime = Duration.seconds(60)
 
+    /// A read that takes longer draws on the budget although it succeeds: a registry can throttle by answering late.
+    private static let slowTime = Duration.seconds(2)
+
     /// Nil on a node, which retries in the background.
     private let budget: RetryBudget?
     private let failedAt = Mutex<ContinuousClock.Instant?>(nil)
@@ -53,6 +56,7 @@ final class TimedReads: Sendable {
                 try await Deadline.within(max(min(limit, Self.timeout - spent), .zero), otherwise: timeout, work)
             }
             failedAt.withLock { if let time = $0, time < start { $0 = nil } }
+            if start.duration(to: .now) > Self.slowTime { budget?.charge(since: start) }
             return value
         } catch {
             budget?.charge(since: start)

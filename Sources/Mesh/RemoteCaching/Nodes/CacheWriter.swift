@@ -142,10 +142,7 @@ package final class CacheWriter: Sendable {
         let known = try await cache.existing(steps.map(\.key), of: buildClass, since: since)
         let new = steps.compactMap(\.entry).filter { !known.outdates($0) && !known.has($0, isFresh: host.isFresh) }
         let blobs = try await upload(Set(new.compactMap(\.record?.layer)))
-        let whole = new.map(known.backdating).map { entry in
-            let blob = entry.record?.layer.flatMap { blobs[$0.diffID] }
-            return CacheEntry(keys: entry.keys, content: entry.content, blobs: blob.map { [$0] } ?? [])
-        }.filter(\.isWhole)
+        let whole = new.map { known.backdating($0).withBlob { blobs[$0] } }.filter(\.isWhole)
         let isRefresh = whole.contains(where: known.isRefresh)
         try await cache.append(whole, of: buildClass, isRefresh: isRefresh)
         counts.add(.written, whole.count)

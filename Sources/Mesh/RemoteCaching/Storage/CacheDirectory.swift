@@ -5,16 +5,19 @@ package import Images
 import Linux
 import Publishing
 package import Registry
+import Synchronization
 package import SystemPackage
 import Tasks
 
-package struct CacheDirectory: CacheLayout {
+package final class CacheDirectory: CacheLayout {
     /// Seconds. A younger blob that no index reaches may belong to a running export.
     private static let exportTimeMax: Int64 = 6 * 3_600
 
     private let directory: LayoutDirectory
     private let tag: String
     private let created = OnceValue<Void>()
+    /// Each running export has a shared lock of the directory. It is taken and tested only under `withLock`.
+    private let exportLock = Mutex<Flock?>(nil)
     package let readers: String
 
     package init(_ path: FilePath, tag: String = "latest") {
@@ -43,8 +46,17 @@ package struct CacheDirectory: CacheLayout {
 
     package func read(_ blob: BlobDigest, _ take: ([UInt8]) throws -> Void) throws { try directory.read(blob, take) }
 
+    package func isPresent(_ blob: BlobDigest) -> Bool { directory.contains(blob) }
+
+    package func beginExport() throws {
+        guard exportLock.withLock({ $0 == nil }), let lock = try? Flock(directory: directory.path) else { return }
+        _ = try directory.withLock { try? lock.take(.shared) }
+        exportLock.withLock { $0 = $0 ?? lock }
+    }
+
     package func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws {
         try create()
+        try beginExport()
         guard replacing || !directory.contains(blob) else { return }
         // Not synced: a reader verifies every blob.
         let file = try AtomicFile(directory.path(of: blob.digest), mode: 0o644, durability: .none)
@@ -57,14 +69,14 @@ package struct CacheDirectory: CacheLayout {
         try file.commit()
     }
 
-    package func update(known: CacheIndex, _ change: (CacheIndex) -> CacheIndex) throws {
+    package func update(known: CacheIndex, _ change: (CacheIndex, _ isOnlyExport: Bool) -> CacheIndex) throws {
         try create()
         try directory.withLock {
+            exportLock.withLock { $0.take() }?.release()
+            let isOnlyExport = (try? Flock(directory: directory.path).take()) != false
             let roots = (try? directory.entries()) ?? []
             let name = name(among: roots)
-            var changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex())
-            // A prune may have deleted a blob since the export found it here.
-            changed.manifests.removeAll { !hasBlobs($0) }
+            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex(), isOnlyExport)
             try replace(roots, with: roots.filter { $0.layoutName != name } + [try write(changed, as: name)])
         }
     }
@@ -74,10 +86,7 @@ package struct CacheDirectory: CacheLayout {
         guard directory.hasIndex else { return PrunePlan([], limits) }
         return try directory.withLock {
             let roots = try directory.entries()
-            let entries = Set(roots.compactMap(index).flatMap(\.manifests).map(\.digest)).compactMap {
-                PrunePlan.Entry($0, try? directory.document($0))
-            }
-            let plan = PrunePlan(entries, limits)
+            let plan = CacheInventory(try roots.flatMap(items)).plan(limits)
             guard !isDryRun else { return plan }
             let kept = Set(plan.kept)
             let pruned = try roots.map { root in
@@ -90,9 +99,17 @@ package struct CacheDirectory: CacheLayout {
         }
     }
 
-    private func hasBlobs(_ manifest: Descriptor) -> Bool {
-        guard case .image(let image)? = try? directory.document(manifest.digest) else { return false }
-        return ([image.config] + image.layers).allSatisfy(directory.contains)
+    private func items(under root: Descriptor) throws -> [CacheInventory.Item] {
+        try (index(at: root)?.tagged ?? []).compactMap { tag, manifest in
+            var records: [UInt8]?
+            if let blob = CacheInventory.Item.records(at: tag), directory.contains(blob) {
+                var bytes: [UInt8] = []
+                try directory.read(blob.digest) { bytes += $0 }
+                if BlobDigest(of: bytes) == blob.digest { records = bytes }
+            }
+            return CacheInventory.Item(
+                at: tag, manifest, try? directory.document(manifest), records: records, cache: root.layoutName ?? "")
+        }
     }
 
     private func create() throws {

@@ -13,9 +13,13 @@ package protocol CacheLayout: Sendable {
     func root() throws -> BlobDigest?
     /// Gives the blob in pieces, unverified.
     func read(_ blob: BlobDigest, _ take: ([UInt8]) throws -> Void) async throws
+    /// Whether a failed `read` of the blob is not due to its absence.
+    func isPresent(_ blob: BlobDigest) -> Bool
+    /// Until `update`, other exports know that this one relies on the blobs that are there.
+    func beginExport() throws
     func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws
     /// Replaces the index with what `change` makes of the present one, or of `known` if the layout can't read that again.
-    func update(known: CacheIndex, _ change: (CacheIndex) -> CacheIndex) async throws
+    func update(known: CacheIndex, _ change: (CacheIndex, _ isOnlyExport: Bool) -> CacheIndex) async throws
 }
 
 package struct CacheIndex: Sendable {
@@ -29,7 +33,11 @@ package struct CacheIndex: Sendable {
         ManifestIndex(mediaType: .ociIndex, manifests: manifests, annotations: Self.marker).encoded()
     }
 
-    var tags: [String] { manifests.compactMap { $0.annotations[Self.tagKey] } }
+    var tags: [String] { tagged.map(\.tag) }
+
+    var tagged: [(tag: String, manifest: BlobDigest)] {
+        manifests.compactMap { manifest in manifest.annotations[Self.tagKey].map { ($0, manifest.digest) } }
+    }
 
     func removing(_ tags: Set<String>) -> CacheIndex {
         CacheIndex(manifests: manifests.filter { !tags.contains($0.annotations[Self.tagKey] ?? "") })
@@ -69,6 +77,9 @@ package final class LayoutStorage: CacheStorage {
         case replacing
     }
 
+    /// A full index drops so many tags more than it must, so that few exports have to read all manifests.
+    private static let spareCount = 100
+
     package let name: String
     package let scope = ""
     package var readers: String { layout.readers }
@@ -90,9 +101,14 @@ package final class LayoutStorage: CacheStorage {
         let index: CacheIndex? = try await flights.run(nil) {
             if let known = state.withLock({ $0.known }) { return known }
             var index: CacheIndex? = CacheIndex()
+            if use != .reading { try layout.beginExport() }
             do {
-                if use != .replacing, let root = try layout.root() {
-                    index = CacheIndex(try ManifestDocument(await document(root) ?? [], contentType: nil)) ?? index
+                while use != .replacing, let root = try layout.root() {
+                    let bytes = try await document(root)
+                    // An export deletes the index that it replaces.
+                    if bytes == nil, try layout.root() != root { continue }
+                    index = CacheIndex(try ManifestDocument(bytes ?? [], contentType: nil)) ?? index
+                    break
                 }
             } catch  where !Task.isCancelled { index = nil }
             state.withLock { $0.known = .some(index) }
@@ -107,10 +123,12 @@ package final class LayoutStorage: CacheStorage {
     /// Nil when it is missing or damaged.
     private func document(_ digest: BlobDigest, bytesMax: Int64 = Int64(Manifest.bytesMax)) async throws -> [UInt8]? {
         var bytes: [UInt8] = []
-        try? await layout.read(digest) { piece in
-            bytes += piece
-            guard bytes.count <= bytesMax else { throw CacheError("a blob is too large") }
-        }
+        do {
+            try await layout.read(digest) { piece in
+                bytes += piece
+                guard bytes.count <= bytesMax else { throw CacheError("a blob is too large") }
+            }
+        } catch  where bytes.count > bytesMax || !layout.isPresent(digest) {}
         try Task.checkCancellation()
         return BlobDigest(of: bytes) == digest ? bytes : nil
     }
@@ -143,8 +161,27 @@ package final class LayoutStorage: CacheStorage {
 
     package func commit(dropping obsolete: Set<String>) async throws {
         let added = state.withLock { $0.added }
-        try await layout.update(known: try await index()) {
-            added.followed(by: use == .replacing ? CacheIndex() : $0.removing(obsolete))
+        let known = try await index()
+        let evicted = try await evicted(from: known, toAdd: added.manifests.count)
+        try await layout.update(known: known) { present, isOnlyExport in
+            // Another export may name the blobs of what is obsolete, and then drops that itself.
+            let rest = present.removing(isOnlyExport ? evicted.union(obsolete) : evicted)
+            return added.followed(by: use == .replacing ? CacheIndex() : rest)
         }
+    }
+
+    /// The oldest tags of an index that is full, and those with results that only these outdate.
+    private func evicted(from index: CacheIndex, toAdd count: Int) async throws -> Set<String> {
+        let room = ManifestIndex.manifestsMax - count
+        guard index.manifests.count > room else { return [] }
+        let items = try await mapBounded(index.tagged, atOnce: CacheLog.readsAtOnce) { [self] tag, manifest in
+            var records: [UInt8]?
+            if let blob = CacheInventory.Item.records(at: tag) { records = try await document(blob) }
+            let found = try await document(manifest).flatMap { try? ManifestDocument($0, contentType: nil) }
+            return CacheInventory.Item(at: tag, manifest, found, records: records)
+        }
+        let newest = index.tagged.prefix(max(room - Self.spareCount, 0))
+        let kept = CacheInventory(items.compactMap(\.self)).guards.safeToKeep(Set(newest.map(\.manifest)))
+        return Set(index.tags).subtracting(newest.filter { kept.contains($0.manifest) }.map(\.tag))
     }
 }

@@ -1,6 +1,6 @@
 // Decides which manifests of a remote cache are deleted: the least recently used first.
 package import Digests
-package import Images
+import Images
 
 package struct CacheLimits: Sendable {
     /// Unix seconds.
@@ -14,15 +14,15 @@ package struct CacheLimits: Sendable {
 }
 
 package struct PrunePlan: Sendable {
-    package struct Entry: Sendable {
-        package let manifest: BlobDigest
+    struct Entry: Sendable {
+        let manifest: BlobDigest
         let usedAt: Int64
         let blobs: [Descriptor]
         /// No reader needs it, so it is deleted whatever the limits say.
-        package var isObsolete = false
+        var isObsolete = false
 
         /// Nil for a document that weft did not write. A damaged entry, or one of a later format, is pruned like any other.
-        package init?(_ digest: BlobDigest, _ document: ManifestDocument?) {
+        init?(_ digest: BlobDigest, _ document: ManifestDocument?) {
             guard case .image(let image) = document,
                 [Format1.textKey, CacheImage.usedKey].contains(where: image.annotations.keys.contains)
             else { return nil }
@@ -43,31 +43,55 @@ package struct PrunePlan: Sendable {
     /// Why the registry refused to delete some of the entries, which count as kept.
     package var refusals: [String] = []
 
-    /// - Parameter protected: entries that stay whatever the limits say.
-    package init(_ entries: [Entry], _ limits: CacheLimits, protected: Set<BlobDigest> = []) {
+    private let newestFirst: [Entry]
+
+    init(_ entries: [Entry], _ limits: CacheLimits, guards: RefreshGuards = RefreshGuards()) {
         let newestFirst = entries.sorted {
             ($1.usedAt, $0.blobs.count, $0.manifest) < ($0.usedAt, $1.blobs.count, $1.manifest)
         }
-        var counted: Set<BlobDigest> = []
-        func newBytes(_ entry: Entry) -> Int64 {
+        var (wanted, usage) = (Set<BlobDigest>(), Usage())
+        // An entry that does not fit leaves the rest of the budget to older ones.
+        for entry in newestFirst where !entry.isObsolete {
+            guard entry.usedAt >= limits.usedSince, entry.usedAt < limits.now + Self.clockSkewMax,
+                usage.newBytes(of: entry) <= limits.bytes - usage.bytes
+            else { continue }
+            wanted.insert(entry.manifest)
+            usage.add(entry)
+        }
+        self.init(newestFirst, keeping: guards.safeToKeep(wanted))
+    }
+
+    /// The outcome if these manifests were not deleted after all.
+    package func keeping(_ more: some Sequence<BlobDigest>) -> PrunePlan {
+        PrunePlan(newestFirst, keeping: Set(kept).union(more))
+    }
+
+    private init(_ newestFirst: [Entry], keeping wanted: Set<BlobDigest>) {
+        self.newestFirst = newestFirst
+        var usage = Usage()
+        for entry in newestFirst where wanted.contains(entry.manifest) {
+            kept.append(entry.manifest)
+            usage.add(entry)
+        }
+        keptBytes = usage.bytes
+        for entry in newestFirst where !wanted.contains(entry.manifest) {
+            deleted.append(entry.manifest)
+            usage.add(entry)
+        }
+        deletedBytes = usage.bytes - keptBytes
+    }
+
+    /// Counts each blob once.
+    private struct Usage {
+        private(set) var bytes: Int64 = 0
+        private var counted: Set<BlobDigest> = []
+
+        func newBytes(of entry: Entry) -> Int64 {
             entry.blobs.filter { !counted.contains($0.digest) }.reduce(0) { $0 + $1.size }
         }
-        var dropped: [Entry] = []
-        func keep(_ entry: Entry) {
-            kept.append(entry.manifest)
-            keptBytes += min(newBytes(entry), .max - keptBytes)
-            counted.formUnion(entry.blobs.map(\.digest))
-        }
-        // An entry that does not fit leaves the rest of the budget to older ones.
-        for entry in newestFirst {
-            let isInUse =
-                !entry.isObsolete && entry.usedAt >= limits.usedSince && entry.usedAt < limits.now + Self.clockSkewMax
-            if isInUse, newBytes(entry) <= limits.bytes - keptBytes { keep(entry) } else { dropped.append(entry) }
-        }
-        for entry in dropped where protected.contains(entry.manifest) { keep(entry) }
-        for entry in dropped where !protected.contains(entry.manifest) {
-            deleted.append(entry.manifest)
-            deletedBytes += min(newBytes(entry), .max - deletedBytes)
+
+        mutating func add(_ entry: Entry) {
+            bytes += min(newBytes(of: entry), .max - bytes)
             counted.formUnion(entry.blobs.map(\.digest))
         }
     }
