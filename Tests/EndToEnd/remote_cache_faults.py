@@ -23,7 +23,6 @@ from remote_cache_world import (
     check_run,
     corrupt,
     job,
-    ran,
     step,
 )
 from tiers import long, slow

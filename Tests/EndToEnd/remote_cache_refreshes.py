@@ -12,6 +12,8 @@ from remote_cache_world import (
     LocalCache,
     RegistryCache,
     both_kinds,
+    build,
+    corrupt,
     job,
     step,
 )
@@ -62,12 +64,38 @@ def test_a_damaged_refresh_makes_all_earlier_entries_misses(world):
             [manifest] = cache.segments('r').values()
             damage(cache.records_of(manifest))
             job(builder, directory, cache.read, runs='update', warns=[DAMAGED])
-            # The index that this export writes says so too, and a prune deletes both segments.
+            # The index that this export writes says so too, and a prune deletes the old segment.
             job(builder, builder.directory(step('other')), cache.write, runs='other', warns=[DAMAGED])
             job(builder, directory, cache.read, runs='update')
             prune(world, cache, '--older-than=1d')
-            assert len(cache.segments()) == 1
+            assert len(cache.segments('s')) == 1
             job(builder, directory, cache.read, runs='update')
+
+
+@slow
+def test_an_earlier_refresh_counts_behind_a_damaged_segment(world):
+    builder = Builder(world)
+    for cache in both_kinds(world):
+        warm, directory = builder.with_empty_store(), builder.directory(f'{step("update")}COPY data /\n', {'data': 'one'})
+        build(warm, directory, cache.write, runs='update')
+        job(builder, directory, cache.write, '--no-cache', runs='update')
+        # This export has the refreshed step too, as an input.
+        directory.write({'data': 'two'})
+        job(builder, directory, *cache.both, runs='')
+        cache.records_of([*cache.segments('r').values()][-1]).unlink()
+        directory.write({'data': 'one'})
+        rebuilt = build(warm, directory, *cache.both, runs='update', warns=[DAMAGED]).image
+        prune(world, cache, '--older-than=1d')
+        assert job(builder, directory, cache.read, runs='').image == rebuilt
+
+
+@slow
+def test_a_refresh_with_a_damaged_manifest_is_pruned_with_the_old_result(world):
+    builder, cache = Builder(world), LocalCache(world.path('cache'))
+    directory = refreshed(builder, cache)
+    corrupt(cache.blob_path(cache.load(json.loads(cache.index.read_bytes())['manifests'][0])['manifests'][0]['digest']))
+    assert prune(world, cache, '--older-than=1d')['deletedEntries'] == 2
+    job(builder, directory, cache.read, runs='update')
 
 
 @slow

@@ -116,6 +116,18 @@ def test_a_directory_keeps_the_blobs_that_a_running_export_relies_on(world):
     cache.check_format()
 
 
+@slow
+def test_a_segment_that_was_dropped_during_a_build_is_no_damage(world):
+    """The build has read the index, and needs the mount's segment only after another job has superseded it."""
+    builder, cache, web = Builder(world), LocalCache(world.path('cache')), WebServer(world, {})
+    assert seen(builder, 'a', *cache.both) == 'a'
+    for number in range(UNINDEXED_MAX):
+        job(builder, builder.directory(step(f'n{number}')), cache.write, runs=None)
+    web.pages['export'] = lambda: seen(builder, 'b', *cache.both).encode()
+    directory = builder.directory(f'RUN --network=host busybox wget -qO /other {web.url}/export\n{APPEND}', {'source': 'c'})
+    assert job(builder, directory, cache.read, runs='app').image['/seen'].data == b'abc'
+
+
 def test_credentials_that_cannot_list_tags_get_a_warning(world):
     builder, proxy, cache = behind_a_proxy(world)
     proxy.handle = lambda request: request.kind == 'tags' and error(403, 'DENIED', 'no right to list')

@@ -8,7 +8,7 @@ from mesh_world import shifted_clock
 from registry_proxy import start_proxy
 from registry_pushes import ECR_IMMUTABLE, immutable
 from remote_cache_world import DAY_SECONDS, LocalCache, RegistryCache, build, job, step
-from tiers import long, slow
+from tiers import slow
 
 # Where the step is looked up: by its digest while planning, or by its content key when it is about to run.
 MOMENTS = ['planning', 'running']

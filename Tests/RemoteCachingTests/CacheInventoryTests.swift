@@ -50,7 +50,7 @@ import Testing
             try segment([Sample.entry("c")], sequence: 3),
         ]
         let manifests = segments.map(\.manifest)
-        #expect(kept(segments, usedSince: 0) == [manifests[2]])
+        #expect(kept(segments, usedSince: 0) == [manifests[1], manifests[2]])
         let guards = CacheInventory(segments.map(\.item)).guards
         #expect(guards.nextDeletions(among: [manifests[1], manifests[0]], keeping: [manifests[2]]) == [manifests[0]])
     }

@@ -64,8 +64,8 @@ private final class StoredLog: Sendable {
         #expect(try await stored.reader().obsoleteTags(in: stored.listing) == [stored.tags[0].description])
     }
 
-    @Test func `gives nothing from before a damaged refresh, as long as that is listed`() async throws {
-        let (stored, entries) = (StoredLog(), Self.names.map { Sample.entry($0) })
+    @Test func `gives only refreshes from before a damaged refresh, as long as that is listed`() async throws {
+        let (stored, entries) = (StoredLog(), Self.names.map { Sample.entry($0, refreshedAt: $0 == "b" ? 1 : 0) })
         let node = stored.reader()
         try stored.add(.segment, CacheSegment([entries[0]]).encoded, sequence: 1)
         #expect(try await stored.entries(Self.keys, by: node) == [[entries[0]], [], [], []])
@@ -75,7 +75,7 @@ private final class StoredLog: Sendable {
             .index, try #require(try await stored.reader().dueIndex(in: stored.listing)).encoded, sequence: 5)
         try stored.add(.segment, CacheSegment([entries[1]]).encoded, sequence: 2)
         for reader in [node, stored.reader()] {
-            #expect(try await stored.entries(Self.keys, by: reader) == [[], [], [entries[2]], []])
+            #expect(try await stored.entries(Self.keys, by: reader) == [[], [entries[1].omitting], [entries[2]], []])
             #expect(reader.hasLostRefresh)
         }
         stored.set(nil, at: lost)

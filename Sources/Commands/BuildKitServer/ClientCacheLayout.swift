@@ -21,9 +21,6 @@ struct ClientCacheLayout: CacheLayout {
         try await layouts.read(blob.description, in: store, take)
     }
 
-    /// If the session has failed instead, nothing can be written either.
-    func isPresent(_ blob: BlobDigest) -> Bool { false }
-
     /// The client deletes no blob.
     func beginExport() {}
 

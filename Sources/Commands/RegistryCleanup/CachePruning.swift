@@ -46,11 +46,8 @@ package struct CachePruning: Sendable {
     private func read(_ tag: String) async throws -> CacheInventory.Item? {
         do {
             let fetched = try await client.manifest(.tag(tag), of: repository)
-            var records: [UInt8]?
-            if let blob = CacheInventory.Item.records(at: tag) {
-                records = try await RegistryStorage(repository, scope: "", client: client).document(blob)
-            }
-            return CacheInventory.Item(at: tag, fetched.digest, try? fetched.decoded(), records: records)
+            let storage = RegistryStorage(repository, scope: "", client: client)
+            return try await CacheInventory.Item(at: tag, fetched.digest, try? fetched.decoded(), in: storage)
         } catch let error as RegistryError where error.isNotFound || error.isBroken { return nil }
     }
 }

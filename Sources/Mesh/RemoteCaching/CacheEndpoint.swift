@@ -14,6 +14,9 @@ import Tasks
 /// Each segment and index gets a new tag. So writers need no lock, tags may be immutable, and no manifest is left without
 /// a tag.
 package final class CacheEndpoint: Sendable {
+    /// A blob is missing because its tag was deleted since the listing, which is no damage.
+    private struct DeletedTag: Error {}
+
     let storage: any CacheStorage
     let host: CacheHost
     private let reads: TimedReads
@@ -99,8 +102,15 @@ package final class CacheEndpoint: Sendable {
             try await self.format1Segment($0, of: buildClass, listed: listing?.format1Tags)
         }
         var needed = [[CacheSegment]](repeating: [], count: keys.count)
-        if let listing { needed = try await log(of: buildClass).segments(for: keys, in: listing) }
-        let format1 = try await older.map { [isLost = log(of: buildClass).hasLostRefresh] in isLost ? nil : $0 }
+        var open = listing
+        while let listing = open.take() {
+            do { needed = try await log(of: buildClass).segments(for: keys, in: listing) } catch is DeletedTag {
+                open = try await lister.listing(since: nil)
+            }
+        }
+        let format1 = try await older.map { [isLost = log(of: buildClass).hasLostRefresh] in
+            isLost ? $0?.withoutResults : $0
+        }
         var lookup = CacheLookup()
         var seen: Set<ObjectIdentifier> = []
         for (key, segments) in zip(keys, zip(needed, format1).map { $0 + [$1].compactMap(\.self) }) {
@@ -133,7 +143,11 @@ package final class CacheEndpoint: Sendable {
             let log = CacheLog(
                 CacheTag.log(scope: storage.scope, buildClass: buildClass),
                 noteDamage: { [host, damage] in host.warn(damage) },
-                fetch: { [storage, reads] tag in try await reads.run { try await storage.document(tag.blob) } })
+                fetch: { [storage, reads, lister] tag in
+                    if let blob = try await reads.run({ try await storage.document(tag.blob) }) { return blob }
+                    guard try await lister.listing(since: .now)[tag.log].contains(tag) else { throw DeletedTag() }
+                    return nil
+                })
             logs[buildClass] = log
             return log
         }

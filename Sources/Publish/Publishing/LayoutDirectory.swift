@@ -29,8 +29,6 @@ package struct LayoutDirectory: Sendable {
 
     package func contains(_ blob: Descriptor) -> Bool { Self.size(path(of: blob.digest)) == blob.size }
 
-    package func contains(_ blob: BlobDigest) -> Bool { Self.size(path(of: blob)) != nil }
-
     /// - Parameter time: Unix seconds.
     package func blobs(writtenBefore time: Int64) -> [BlobDigest] {
         ((try? Directory(blobs).names()) ?? []).compactMap { BlobDigest(hex: String(decoding: $0, as: UTF8.self)) }

@@ -36,6 +36,11 @@ package final class CacheSegment: Sendable {
         return entries.flatMap(\.blobs).filter { seen.insert($0).inserted }
     }
 
+    /// Only its refreshes, without their blobs: they outdate older results and give no hit.
+    var withoutResults: CacheSegment {
+        CacheSegment(entries.filter { $0.generation > 0 }.map { $0.omitting.withBlob { _ in nil } })
+    }
+
     var usedAt: Int64 { entries.first?.usedAt ?? 0 }
 
     var encoded: [UInt8] {

@@ -38,6 +38,8 @@ struct CacheListing: Sendable {
 }
 
 extension CacheListing.Log {
+    func contains(_ tag: LogTag) -> Bool { segments[tag.id] == tag || indexes.contains(tag) }
+
     fileprivate mutating func add(_ tag: LogTag) {
         sequence = max(sequence, tag.id.sequence)
         if tag.kind != .index {

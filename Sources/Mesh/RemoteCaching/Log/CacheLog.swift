@@ -61,7 +61,11 @@ final class CacheLog: Sendable {
                 state.withLock { $0.isComplete = false }
                 continue
             }
-            let byID = Dictionary(uniqueKeysWithValues: zip(tags.map(\.id), read.compactMap(\.self)))
+            let hidden = state.withLock { state in Set(tags.map(\.id).filter(state.index.predatesLostRefresh)) }
+            let byID = Dictionary(
+                uniqueKeysWithValues: zip(tags.map(\.id), read.compactMap(\.self)).map {
+                    ($0, hidden.contains($0) ? $1.withoutResults : $1)
+                })
             return ids.map { $0.compactMap { byID[$0] } }
         }
     }
@@ -92,7 +96,7 @@ final class CacheLog: Sendable {
             guard state.isComplete else { return [] }
             let superseded = state.index.covered.subtracting(state.index.needed)
             let tags = superseded.compactMap { state.tags.segments[$0] } + state.tags.indexes.dropLast()
-            return tags.map(\.description) + (state.index.lostRefresh == nil ? [] : listing.format1Tags)
+            return tags.map(\.description)
         }
     }
 

@@ -16,7 +16,7 @@ struct KeyIndex: Equatable, Sendable {
     private struct Pointer: Equatable, Sendable {
         let segment: LogTag.ID
         let generation: Int64
-        let isOmitted: Bool
+        var isOmitted: Bool
 
         func supersedes(_ other: Pointer) -> Bool {
             segment >= other.segment && generation >= other.generation && (other.isOmitted || !isOmitted)
@@ -28,7 +28,8 @@ struct KeyIndex: Equatable, Sendable {
     /// By the first 64 bits of the key, the latest segment first.
     private var pointers: [UInt64: [Pointer]] = [:]
 
-    /// The latest damaged segment that had a refreshed result. It may have outdated any earlier entry, so none of those counts.
+    /// The latest damaged segment that had a refreshed result. It may have outdated any earlier entry, so none of those is a
+    /// hit. Their own refreshes still outdate.
     private(set) var lostRefresh: LogTag.ID?
 
     static func keys(of entries: [CacheEntry]) -> [Key] {
@@ -39,8 +40,12 @@ struct KeyIndex: Equatable, Sendable {
         }
     }
 
-    /// The segments that some key needs.
-    var needed: Set<LogTag.ID> { Set(pointers.values.joined().map(\.segment)) }
+    /// The segments whose deletion would change what a lookup finds.
+    var needed: Set<LogTag.ID> { referenced.union([lostRefresh].compactMap(\.self)) }
+
+    private var referenced: Set<LogTag.ID> { Set(pointers.values.joined().map(\.segment)) }
+
+    func predatesLostRefresh(_ segment: LogTag.ID) -> Bool { lostRefresh.map { segment <= $0 } ?? false }
 
     /// The latest first.
     func segments(for key: StageDigest) -> [LogTag.ID] {
@@ -49,7 +54,6 @@ struct KeyIndex: Equatable, Sendable {
 
     mutating func add(_ keys: [Key], as segment: LogTag.ID) {
         covered.insert(segment)
-        if let lostRefresh, segment <= lostRefresh { return }
         for key in keys {
             add(Pointer(segment: segment, generation: key.generation, isOmitted: key.isOmitted), for: key.hash)
         }
@@ -57,11 +61,12 @@ struct KeyIndex: Equatable, Sendable {
 
     /// Covers a segment that can't be read. If it was needed, earlier ones are no longer covered, as in `retain`.
     mutating func addDamaged(_ tag: LogTag) {
-        if covered.contains(tag.id), needed.contains(tag.id) { uncover(through: tag.id) }
+        if covered.contains(tag.id), referenced.contains(tag.id) { uncover(through: tag.id) }
         covered.insert(tag.id)
-        guard tag.kind == .refresh, lostRefresh.map({ $0 < tag.id }) ?? true else { return }
-        lostRefresh = tag.id
-        removePointers(through: tag.id)
+        guard tag.kind == .refresh, !predatesLostRefresh(tag.id) else { return }
+        let earlier = pointers
+        (lostRefresh, pointers) = (tag.id, [:])
+        for (key, all) in earlier { for pointer in all { add(pointer, for: key) } }
     }
 
     /// Forgets the segments that were deleted. If one of them was needed, all earlier segments are no longer covered,
@@ -74,15 +79,11 @@ struct KeyIndex: Equatable, Sendable {
         let deleted = covered.filter { !exists($0) }
         guard !deleted.isEmpty else { return }
         covered.subtract(deleted)
-        if let latest = needed.intersection(deleted).max() { uncover(through: latest) }
+        if let latest = referenced.intersection(deleted).max() { uncover(through: latest) }
     }
 
     private mutating func uncover(through last: LogTag.ID) {
         covered = covered.filter { $0 > last }
-        removePointers(through: last)
-    }
-
-    private mutating func removePointers(through last: LogTag.ID) {
         pointers = pointers.compactMapValues { all in
             let rest = all.filter { $0.segment > last }
             return rest.isEmpty ? nil : rest
@@ -90,6 +91,11 @@ struct KeyIndex: Equatable, Sendable {
     }
 
     private mutating func add(_ pointer: Pointer, for key: UInt64) {
+        var pointer = pointer
+        if predatesLostRefresh(pointer.segment) {
+            guard pointer.generation > 0 else { return }
+            pointer.isOmitted = true
+        }
         let old = pointers[key, default: []]
         guard !old.contains(where: { $0.supersedes(pointer) }) else { return }
         pointers[key] = (old.filter { !pointer.supersedes($0) } + [pointer]).sorted {

@@ -8,35 +8,42 @@ package struct CacheInventory: Sendable {
         fileprivate let entry: PrunePlan.Entry
         fileprivate let tag: String
         fileprivate let logTag: LogTag?
-        /// Nil for a tag of format 1, which does not show its cache and class, and so counts for all logs.
-        fileprivate let log: String?
+        /// The tag of a directory's cache. Those caches have the same names for their logs.
+        fileprivate let root: String
         /// Nil for a damaged segment.
         fileprivate let keys: [KeyIndex.Key]?
 
         /// The blob that `init` needs beside the manifest.
-        package static func records(at tag: String) -> Descriptor? {
+        static func records(at tag: String) -> Descriptor? {
             LogTag(tag).flatMap { $0.kind != .index && $0.size <= $0.kind.bytesMax ? $0.blob : nil }
         }
 
-        /// Nil for a document that weft did not write.
-        ///
-        /// - Parameter cache: tells apart the caches of one directory, whose logs have the same names.
-        package init?(
-            at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, records: [UInt8]?, cache: String = ""
-        ) {
-            guard let entry = PrunePlan.Entry(digest, document), case .image(let manifest) = document else {
-                return nil
+        /// Nil for a document that weft did not write. A segment counts without its manifest, which readers do not need.
+        init?(at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, records: [UInt8]?, root: String = "")
+        {
+            var segment: CacheSegment?
+            let (logTag, entry) = (LogTag(tag), PrunePlan.Entry(digest, document))
+            if let logTag {
+                segment = records.flatMap { CacheImage.contents(of: $0, at: logTag) }.flatMap {
+                    CacheSegment(encoded: $0)
+                }
+            } else {
+                guard entry != nil, case .image(let manifest) = document else { return nil }
+                segment = Format1.segment(manifest)
             }
-            let logTag = LogTag(tag)
-            let segment =
-                if let logTag {
-                    records.flatMap { CacheImage.contents(of: $0, at: logTag) }.flatMap { CacheSegment(encoded: $0) }
-                } else { Format1.segment(manifest) }
-            self.entry = entry
+            self.entry = entry ?? PrunePlan.Entry(manifest: digest, usedAt: 0, blobs: [])
             self.tag = tag
             self.logTag = logTag
-            log = logTag.map { $0.log + cache }
+            self.root = root
             keys = segment.map { KeyIndex.keys(of: $0.entries) }
+        }
+
+        package init?(at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, in storage: any CacheStorage)
+            async throws
+        {
+            var records: [UInt8]?
+            if let blob = Self.records(at: tag) { records = try await storage.document(blob) }
+            self.init(at: tag, digest, document, records: records)
         }
     }
 
@@ -46,26 +53,31 @@ package struct CacheInventory: Sendable {
     let entries: [PrunePlan.Entry]
 
     package init(_ items: [Item]) {
-        var guards = Self.guardsOfKeys(items)
+        var guards: [RefreshGuards.Guard] = []
         var needed = Set(items.filter { $0.logTag == nil }.map(\.entry.manifest))
-        let format1 = items.filter { CacheTag.isFormat1($0.tag) }.map(\.entry.manifest)
-        for case (.some, let own) in Dictionary(grouping: items, by: \.log) {
-            let tagged = own.compactMap { item in item.logTag.map { (tag: $0, item: item) } }
-            let segments = tagged.filter { $0.tag.kind != .index }
-            var index = KeyIndex()
-            for (tag, item) in segments {
-                if let keys = item.keys { index.add(keys, as: tag.id) } else { index.addDamaged(tag) }
+        for cache in Dictionary(grouping: items, by: \.root).values {
+            // A tag of format 1 does not show its cache and class, so the refreshes of all logs guard it.
+            let format1 = cache.filter { CacheTag.isFormat1($0.tag) }
+            let tagged = cache.compactMap { item in item.logTag.map { (tag: $0, item: item) } }
+            for log in Dictionary(grouping: tagged, by: \.tag.log).values {
+                let segments = log.filter { $0.tag.kind != .index }
+                var index = KeyIndex()
+                for (tag, item) in segments {
+                    if let keys = item.keys { index.add(keys, as: tag.id) } else { index.addDamaged(tag) }
+                }
+                let live = index.needed
+                needed.formUnion(segments.filter { live.contains($0.tag.id) }.map(\.item.entry.manifest))
+                if let latest = log.filter({ $0.tag.kind == .index }).max(by: { $0.tag.id < $1.tag.id }) {
+                    needed.insert(latest.item.entry.manifest)
+                }
+                guards += Self.guards(of: segments.map(\.item), over: format1)
+                guard let lost = index.lostRefresh else { continue }
+                let earlier = segments.filter { $0.tag.id < lost }.map(\.item) + format1
+                guards.append(
+                    RefreshGuards.Guard(
+                        latest: Set(segments.filter { $0.tag.id == lost }.map(\.item.entry.manifest)),
+                        outdated: Set(earlier.map(\.entry.manifest))))
             }
-            let live = index.needed
-            let latestIndex = tagged.filter { $0.tag.kind == .index }.max { $0.tag.id < $1.tag.id }
-            needed.formUnion(
-                (segments.filter { live.contains($0.tag.id) } + [latestIndex].compactMap(\.self)).map(
-                    \.item.entry.manifest))
-            guard let lost = index.lostRefresh else { continue }
-            guards.append(
-                RefreshGuards.Guard(
-                    latest: Set(segments.filter { $0.tag.id == lost }.map(\.item.entry.manifest)),
-                    outdated: Set(segments.filter { $0.tag.id < lost }.map(\.item.entry.manifest) + format1)))
         }
         let byManifest = Dictionary(grouping: items, by: \.entry.manifest)
         self.guards = RefreshGuards(guards)
@@ -79,22 +91,24 @@ package struct CacheInventory: Sendable {
 
     package func plan(_ limits: CacheLimits) -> PrunePlan { PrunePlan(entries, limits, guards: guards) }
 
-    private static func guardsOfKeys(_ items: [Item]) -> [RefreshGuards.Guard] {
-        let refreshed = Set(items.flatMap { ($0.keys ?? []).filter { $0.generation > 0 }.map(\.hash) })
-        var holders: [UInt64: [(key: KeyIndex.Key, log: String?, manifest: BlobDigest)]] = [:]
-        for item in items {
-            for key in item.keys ?? [] where refreshed.contains(key.hash) {
-                holders[key.hash, default: []].append((key, item.log, item.entry.manifest))
+    /// One for each key that the segments have a refresh of.
+    private static func guards(of segments: [Item], over format1: [Item]) -> [RefreshGuards.Guard] {
+        var generations: [UInt64: Int64] = [:]
+        for key in segments.flatMap({ $0.keys ?? [] }) where key.generation > generations[key.hash, default: 0] {
+            generations[key.hash] = key.generation
+        }
+        guard !generations.isEmpty else { return [] }
+        var (latest, outdated) = ([UInt64: Set<BlobDigest>](), [UInt64: Set<BlobDigest>]())
+        for item in segments + format1 {
+            for key in item.keys ?? [] {
+                guard let generation = generations[key.hash] else { continue }
+                if key.generation == generation, item.logTag != nil {
+                    latest[key.hash, default: []].insert(item.entry.manifest)
+                } else if key.generation < generation, !key.isOmitted {
+                    outdated[key.hash, default: []].insert(item.entry.manifest)
+                }
             }
         }
-        return holders.values.flatMap { all in
-            Set(all.map(\.log)).map { log in
-                let own = all.filter { $0.log == log || $0.log == nil }
-                let generation = own.map(\.key.generation).max()
-                let latest = Set(own.filter { $0.key.generation == generation }.map(\.manifest))
-                let outdated = Set(own.filter { !$0.key.isOmitted }.map(\.manifest)).subtracting(latest)
-                return RefreshGuards.Guard(latest: latest, outdated: outdated)
-            }
-        }
+        return latest.map { RefreshGuards.Guard(latest: $1, outdated: outdated[$0, default: []].subtracting($1)) }
     }
 }

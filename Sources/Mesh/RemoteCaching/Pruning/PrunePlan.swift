@@ -20,14 +20,6 @@ package struct PrunePlan: Sendable {
         let blobs: [Descriptor]
         /// No reader needs it, so it is deleted whatever the limits say.
         var isObsolete = false
-
-        /// Nil for a document that weft did not write. A damaged entry, or one of a later format, is pruned like any other.
-        init?(_ digest: BlobDigest, _ document: ManifestDocument?) {
-            guard case .image(let image) = document,
-                [Format1.textKey, CacheImage.usedKey].contains(where: image.annotations.keys.contains)
-            else { return nil }
-            (manifest, usedAt, blobs) = (digest, CacheImage.usedAt(image), [image.config] + image.layers)
-        }
     }
 
     /// Seconds by which a writer's clock may be ahead. An entry with a later time of use would never be pruned.
@@ -94,5 +86,15 @@ package struct PrunePlan: Sendable {
             bytes += min(newBytes(of: entry), .max - bytes)
             counted.formUnion(entry.blobs.map(\.digest))
         }
+    }
+}
+
+extension PrunePlan.Entry {
+    /// Nil for a document that weft did not write. A damaged entry, or one of a later format, is pruned like any other.
+    init?(_ digest: BlobDigest, _ document: ManifestDocument?) {
+        guard case .image(let image) = document,
+            [Format1.textKey, CacheImage.usedKey].contains(where: image.annotations.keys.contains)
+        else { return nil }
+        self.init(manifest: digest, usedAt: CacheImage.usedAt(image), blobs: [image.config] + image.layers)
     }
 }

@@ -46,7 +46,8 @@ package final class CacheDirectory: CacheLayout {
 
     package func read(_ blob: BlobDigest, _ take: ([UInt8]) throws -> Void) throws { try directory.read(blob, take) }
 
-    package func isPresent(_ blob: BlobDigest) -> Bool { directory.contains(blob) }
+    /// Valid under `withLock`. False on a file system without locks.
+    private var hasRunningExport: Bool { (try? Flock(directory: directory.path).take()) == false }
 
     package func beginExport() throws {
         guard exportLock.withLock({ $0 == nil }), let lock = try? Flock(directory: directory.path) else { return }
@@ -73,10 +74,9 @@ package final class CacheDirectory: CacheLayout {
         try create()
         try directory.withLock {
             exportLock.withLock { $0.take() }?.release()
-            let isOnlyExport = (try? Flock(directory: directory.path).take()) != false
             let roots = (try? directory.entries()) ?? []
             let name = name(among: roots)
-            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex(), isOnlyExport)
+            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex(), !hasRunningExport)
             try replace(roots, with: roots.filter { $0.layoutName != name } + [try write(changed, as: name)])
         }
     }
@@ -86,7 +86,7 @@ package final class CacheDirectory: CacheLayout {
         guard directory.hasIndex else { return PrunePlan([], limits) }
         return try directory.withLock {
             let roots = try directory.entries()
-            let plan = CacheInventory(try roots.flatMap(items)).plan(limits)
+            let plan = CacheInventory(roots.flatMap(items)).plan(limits)
             guard !isDryRun else { return plan }
             let kept = Set(plan.kept)
             let pruned = try roots.map { root in
@@ -99,16 +99,16 @@ package final class CacheDirectory: CacheLayout {
         }
     }
 
-    private func items(under root: Descriptor) throws -> [CacheInventory.Item] {
-        try (index(at: root)?.tagged ?? []).compactMap { tag, manifest in
+    private func items(under root: Descriptor) -> [CacheInventory.Item] {
+        (index(at: root)?.tagged ?? []).compactMap { tag, manifest in
             var records: [UInt8]?
             if let blob = CacheInventory.Item.records(at: tag), directory.contains(blob) {
                 var bytes: [UInt8] = []
-                try directory.read(blob.digest) { bytes += $0 }
+                try? directory.read(blob.digest) { bytes += $0 }
                 if BlobDigest(of: bytes) == blob.digest { records = bytes }
             }
             return CacheInventory.Item(
-                at: tag, manifest, try? directory.document(manifest), records: records, cache: root.layoutName ?? "")
+                at: tag, manifest, try? directory.document(manifest), records: records, root: root.layoutName ?? "")
         }
     }
 
@@ -130,12 +130,14 @@ package final class CacheDirectory: CacheLayout {
             annotations: [LayoutDirectory.nameKey: name])
     }
 
-    /// Deletes the blobs of the old roots, and `orphans`, unless the new roots reach them.
+    /// Deletes the blobs of the old roots, and `orphans`, unless the new roots reach them. A running export may rely
+    /// on any layer, so then those stay, as orphans for a later prune.
     private func replace(_ old: [Descriptor], with new: [Descriptor], orphans: [BlobDigest] = []) throws {
         try directory.write(index: new)
         // A foreign document that can't be read may name any blob.
         guard new.allSatisfy({ index(at: $0) != nil || reachable(from: [$0]).isComplete }) else { return }
-        for blob in reachable(from: old).blobs.union(orphans).subtracting(reachable(from: new).blobs) {
+        let unused = hasRunningExport ? Set(old.map(\.digest)) : reachable(from: old).blobs.union(orphans)
+        for blob in unused.subtracting(reachable(from: new).blobs) {
             try? Kernel.remove(try FileName(directory.path(of: blob).string), at: Kernel.workingDirectory)
         }
     }

@@ -13,8 +13,6 @@ package protocol CacheLayout: Sendable {
     func root() throws -> BlobDigest?
     /// Gives the blob in pieces, unverified.
     func read(_ blob: BlobDigest, _ take: ([UInt8]) throws -> Void) async throws
-    /// Whether a failed `read` of the blob is not due to its absence.
-    func isPresent(_ blob: BlobDigest) -> Bool
     /// Until `update`, other exports know that this one relies on the blobs that are there.
     func beginExport() throws
     func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws
@@ -123,17 +121,18 @@ package final class LayoutStorage: CacheStorage {
     /// Nil when it is missing or damaged.
     private func document(_ digest: BlobDigest, bytesMax: Int64 = Int64(Manifest.bytesMax)) async throws -> [UInt8]? {
         var bytes: [UInt8] = []
-        do {
-            try await layout.read(digest) { piece in
-                bytes += piece
-                guard bytes.count <= bytesMax else { throw CacheError("a blob is too large") }
-            }
-        } catch  where bytes.count > bytesMax || !layout.isPresent(digest) {}
+        try? await layout.read(digest) { piece in
+            bytes += piece
+            guard bytes.count <= bytesMax else { throw CacheError("a blob is too large") }
+        }
         try Task.checkCancellation()
         return BlobDigest(of: bytes) == digest ? bytes : nil
     }
 
-    package func tags() async throws -> [String] { try await index().tags }
+    package func tags() async throws -> [String] {
+        if use == .reading { state.withLock { $0.known = nil } }
+        return try await index().tags
+    }
 
     package func manifest(at tag: String) async throws -> [UInt8]? {
         guard let manifest = try await index()[tag] else { return nil }
@@ -164,7 +163,7 @@ package final class LayoutStorage: CacheStorage {
         let known = try await index()
         let evicted = try await evicted(from: known, toAdd: added.manifests.count)
         try await layout.update(known: known) { present, isOnlyExport in
-            // Another export may name the blobs of what is obsolete, and then drops that itself.
+            // Another export may name the blobs of what is obsolete, so that is left to a later one.
             let rest = present.removing(isOnlyExport ? evicted.union(obsolete) : evicted)
             return added.followed(by: use == .replacing ? CacheIndex() : rest)
         }
@@ -175,10 +174,8 @@ package final class LayoutStorage: CacheStorage {
         let room = ManifestIndex.manifestsMax - count
         guard index.manifests.count > room else { return [] }
         let items = try await mapBounded(index.tagged, atOnce: CacheLog.readsAtOnce) { [self] tag, manifest in
-            var records: [UInt8]?
-            if let blob = CacheInventory.Item.records(at: tag) { records = try await document(blob) }
             let found = try await document(manifest).flatMap { try? ManifestDocument($0, contentType: nil) }
-            return CacheInventory.Item(at: tag, manifest, found, records: records)
+            return try await CacheInventory.Item(at: tag, manifest, found, in: self)
         }
         let newest = index.tagged.prefix(max(room - Self.spareCount, 0))
         let kept = CacheInventory(items.compactMap(\.self)).guards.safeToKeep(Set(newest.map(\.manifest)))
