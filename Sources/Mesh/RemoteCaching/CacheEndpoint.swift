@@ -1,12 +1,7 @@
-// One remote cache: reads and checks its entries, appends new ones, and moves their blobs to and from the store.
-import BlobStore
+// One remote cache: reads and checks its entries, and appends new ones.
 import Digests
-import Fetching
 import Images
-import Linux
-import Publishing
 import Registry
-import Reports
 import Stages
 import Synchronization
 import Tasks
@@ -19,6 +14,7 @@ package final class CacheEndpoint: Sendable {
 
     let storage: any CacheStorage
     let host: CacheHost
+    let transfers: CacheTransfers
     private let reads: TimedReads
     private let lister: CacheLister
     /// By class.
@@ -26,12 +22,12 @@ package final class CacheEndpoint: Sendable {
     private let sequence = Mutex<Int64>(0)
     /// The latest segment with a refresh, until its `RefreshMarker` is written. A retry does not write that segment again.
     private let unmarked = Mutex<EncodedDocument?>(nil)
-    private let downloads = KeyedFlights<BlobDigest>()
 
     package init(_ storage: any CacheStorage, on host: CacheHost) {
         self.storage = storage
         self.host = host
         reads = TimedReads(budget: storage.repository.flatMap(host.budget))
+        transfers = CacheTransfers(storage, on: host, reads: reads)
         lister = CacheLister(storage, reads: reads, usesMarkers: host.isNode)
     }
 
@@ -223,77 +219,5 @@ package final class CacheEndpoint: Sendable {
         }
         reads.noteAnswer()
         return image
-    }
-
-    // MARK: Blobs
-
-    /// Afterwards the store has the blob, verified.
-    func download(_ blob: CacheBlob) async throws {
-        let (store, digest, size) = (host.store, blob.descriptor.digest, blob.descriptor.size)
-        try store.pins.leaseBlobs([digest])
-        try await downloads.run(digest) {
-            let stored = try? await host.threads.run { try store.blobs.verifiedSize(digest, inProcess: true) }
-            if stored == size { return }
-            guard size <= BlobDownloader.blobBytesMax else {
-                throw CacheError("a blob has more than \(BlobDownloader.blobBytesMax) bytes")
-            }
-            await store.evictor?.makeSpace(forUnpacking: size)
-            do {
-                var writer = try store.blobs.begin(expecting: digest, size: size)
-                try await withinBudget {
-                    try await storage.read(
-                        blob.descriptor, restart: { writer = try store.blobs.begin(expecting: digest, size: size) }
-                    ) {
-                        try writer.append($0)
-                        let transfer = Transfer(.pull, subject: name, blob: digest)
-                        host.report(.transferred(transfer, byteCount: writer.size, total: size))
-                    }
-                }
-                _ = try writer.finish()
-            } catch {
-                if !Task.isCancelled { host.note(blob, isDamaged: true) }
-                throw error
-            }
-        }
-    }
-
-    /// Brings the layer to the store. A fault of the cache is a warning, and gives false.
-    func fetchLayer(_ blob: CacheBlob) async throws -> Bool {
-        let store = host.store
-        try store.pins.leaseLayers([blob.diffID])
-        if store.layers.contains(blob.diffID) { return true }
-        do {
-            try await download(blob)
-            try await host.threads.run {
-                try store.layers.add(blob.descriptor.digest, expecting: blob.diffID) { try Task.checkCancellation() }
-            }
-            return true
-        } catch  where !BlobDownloader.isDiskFull(error) {
-            try Task.checkCancellation()
-            host.note(blob, isDamaged: true)
-            host.warn("cannot fetch a layer from the cache \(name): \(error)")
-            return false
-        }
-    }
-
-    /// - Parameter source: a cache that has the blob, from which it is mounted or else downloaded; nil for a blob of the store.
-    func upload(_ blob: CacheBlob, from source: CacheEndpoint? = nil) async throws {
-        let (host, descriptor, isDamaged) = (host, blob.descriptor, host.isDamaged(blob))
-        let file = LazyBlob {
-            try await source?.download(blob)
-            try await host.threads.run { try host.store.blobs.verifyInProcess(descriptor.digest) }
-            return (OwnedBlob(try host.store.blobs.open(descriptor.digest)), false)
-        }
-        let transfer = Transfer(.push, subject: name, blob: descriptor.digest)
-        let other = isDamaged ? nil : source?.storage.repository
-        try await withinBudget {
-            try await storage.write(descriptor, mountFrom: other, replacing: isDamaged) { offset, count in
-                let piece = try await file.file().read(offset, count)
-                if !piece.isEmpty {
-                    host.report(.transferred(transfer, byteCount: offset + Int64(piece.count), total: descriptor.size))
-                }
-                return piece
-            }
-        }
     }
 }

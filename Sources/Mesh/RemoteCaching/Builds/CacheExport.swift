@@ -96,7 +96,7 @@ package final class CacheExport: Sendable {
         }
         if let known = imports.location(of: layer.diffID) {
             do {
-                try await cache.upload(known.blob, from: known.cache)
+                try await cache.transfers.upload(known.blob, from: known.cache)
                 return known.blob
             } catch  where host.isDamaged(known.blob) {}
         }
@@ -105,7 +105,7 @@ package final class CacheExport: Sendable {
             if !host.isDamaged(pushed) { return pushed }
         }
         let stored = blob(try await images.storedBlob(of: layer))
-        try await cache.upload(stored)
+        try await cache.transfers.upload(stored)
         return stored
     }
 
@@ -142,7 +142,7 @@ package final class CacheExport: Sendable {
                 of: mount.id, for: mount.use.step)
             guard var entry = entries.first else { continue }
             if source.endpoint === cache, host.isFresh(entry) { return }
-            for blob in entry.blobs { try await cache.upload(blob, from: source.endpoint) }
+            for blob in entry.blobs { try await cache.transfers.upload(blob, from: source.endpoint) }
             entry.keys = (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains)
             if !entry.keys.isEmpty { try await cache.append([entry], of: target.buildClass) }
             return

@@ -160,7 +160,7 @@ package final class CacheImports: StepSource, CachedLayers {
     package func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
         for (index, location) in state.withLock({ $0.locations[layer.diffID] ?? [] }).enumerated()
         where !location.hasFailed {
-            if try await location.cache.fetchLayer(location.blob) { return true }
+            if try await location.cache.transfers.fetchLayer(location.blob) { return true }
             state.withLock { state in
                 state.hasFailed = true
                 state.locations[layer.diffID]?[index].hasFailed = true

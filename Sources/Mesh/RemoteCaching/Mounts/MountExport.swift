@@ -53,7 +53,7 @@ struct MountExport: Sendable {
         else {
             return
         }
-        for blob in added { try await cache.upload(blob) }
+        for blob in added { try await cache.transfers.upload(blob) }
         do { try await append(measured, blobs) } catch {
             // An earlier pack may be gone.
             for (_, blob) in packs { host.note(blob, isDamaged: true) }

@@ -54,7 +54,7 @@ struct MountImport {
         } catch is CacheUnavailable { return nil }
         try await receiver.requireSpace()
         let packs = zip(index.packs, entry.blobs.dropFirst()).filter { receiver.update.wants(anyOf: $0.0) }
-        _ = try await mapBounded(packs.map(\.1), atOnce: 4) { [cache] in try await cache.download($0) }
+        _ = try await mapBounded(packs.map(\.1), atOnce: 4) { [cache] in try await cache.transfers.download($0) }
         for (pack, blob) in packs {
             try store.layers.reading(blob.descriptor.digest) { try receiver.update.take(pack, from: $0.inflated) }
         }

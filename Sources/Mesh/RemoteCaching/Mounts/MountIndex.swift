@@ -34,7 +34,7 @@ extension MountIndex {
 
     static func fetch(_ entry: CacheEntry, from cache: CacheEndpoint) async throws -> MountIndex {
         guard let blob = entry.blobs.first else { throw CacheError("its list of files is missing") }
-        try await cache.download(blob)
+        try await cache.transfers.download(blob)
         let index = try await cache.host.threads.run {
             try cache.host.store.layers.reading(blob.descriptor.digest) { source in
                 guard let bytes = try source.inflated.all(atMost: bytesMax) else {

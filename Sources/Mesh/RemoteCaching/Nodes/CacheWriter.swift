@@ -172,7 +172,7 @@ package final class CacheWriter: Sendable {
         }
         let made = try store.layers.compressed(layer.diffID, as: .standard, cores: 1) { try Task.checkCancellation() }
         let blob = CacheBlob(layer.diffID, digest: made.digest, size: made.byteCount)
-        try await cache.upload(blob)
+        try await cache.transfers.upload(blob)
         host.note(blob, isDamaged: false)
         return blob
     }

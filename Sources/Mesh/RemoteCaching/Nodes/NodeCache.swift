@@ -71,7 +71,7 @@ package final class NodeCache: RemoteCacheMounts {
     private func fetch(_ candidate: StepCandidate) async -> Bool {
         guard let layer = candidate.record.layer else { return true }
         guard let blob = blobs.withLock({ $0[layer.diffID] }) else { return false }
-        return (try? await cache.fetchLayer(blob)) == true
+        return (try? await cache.transfers.fetchLayer(blob)) == true
     }
 
     package func blob(of layer: LayerName) -> Descriptor? { blobs.withLock { $0[layer.diffID] }?.descriptor }
