@@ -75,6 +75,10 @@ def count_shortcuts(play, job):
         'hits above a rebuilt stage': is_stage_rebuilt * sum('from=build' in title for title in cached),
         'reused werf images': len(re.findall(r'image \S+ \(.*\) reused ', job.run.all)),
         'warm cache mounts': len(re.findall(r'cache mount /cache: (warm|moved|restored)', job.run.all)),
+        'warm objects': len(re.findall(r'cache mount /objects: (warm|moved)', job.run.all)),
+        'restored objects': job.run.all.count('cache mount /objects: restored'),
+        'restored passed files': len(re.findall(r'cache mount /(passed|linked): restored', job.run.all)),
+        'overwritten writes': job.run.all.count('another build overwrote'),
         'files with attributes': sum(bool(entry.attributes) for entry in entries),
         'hard links': sum(bool(entry.names) for entry in entries)})
     stores = [node.store for node in play.hosts.mesh.nodes.values()] if on_mesh else [job.store]

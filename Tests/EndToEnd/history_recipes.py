@@ -29,8 +29,18 @@ CAPABILITY = '\x01\0\0\x02\0\x04' + '\0' * 14
 # The cache's file is named by its content and appears at once, so a mount of any build may serve.
 DOWNLOAD = ('key=/cache/$(sha256sum < {0} | head -c 64); [ -e $key ] || '
             '{{ part=$(busybox mktemp -p /cache) && cat {0} > $part && mv $part $key; }}; cat $key > /out/download')
+# As make does, it keeps an object that is newer than its source. Objects appear at once, for steps that overlap.
+MAKE = ('cd {0} && for f in $(find . -type f ! -path "*/bulk/*" | sort); do o=/objects/$(echo $f | busybox tr / +); '
+        '[ $o -nt $f ] || {{ part=$(busybox mktemp -p /objects) && sha256sum $f > $part && mv $part $o; }}; cat $o; done > {1}')
+PASSED, LINKED = '--mount=type=cache,target=/passed', '--mount=type=cache,target=/linked'
+# The step `inherit` reads what `lib` has written. That is in a mount only where one build makes both images, and there
+# LINKED_ARGUMENTS are set. Other builds, the clean ones of bake among them, read the same bytes from a layer.
+BEQUEATH = f'RUN {LINKED} cp /out/lib /linked/lib'
+INHERIT = f'FROM parent AS heir\nARG INHERITED=/out\nRUN {LINKED} cp $INHERITED/lib /inherited'
+LINKED_ARGUMENTS = {'INHERITED': '/linked'}
 
-# Name → instructions. Any of them can follow any other.
+# Name → instructions. Any of them can follow any other. IMAGE stands for the image's name, and BELOW for its parent's: `a` and
+# `b` share their objects, but no two images of a clean build do.
 STEPS = {
     'copy': 'COPY src /app/',
     'copy_owned': 'COPY --chown=7:8 --chmod=750 src/ /opt/owned/',
@@ -40,6 +50,14 @@ STEPS = {
     'mount': 'RUN --mount=target=/in list /in > /out/mounted',
     'mount_writable': 'RUN --mount=source=src,target=/in,rw list /in > /out/writable && rm -rf /in/a /in/bulk/1 && echo >/in/x',
     'download': f'COPY deps.txt /opt/\nRUN --mount=type=cache,target=/cache {DOWNLOAD.format("/opt/deps.txt")}',
+    'make': ('COPY --exclude=**/bulk . /opt/sources/\n'
+             f'RUN --mount=type=cache,id=copied-on-BELOW,target=/objects {MAKE.format("/opt/sources", "/out/made")}'),
+    'make_mounted': ('RUN --mount=target=/in --mount=type=cache,id=mounted-on-BELOW,target=/objects '
+                     + MAKE.format('/in', '/out/made-in')),
+    # The reader fails without its file: only then is an evicted one written again.
+    'pass': (f'RUN {PASSED} --mount=source=src,target=/in list /in > /passed/IMAGE\n'
+             f'COPY config deps.txt /opt/pass/\nRUN {PASSED} cp /passed/IMAGE /out/passed'),
+    'inherit': 'COPY --from=heir /inherited /out/',
     'copy_stage': 'COPY --from=build /app/out /app/file /opt/built/',
     'mount_stage': 'RUN --mount=from=build,source=/app/out,target=/in list /in > /out/stage',
     'setuid': 'RUN cd /opt/base && echo 2 >> setuid && cp setgid copied && cp -p setgid patched && echo 3 >> patched',
@@ -86,17 +104,23 @@ def bundle():
 
 
 def dockerfile(name, recipe, base):
-    steps = [STEPS[step] for step in recipe['steps']]
     if name == 'lib':
-        return '\n'.join([f'FROM {base}', 'COPY src /opt/lib/', 'ARG VERSION', 'RUN list /opt/lib > /out/lib', ''])
+        return '\n'.join([f'FROM {base}', 'COPY src /opt/lib/', 'ARG VERSION', 'RUN list /opt/lib > /out/lib',
+                          *[BEQUEATH] * ('inherit' in recipe['steps']), ''])
+    steps = [STEPS[step].replace('IMAGE', name).replace('BELOW', IMAGES[name].parent) for step in recipe['steps']]
     # A named context replaces the stage `parent`, and werf.yaml sets PARENT. So no name can mean an image of docker.io.
     lines = [f'ARG PARENT={base}', 'FROM $PARENT AS parent', f'FROM {base} AS stamped', STAMPED]
     if any('from=build' in step for step in steps):
         lines += [f'FROM {base} AS build', 'COPY deps.txt /', f'RUN {TREE}', f'RUN cd /app/out && {recipe["script"]}; true']
+    lines += [INHERIT] * ('inherit' in recipe['steps'])
     lines += ['FROM parent'] if IMAGES[name].parent == 'lib' else [f'FROM {base}', 'COPY --from=parent /out /opt/parent']
     return '\n'.join([*lines, *steps, 'COPY config /etc/', 'ARG VERSION',
                       'RUN (echo $VERSION; list /app /opt /out /tmp /etc/config) > /seen',
                       f'COPY --from=stamped {STAMP} /', ''])
+
+
+def linked_arguments(recipe):
+    return {'VERSION': str(recipe['version'])} | (LINKED_ARGUMENTS if 'inherit' in recipe['steps'] else {})
 
 
 def generated_files(recipes, base):
@@ -104,7 +128,7 @@ def generated_files(recipes, base):
     def described(name, recipe):
         parent = IMAGES[name].parent
         imports = [{'image': parent, 'imports': [{'type': 'ImageName', 'targetBuildArg': 'PARENT'}]}] if parent else []
-        return image(name, context=IMAGES[name].context, staged=recipe['staged'], args={'VERSION': str(recipe['version'])},
+        return image(name, context=IMAGES[name].context, staged=recipe['staged'], args=linked_arguments(recipe),
                      dependencies=imports)
 
     site = stapel(STAPEL_IMAGE, base, **{
@@ -120,6 +144,6 @@ def generated_files(recipes, base):
 def bake_file(targets, recipes):
     """`targets`: image → its further attributes. The other images are built only where a target links to them."""
     return json.dumps({'target': {name: {
-        'context': IMAGES[name].context, 'args': {'VERSION': str(recipe['version'])}, 'network': 'none',
+        'context': IMAGES[name].context, 'args': linked_arguments(recipe), 'network': 'none',
         'contexts': {'parent': f'target:{IMAGES[name].parent}'} if IMAGES[name].parent else {},
         **targets.get(name, {})} for name, recipe in recipes.items()}})
