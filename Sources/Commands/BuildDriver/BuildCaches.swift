@@ -47,9 +47,9 @@ struct BuildCaches: Sendable {
         var endpoints: [String: CacheEndpoint] = [:]
         func open(_ address: CacheAddress, isExport: Bool) -> NamedCache {
             let storage = Self.storage(address.place, isExport: isExport, flags.cacheOwner, environment.client)
-            var endpoint = CacheEndpoint(storage, on: host)
+            let endpoint =
+                (storage.repository == nil ? nil : endpoints[storage.name]) ?? CacheEndpoint(storage, on: host)
             if storage.repository != nil {
-                endpoint = endpoints[storage.name] ?? endpoint
                 endpoints[storage.name] = endpoint
                 if !isExport { endpoint.beginListing() }
             }

@@ -184,10 +184,9 @@ package final class CacheEndpoint: Sendable {
 
     /// Ends an export. What is obsolete stays so, whatever other writers add.
     func commit(_ buildClass: String) async throws {
-        let obsolete =
-            storage.repository != nil
-            ? nil : try? await log(of: buildClass).obsoleteTags(in: lister.listing(since: nil))
-        try await storage.commit(dropping: Set(obsolete ?? []))
+        try await storage.commit {
+            Set((try? await log(of: buildClass).obsoleteTags(in: lister.listing(since: nil))) ?? [])
+        }
     }
 
     private func stamped(_ entry: CacheEntry, at now: Int64, for buildClass: String) -> CacheEntry {

@@ -93,9 +93,14 @@ package struct LayoutDirectory: Sendable {
 
     /// A manifest or an index, verified.
     package func document(_ digest: BlobDigest) throws -> ManifestDocument {
-        let bytes = try Self.read(path(of: digest))
+        try ManifestDocument(bytes(of: digest, atMost: Manifest.bytesMax), contentType: nil)
+    }
+
+    /// A small blob, verified.
+    package func bytes(of digest: BlobDigest, atMost bytesMax: Int) throws -> [UInt8] {
+        let bytes = try Self.read(path(of: digest), atMost: bytesMax)
         guard BlobDigest(of: bytes) == digest else { throw PublishingError("\(path(of: digest)) is damaged") }
-        return try ManifestDocument(bytes, contentType: nil)
+        return bytes
     }
 
     /// Gives a blob in pieces, unverified.
@@ -115,11 +120,9 @@ package struct LayoutDirectory: Sendable {
         }
     }
 
-    private static func read(_ path: FilePath) throws -> [UInt8] {
-        let bytes = try open(path).read(0, Manifest.bytesMax + 1)
-        guard bytes.count <= Manifest.bytesMax else {
-            throw PublishingError("\(path) has more than \(Manifest.bytesMax) bytes")
-        }
+    private static func read(_ path: FilePath, atMost bytesMax: Int = Manifest.bytesMax) throws -> [UInt8] {
+        let bytes = try open(path).read(0, bytesMax + 1)
+        guard bytes.count <= bytesMax else { throw PublishingError("\(path) has more than \(bytesMax) bytes") }
         return bytes
     }
 

@@ -89,14 +89,12 @@ final class CacheLog: Sendable {
         }
     }
 
-    /// The tags that no reader needs: superseded segments, and all indexes but the latest.
+    /// As `KeyIndex.obsolete`.
     func obsoleteTags(in listing: CacheListing) async throws -> [String] {
         try await follow(listing)
         return state.withLock { state in
             guard state.isComplete else { return [] }
-            let superseded = state.index.covered.subtracting(state.index.needed)
-            let tags = superseded.compactMap { state.tags.segments[$0] } + state.tags.indexes.dropLast()
-            return tags.map(\.description)
+            return state.index.obsolete(among: state.tags.segments.values + state.tags.indexes).map(\.description)
         }
     }
 

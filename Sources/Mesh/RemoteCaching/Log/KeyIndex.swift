@@ -43,6 +43,13 @@ struct KeyIndex: Equatable, Sendable {
     /// The segments whose deletion would change what a lookup finds.
     var needed: Set<LogTag.ID> { referenced.union([lostRefresh].compactMap(\.self)) }
 
+    /// Of the tags of its log, those that no reader needs: superseded segments, and all indexes but the latest.
+    func obsolete(among tags: some Collection<LogTag>) -> [LogTag] {
+        let superseded = covered.subtracting(needed)
+        let latest = tags.filter { $0.kind == .index }.map(\.id).max()
+        return tags.filter { $0.kind == .index ? $0.id != latest : superseded.contains($0.id) }
+    }
+
     private var referenced: Set<LogTag.ID> { Set(pointers.values.joined().map(\.segment)) }
 
     func predatesLostRefresh(_ segment: LogTag.ID) -> Bool { lostRefresh.map { segment <= $0 } ?? false }

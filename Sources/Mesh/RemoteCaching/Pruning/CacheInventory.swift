@@ -60,23 +60,9 @@ package struct CacheInventory: Sendable {
             let format1 = cache.filter { CacheTag.isFormat1($0.tag) }
             let tagged = cache.compactMap { item in item.logTag.map { (tag: $0, item: item) } }
             for log in Dictionary(grouping: tagged, by: \.tag.log).values {
-                let segments = log.filter { $0.tag.kind != .index }
-                var index = KeyIndex()
-                for (tag, item) in segments {
-                    if let keys = item.keys { index.add(keys, as: tag.id) } else { index.addDamaged(tag) }
-                }
-                let live = index.needed
-                needed.formUnion(segments.filter { live.contains($0.tag.id) }.map(\.item.entry.manifest))
-                if let latest = log.filter({ $0.tag.kind == .index }).max(by: { $0.tag.id < $1.tag.id }) {
-                    needed.insert(latest.item.entry.manifest)
-                }
-                guards += Self.guards(of: segments.map(\.item), over: format1)
-                guard let lost = index.lostRefresh else { continue }
-                let earlier = segments.filter { $0.tag.id < lost }.map(\.item) + format1
-                guards.append(
-                    RefreshGuards.Guard(
-                        latest: Set(segments.filter { $0.tag.id == lost }.map(\.item.entry.manifest)),
-                        outdated: Set(earlier.map(\.entry.manifest))))
+                let (kept, own) = Self.examine(log, over: format1)
+                needed.formUnion(kept)
+                guards += own
             }
         }
         let byManifest = Dictionary(grouping: items, by: \.entry.manifest)
@@ -90,6 +76,27 @@ package struct CacheInventory: Sendable {
     }
 
     package func plan(_ limits: CacheLimits) -> PrunePlan { PrunePlan(entries, limits, guards: guards) }
+
+    /// The manifests of one log that readers need, and the guards of its refreshes.
+    private static func examine(_ log: [(tag: LogTag, item: Item)], over format1: [Item]) -> (
+        [BlobDigest], [RefreshGuards.Guard]
+    ) {
+        let segments = log.filter { $0.tag.kind != .index }
+        var index = KeyIndex()
+        for (tag, item) in segments {
+            if let keys = item.keys { index.add(keys, as: tag.id) } else { index.addDamaged(tag) }
+        }
+        var guards = guards(of: segments.map(\.item), over: format1)
+        if let lost = index.lostRefresh {
+            let earlier = segments.filter { $0.tag.id < lost }.map(\.item) + format1
+            guards.append(
+                RefreshGuards.Guard(
+                    latest: Set(segments.filter { $0.tag.id == lost }.map(\.item.entry.manifest)),
+                    outdated: Set(earlier.map(\.entry.manifest))))
+        }
+        let obsolete = Set(index.obsolete(among: log.map(\.tag)).map(\.description))
+        return (log.filter { !obsolete.contains($0.tag.description) }.map(\.item.entry.manifest), guards)
+    }
 
     /// One for each key that the segments have a refresh of.
     private static func guards(of segments: [Item], over format1: [Item]) -> [RefreshGuards.Guard] {

@@ -76,8 +76,10 @@ package final class CacheDirectory: CacheLayout {
             exportLock.withLock { $0.take() }?.release()
             let roots = (try? directory.entries()) ?? []
             let name = name(among: roots)
-            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex(), !hasRunningExport)
-            try replace(roots, with: roots.filter { $0.layoutName != name } + [try write(changed, as: name)])
+            let isAlone = !hasRunningExport
+            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex(), isAlone)
+            try replace(
+                roots, with: roots.filter { $0.layoutName != name } + [try write(changed, as: name)], isAlone: isAlone)
         }
     }
 
@@ -94,18 +96,17 @@ package final class CacheDirectory: CacheLayout {
                 return try write(
                     CacheIndex(manifests: manifests.filter { kept.contains($0.digest) }), as: root.layoutName ?? tag)
             }
-            try replace(roots, with: pruned, orphans: directory.blobs(writtenBefore: limits.now - Self.exportTimeMax))
+            try replace(
+                roots, with: pruned, isAlone: !hasRunningExport,
+                orphans: directory.blobs(writtenBefore: limits.now - Self.exportTimeMax))
             return plan
         }
     }
 
     private func items(under root: Descriptor) -> [CacheInventory.Item] {
         (index(at: root)?.tagged ?? []).compactMap { tag, manifest in
-            var records: [UInt8]?
-            if let blob = CacheInventory.Item.records(at: tag), directory.contains(blob) {
-                var bytes: [UInt8] = []
-                try? directory.read(blob.digest) { bytes += $0 }
-                if BlobDigest(of: bytes) == blob.digest { records = bytes }
+            let records = CacheInventory.Item.records(at: tag).flatMap {
+                try? directory.bytes(of: $0.digest, atMost: Int($0.size))
             }
             return CacheInventory.Item(
                 at: tag, manifest, try? directory.document(manifest), records: records, root: root.layoutName ?? "")
@@ -132,11 +133,12 @@ package final class CacheDirectory: CacheLayout {
 
     /// Deletes the blobs of the old roots, and `orphans`, unless the new roots reach them. A running export may rely
     /// on any layer, so then those stay, as orphans for a later prune.
-    private func replace(_ old: [Descriptor], with new: [Descriptor], orphans: [BlobDigest] = []) throws {
+    private func replace(_ old: [Descriptor], with new: [Descriptor], isAlone: Bool, orphans: [BlobDigest] = []) throws
+    {
         try directory.write(index: new)
         // A foreign document that can't be read may name any blob.
         guard new.allSatisfy({ index(at: $0) != nil || reachable(from: [$0]).isComplete }) else { return }
-        let unused = hasRunningExport ? Set(old.map(\.digest)) : reachable(from: old).blobs.union(orphans)
+        let unused = isAlone ? reachable(from: old).blobs.union(orphans) : Set(old.map(\.digest))
         for blob in unused.subtracting(reachable(from: new).blobs) {
             try? Kernel.remove(try FileName(directory.path(of: blob).string), at: Kernel.workingDirectory)
         }

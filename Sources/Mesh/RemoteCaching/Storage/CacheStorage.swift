@@ -25,7 +25,7 @@ package protocol CacheStorage: Sendable {
     /// It is no error if the tag exists and is immutable.
     func put(_ manifest: EncodedDocument, at tag: String) async throws
     /// Ends an export. A storage that can delete cheaply drops the obsolete tags; the others leave that to pruning.
-    func commit(dropping obsolete: Set<String>) async throws
+    func commit(dropping obsolete: () async -> Set<String>) async throws
 }
 
 extension EncodedDocument {

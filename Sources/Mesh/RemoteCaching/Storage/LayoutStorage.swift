@@ -158,7 +158,8 @@ package final class LayoutStorage: CacheStorage {
         state.withLock { $0.added.append(manifest.descriptor, as: tag) }
     }
 
-    package func commit(dropping obsolete: Set<String>) async throws {
+    package func commit(dropping obsolete: () async -> Set<String>) async throws {
+        let obsolete = await obsolete()
         let added = state.withLock { $0.added }
         let known = try await index()
         let evicted = try await evicted(from: known, toAdd: added.manifests.count)

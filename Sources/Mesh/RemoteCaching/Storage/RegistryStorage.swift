@@ -52,5 +52,5 @@ package struct RegistryStorage: CacheStorage {
         } catch let error as RegistryError where error.existingManifest != nil && !error.isForbidden {}
     }
 
-    package func commit(dropping obsolete: Set<String>) {}
+    package func commit(dropping obsolete: () async -> Set<String>) {}
 }
