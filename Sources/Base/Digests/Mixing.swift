@@ -18,3 +18,8 @@ package enum Mixing {
     /// The step of SplitMix64's counter: odd, near the golden ratio of 2^64.
     @inlinable package static var step: UInt64 { 0x9e37_79b9_7f4a_7c15 }
 }
+
+extension UInt64 {
+    /// From the first eight bytes of a hash.
+    package init(leading bytes: some Collection<UInt8>) { self = bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+}

@@ -1,4 +1,4 @@
-// The files beside the copies of cache mounts: a record for each cache, and a content index for each copy.
+// The files beside the copies of cache mounts: a record for each cache, and what is known of the files of each copy.
 package import Digests
 import Layers
 package import SystemPackage
@@ -6,19 +6,27 @@ package import SystemPackage
 /// A copy is the directory `DIGEST` or `DIGEST-NUMBER`. What a record says is its writer's business, except for the first
 /// line, which names the copies: a record whose copies were all evicted is removed.
 package struct CacheFolder: Sendable {
+    /// A file that goes with a copy, and that is on the disk whenever the copy's files are.
+    package enum Note: String, CaseIterable, Sendable {
+        case inventory = ".inventory"
+        case inputs = ".inputs"
+    }
+
     /// Of one cache.
     package static let copiesMax = 64
     /// Of the files that go with a copy.
-    private static let suffixes = [".index"] + CopyMarks.suffixes
+    private static let suffixes = [".index"] + Note.allCases.map(\.rawValue) + CopyMarks.suffixes
 
     package let path: FilePath
     private let work: WorkArea
     private let record: SealedRecord
+    private let notes: SealedRecord
     let syncs = BackgroundSyncs()
 
     init(path: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
         (self.path, self.work) = (path, work)
         record = SealedRecord(kind: "cache-copies", version: 1, bytesMax: 32 << 20, log: log)
+        notes = SealedRecord(kind: "cache-note", version: 1, bytesMax: 1 << 30, log: log)
     }
 
     package static func name(of directory: BlobDigest, copy number: Int) -> String {
@@ -41,6 +49,24 @@ package struct CacheFolder: Sendable {
         try Disk.rename(path.appending(copy), to: place)
         for suffix in Self.suffixes + [".lock"] { try? Disk.remove(path.appending(copy + suffix)) }
         return place
+    }
+
+    // MARK: Notes
+
+    package func read(_ note: Note, of copy: String) -> [UInt8]? { notes.read(path.appending(copy + note.rawValue)) }
+
+    /// - Parameter body: nil removes it.
+    package func write(_ note: Note, of copy: String, _ body: [UInt8]?) throws {
+        let file = path.appending(copy + note.rawValue)
+        guard let body else { return try Disk.remove(file) }
+        try Disk.replace(file, with: notes.sealed(body), draft: work.temporaryPath("note"))
+    }
+
+    /// Puts the copy's notes and its cache's record on the disk.
+    func sync(_ copy: String, key: BlobDigest) throws {
+        let files = Note.allCases.map { path.appending(copy + $0.rawValue) } + [file(key)]
+        for file in files where Disk.status(file) != nil { try Disk.sync(file) }
+        try Disk.sync(path)
     }
 
     // MARK: Records

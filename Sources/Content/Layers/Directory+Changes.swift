@@ -91,6 +91,12 @@ extension Directory {
         }
     }
 
+    package func setModified(of name: [UInt8], to time: FileTime) throws(LayerError) {
+        do { try Kernel.setTimes(FileName(bytes: name), at: handle, accessed: nil, modified: time) } catch {
+            throw failure("change the time of", name, error)
+        }
+    }
+
     /// Owner, permissions and time of a node or link that has no descriptor.
     package func setMetadata(
         of name: [UInt8], owner: UInt32, group: UInt32, permissions: UInt32?, modified: FileTime

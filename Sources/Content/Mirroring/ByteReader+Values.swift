@@ -1,6 +1,6 @@
 // Numbers, digests and times in the binary formats of listings, indexes and cache records.
 package import Digests
-import Linux
+package import Linux
 package import Wire
 
 extension ByteReader {
@@ -21,13 +21,13 @@ extension ByteReader {
         return digest
     }
 
-    mutating func time() throws -> FileTime {
+    package mutating func time() throws -> FileTime {
         FileTime(seconds: Int64(zigzag: try varint()), nanoseconds: try number())
     }
 }
 
 extension [UInt8] {
-    mutating func append(time: FileTime) {
+    package mutating func append(time: FileTime) {
         append(varint: time.seconds.zigzag)
         append(varint: UInt64(time.nanoseconds))
     }

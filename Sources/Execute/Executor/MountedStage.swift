@@ -14,13 +14,7 @@ struct MountedStage {
     /// It stays mounted as long as `place` lives.
     init(_ diffIDs: [BlobDigest], of layers: LayerFolder, in place: StagePlace, for users: StepUsers?) throws {
         lower = try place.lowerPaths(of: diffIDs)
-        let folder = try place.makeFolder("source").string
-        let target = try users?.path(of: folder) ?? folder
-        if !lower.isEmpty {
-            try Overlay(lower: lower, users: users).mount(at: target)
-            place.unmountAtEnd(FilePath(target))
-        }
-        (root, digests) = (try RootDirectory(path: target), LayerDigests(of: layers))
+        (root, digests) = (try place.mountReadOnly(lower, for: users), LayerDigests(of: layers))
     }
 
     /// The files are read only if one of the tree's layers is new.

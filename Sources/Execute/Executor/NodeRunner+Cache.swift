@@ -2,7 +2,6 @@
 import BlobStore
 import Digests
 import Fetching
-import Glibc
 import Layers
 import Linux
 package import Reports
@@ -80,10 +79,5 @@ extension NodeRunner {
         return (cache.record(of: layer, on: base, more: more), false)
     }
 
-    // Safety: the call only fills in `now`.
-    static var unixMilliseconds: Int64 {
-        var now = timespec()
-        _ = unsafe clock_gettime(CLOCK_REALTIME, &now)
-        return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
-    }
+    static var unixMilliseconds: Int64 { FileTime.present.unixNanoseconds / 1_000_000 }
 }

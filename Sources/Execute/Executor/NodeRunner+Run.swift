@@ -10,10 +10,24 @@ import SystemPackage
 
 extension NodeRunner {
     func run(
-        _ work: RunWork, _ order: StageOrder, _ merged: String, on lower: [String], _ place: StagePlace,
-        adding extra: [StepMount] = [],
+        _ work: RunWork, _ order: StageOrder, on lower: [String], _ place: StagePlace, adding extra: [StepMount] = [],
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
+        var mounts = try await StepMountMaker(runner: self, order: order, place: place, report: report).make(
+            work, on: lower)
+        mounts.mounts = extra + mounts.mounts
+        defer { withExtendedLifetime(mounts) {} }
+        try await place.withRoot(on: mounts.lower, for: place.users) {
+            try await run(work, order, in: $0, mounts, place, report: report)
+        }
+        try mounts.restoreTimes()
+    }
+
+    private func run(
+        _ work: RunWork, _ order: StageOrder, in merged: String, _ mounts: StepMountSet, _ place: StagePlace,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        let lower = mounts.lower
         let bundle = try place.makeFolder("bundle")
         var request = RunRequest(
             rootfs: merged, workDirectory: try place.seen(bundle), stateRoot: stateRoot, id: place.containerID,
@@ -26,14 +40,12 @@ extension NodeRunner {
         request.users = place.users
         request.platform = order.programPlatform
         request.extraHosts = try work.hosts.map(Self.host)
-        let mounts = try await StepMountMaker(runner: self, order: order, place: place, report: report).make(work)
-        request.mounts = extra + mounts.mounts
+        request.mounts = mounts.mounts
         if case .stapel(let stapel) = order.work {
             request.keptMountPoints = stapel.commands?.keptMountPoints ?? []
             request.hasWritableNetworkFiles = true
         }
         request.secretEnvironment = mounts.secretEnvironment
-        defer { withExtendedLifetime(mounts) {} }
         let shell = StepIntrospection(runner: self, work: work, order: order, step: request, place: place, lower: lower)
         if order.introspection == .stage {
             return try await shell.open(notice: "This shell has the files of \(order.title).")
@@ -41,7 +53,7 @@ extension NodeRunner {
         request.setID = SetIDGuard.Request(upper: place.upper.string, lower: lower, isTraced: place.isTraced)
         do {
             try await run(request, work, order, mounts, place, report: report)
-        } catch  where !(error is NeedsTracing) {
+        } catch  where !(error is NeedsTracing || error is SharedMountConflict) {
             await shell.offer(after: error, report: report)
             throw error
         }
@@ -85,7 +97,7 @@ extension NodeRunner {
             throw SandboxError.image(text + hint(text))
         }
         guard !outcome.mayHaveLostSetIDBits || outcome.outOfMemory else { throw NeedsTracing() }
-        mounts.caches?.noteRun(duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
+        try mounts.caches?.finish(duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
         if outcome.exitCode != 0, !hasNetwork.withLock({ $0 }) {
             throw HostFault("the step's network went down, and the command failed: \(order.title.text)")
         }

@@ -26,15 +26,12 @@ extension NodeRunner {
             }
         defer { withExtendedLifetime(interpreter) {} }
         let process = commands.process(arguments: interpreter.arguments, overrides: interpreter.environment)
-        try await place.withRoot(on: lower, for: place.users) { merged in
-            guard commands.language == .ansible else {
-                return try await run(
-                    process, order, merged, on: lower, place, adding: interpreter.mounts, report: report)
-            }
-            try requireShellForAnsible(in: merged)
-            try await AnsibleFailure.explaining(report) { report in
-                try await run(process, order, merged, on: lower, place, adding: interpreter.mounts, report: report)
-            }
+        guard commands.language == .ansible else {
+            return try await run(process, order, on: lower, place, adding: interpreter.mounts, report: report)
+        }
+        try await place.withRoot(on: lower) { try requireShellForAnsible(in: $0) }
+        try await AnsibleFailure.explaining(report) { report in
+            try await run(process, order, on: lower, place, adding: interpreter.mounts, report: report)
         }
     }
 

@@ -102,12 +102,7 @@ package struct NodeRunner: StageRunner {
         let (start, order) = (ContinuousClock.now, order.withCacheWrite)
         let made: Made
         do {
-            made = try await withTaskExecutorPreference(threads) {
-                do { return try await make(order, cache, isTraced: false, report: report) } catch is NeedsTracing {
-                    report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
-                    return try await make(order, cache, isTraced: true, report: report)
-                }
-            }
+            made = try await withTaskExecutorPreference(threads) { try await make(order, cache, report: report) }
         } catch StoreError.absentLayer(let layer) {
             throw LostLayer(inStore: layer)
         } catch  where !(error is CancellationError) {
@@ -128,6 +123,24 @@ package struct NodeRunner: StageRunner {
 
     /// `keys` are those under which this host saves the record. The key of a cache hit has one already.
     private typealias Made = (record: StepRecord, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
+
+    /// Each of the two reasons to repeat a step can occur once.
+    private func make(
+        _ order: StageOrder, _ cache: StepCache, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Made {
+        var (order, isTraced) = (order, false)
+        while true {
+            do { return try await make(order, cache, isTraced: isTraced, report: report) } catch is NeedsTracing
+                where !isTraced
+            {
+                report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
+                isTraced = true
+            } catch is SharedMountConflict where !order.runsAlone {
+                report(.stageOutput(order.title, line: SharedMountConflict.notice, isError: false))
+                order.runsAlone = true
+            }
+        }
+    }
 
     private func make(
         _ order: StageOrder, _ cache: StepCache, isTraced: Bool, report: @escaping @Sendable (BuildEvent) -> Void
@@ -178,10 +191,7 @@ package struct NodeRunner: StageRunner {
         copying source: RootDirectory?, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> DeltaCopy? {
         switch order.work {
-        case .run(let work):
-            try await place.withRoot(on: lower, for: place.users) {
-                try await run(work, order, $0, on: lower, place, report: report)
-            }
+        case .run(let work): try await run(work, order, on: lower, place, report: report)
         case .copy(let work):
             var source = source
             if source == nil, !work.source.isContext, !work.patterns.isEmpty {
@@ -198,17 +208,16 @@ package struct NodeRunner: StageRunner {
         return nil
     }
 
-    /// The files behind a source, as a directory of this host that lives as long as `place`. Those of a stage have the
-    /// owners that `users` see, so that they can be mounted into a step.
+    /// The files behind a source, as a directory of this host that lives as long as `place`.
     func root(
         of source: ContentSource, patterns: [String], _ order: StageOrder, _ place: StagePlace,
-        for users: StepUsers? = nil, report: @escaping @Sendable (BuildEvent) -> Void
+        report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> RootDirectory {
         switch source {
         case .scratch: return try RootDirectory(path: place.makeFolder("empty").string)
         case .context: return try root(of: .sources(patterns), order, place)
         case .directory(let name): return try root(of: .directory(name, patterns: patterns), order, place)
-        case .stage(let index): return try await mount(index, order, place, for: users, report: report).root
+        case .stage(let index): return try await mount(index, order, place, for: nil, report: report).root
         }
     }
 
@@ -219,7 +228,7 @@ package struct NodeRunner: StageRunner {
         return try RootDirectory(path: directory.string)
     }
 
-    private func mount(
+    func mount(
         _ stage: StageIndex, _ order: StageOrder, _ place: StagePlace, for users: StepUsers?,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> MountedStage {

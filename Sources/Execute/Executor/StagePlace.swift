@@ -81,6 +81,17 @@ final class StagePlace: Sendable {
         try await withOverlay(overlay, at: try users?.path(of: merged.string) ?? merged.string, body)
     }
 
+    /// An overlay with the owners that `users` see, until the stage ends.
+    func mountReadOnly(_ lower: [String], for users: StepUsers?) throws -> RootDirectory {
+        let folder = try makeFolder("source").string
+        let target = try users?.path(of: folder) ?? folder
+        if !lower.isEmpty {
+            try Overlay(lower: lower, users: users).mount(at: target)
+            unmountAtEnd(FilePath(target))
+        }
+        return try RootDirectory(path: target)
+    }
+
     /// The lower directories of a mount, top first. The layers stay until the stage ends.
     func lowerPaths(of diffIDs: [BlobDigest]) throws -> [String] {
         let mounted = try MountedLayers(diffIDs, of: store.layers)

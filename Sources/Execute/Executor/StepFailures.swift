@@ -24,3 +24,8 @@ struct NeedsTracing: Error {
     static let notice =
         "weft: the step may have written to a setuid or setgid file; it runs again, traced, to keep that bit"
 }
+
+/// Files in a cache mount were overwritten while steps with other sources shared it, so the step may have taken theirs.
+struct SharedMountConflict: Error {
+    static let notice = "weft: a cache mount was overwritten while another build used it: running the step again, alone"
+}

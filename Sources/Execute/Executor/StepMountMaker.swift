@@ -2,6 +2,7 @@
 import BlobStore
 import Digests
 import Fetching
+import InputTimes
 import Linux
 import Reports
 import Sandbox
@@ -10,6 +11,8 @@ import SystemPackage
 
 /// What a step's mounts need while it runs.
 struct StepMountSet {
+    /// The lower directories of the step's root, top first.
+    var lower: [String]
     var mounts: [StepMount] = []
     var secretEnvironment: [String] = []
     /// Values that must not show in the step's output.
@@ -21,6 +24,8 @@ struct StepMountSet {
     var roots: [RootDirectory] = []
     /// Open while the step runs.
     var files: [Handle] = []
+    /// Called when the step's root is unmounted.
+    var restoreTimes: () throws -> Void = {}
 }
 
 struct StepMountMaker {
@@ -29,22 +34,30 @@ struct StepMountMaker {
     let place: StagePlace
     let report: @Sendable (BuildEvent) -> Void
 
-    func make(_ work: RunWork) async throws -> StepMountSet {
-        var set = StepMountSet()
-        let requests = try await takeCaches(work.mounts, for: &set)
-        for (mount, request) in zip(work.mounts, requests) { try await add(mount, request, to: &set) }
+    func make(_ work: RunWork, on lower: [String]) async throws -> StepMountSet {
+        var set = StepMountSet(lower: lower)
+        var binds: [Int: BindSource] = [:]
+        var requests: [CacheMounts.Request?] = []
+        for (index, mount) in work.mounts.enumerated() {
+            binds[index] = try await BindSource(mount, of: order, in: place, runner, report: report)
+            requests.append(try await cacheRequest(mount))
+        }
+        if requests.contains(where: { $0 != nil }) { try await takeCaches(requests, of: work, &binds, for: &set) }
+        for (index, mount) in work.mounts.enumerated() { try add(mount, requests[index], binds[index], to: &set) }
         if let script = work.script, let name = work.scriptName { try add(script: script, name, to: &set) }
         return set
     }
 
     private func add(
-        _ mount: RunMount, _ request: CacheMounts.Request?, to set: inout StepMountSet
-    ) async throws {
+        _ mount: RunMount, _ request: CacheMounts.Request?, _ bind: BindSource?, to set: inout StepMountSet
+    ) throws {
         switch mount {
         case .tmpfs(let target, let byteCount, let readOnly):
             set.mounts.append(.tmpfs(at: target, sizeLimit: byteCount, readOnly: readOnly))
-        case .bind(let source, let path, let target, let writable):
-            try await addBind(source, path, target, writable: writable, to: &set)
+        case .bind(_, _, let target, let writable):
+            guard let opened = try bind?.open(writable: writable) else { return }
+            set.files.append(opened)
+            set.mounts.append(.bind(opened.descriptor, at: target, readOnly: !writable))
         case .cache(_, _, _, let target, _, let readOnly, _, _, _):
             guard let request else { return }
             try addCache(request, target, readOnly: readOnly, to: &set)
@@ -56,77 +69,31 @@ struct StepMountMaker {
         }
     }
 
-    /// A writable bind mount is a throw-away: changes are seen by this step only, as in BuildKit.
-    private func addBind(
-        _ source: ContentSource, _ path: String, _ target: String, writable: Bool, to set: inout StepMountSet
-    ) async throws {
-        let relative = PathText.relative(path)
-        let root =
-            if let key = source.key(of: [relative]), order.mayReuseFiles { try mirror(of: key) } else {
-                try await runner.root(of: source, patterns: [relative], order, place, for: place.users, report: report)
-            }
-        set.roots.append(root)
-        var opened = try root.openFile(path)
-        if writable, opened.isDirectory {
-            opened = try overlay(root, path)
-        } else if writable {
-            opened = try copy(of: try await plain(root, source, relative), path)
-        }
-        set.files.append(opened.handle)
-        set.mounts.append(.bind(opened.handle.descriptor, at: target, readOnly: !writable))
-    }
-
-    /// Other steps read the same directory, so nothing may write to it.
-    private func mirror(of key: ContextKey) throws -> RootDirectory {
-        let (files, hold) = try ContextMirrors(runner.store).open(
-            runner.inputs.snapshot(of: order.stage, key), group: [runner.scope.buildClass] + key.encoded,
-            scratch: place.unusedPath("context"))
-        place.hold(hold)
-        return try RootDirectory(path: files.string)
-    }
-
-    /// Files with the owners that they have on disk: copies are made of those.
-    private func plain(_ root: RootDirectory, _ source: ContentSource, _ path: String) async throws -> RootDirectory {
-        guard place.users != nil, case .stage = source else { return root }
-        return try await runner.root(of: source, patterns: [path], order, place, report: report)
-    }
-
-    /// An overlay over the source takes what the step writes.
-    private func overlay(_ root: RootDirectory, _ path: String) throws -> RootDirectory.OpenedFile {
-        let below = try root.hostPath(of: path)
-        let folders = try (place.makeFolder("upper"), place.makeFolder("work"), place.makeFolder("bind"))
-        // It is what the step sees of the mounted folder itself.
-        try HostFolder.setMode(folders.0, 0o755)
-        let writable = Overlay.Writable(upper: folders.0.string, work: folders.1.string)
-        try Overlay(lower: [below], writable: writable, users: place.users).mount(at: folders.2.string)
-        place.unmountAtEnd(folders.2)
-        return try RootDirectory(path: folders.2.string).openFile("/")
-    }
-
-    /// A file has no overlay: the step writes to a copy.
-    private func copy(of root: RootDirectory, _ path: String) throws -> RootDirectory.OpenedFile {
-        let folder = try place.makeFolder("bind")
-        var source = CopySource(root: root, origin: .image, patterns: [path])
-        source.hasWildcards = false
-        let target = try RootDirectory(path: folder.string)
-        try FileCopier.copy(CopyRequest(sources: [source], destination: "/file"), into: target) {
-            try Task.checkCancellation()
-        }
-        return try target.openFile("/file")
-    }
-
-    /// What each mount asks for, nil for one that is no cache.
+    /// Gives the step its copies, and its inputs the times that those call for.
+    ///
+    /// - Parameter requests: for each mount, nil for one that is no cache.
     private func takeCaches(
-        _ mounts: [RunMount], for set: inout StepMountSet
-    ) async throws -> [CacheMounts.Request?] {
-        var requests: [CacheMounts.Request?] = []
-        for mount in mounts { requests.append(try await cacheRequest(mount)) }
+        _ requests: [CacheMounts.Request?], of work: RunWork, _ binds: inout [Int: BindSource],
+        for set: inout StepMountSet
+    ) async throws {
+        let recipe = StepRecipe(work, of: order)
+        var sources = try StepSources(root: set.lower, in: place, of: runner.store, directories: recipe.directories)
+        for (index, bind) in binds.sorted(by: { $0.key < $1.key }) { try bind.add(to: &sources, as: index) }
+        let step = recipe.step(toolchains: sources.toolchains, layerCount: sources.layerCount)
+        var facts = CopyUser.Work()
+        (facts.command, facts.recipe, facts.sources) = (step.command, step.recipe, sources.tree.hash ^ step.platform)
         var caches = StepCacheMounts(
             runner.hostCaches, for: order, buildClass: runner.scope.buildClass, remote: runner.remoteMounts)
-        for case let (mount, request?) in zip(mounts, requests) { caches.add(mount, as: request) }
-        try await caches.take(report: report)
+        for case let (mount, request?) in zip(work.mounts, requests) { caches.add(mount, as: request) }
+        try await caches.take(for: facts, report: report)
         set.caches = caches
-        return requests
+        let shown = try caches.times(of: sources.tree, for: step)
+        let due = ContinuousClock.now + .nanoseconds(shown.wait)
+        for (mount, lower) in try await sources.show(shown.times) {
+            if let mount { try binds[mount]?.replaceLayers(with: lower) } else { set.lower = lower }
+        }
+        set.restoreTimes = { [sources] in try sources.restoreOwnFiles(after: shown.times) }
+        if shown.wait > 0 { try await Task.sleep(until: due) }
     }
 
     private func addCache(

@@ -52,7 +52,7 @@ package struct ImageAssembler: Sendable {
             // A base whose only layer is a placeholder has lost it.
             base: draft.layers.count > order.content.layers.count ? root : nil,
             baseHistoryCount: order.linked?.baseHistoryCount ?? draft.inheritedHistoryCount,
-            builtLayers: order.content.layers, holders: order.holders, scan: order.scan)
+            builtLayers: order.content.layers, holders: order.holders, scan: order.scan, cacheMounts: order.cacheMounts)
     }
 
     /// The time of the top layer, or of a newer base. The records of 0.3.0 have none, so the store remembers the time that it

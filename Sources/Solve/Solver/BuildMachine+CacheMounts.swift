@@ -7,7 +7,8 @@ import Stages
 extension BuildMachine {
     var cacheWriters: CacheWriters {
         CacheWriters(
-            images: images, makers: makers, nodes: carryover.arrivals, now: carryover.unixMilliseconds(at: now))
+            images: images, makers: makers, nodes: carryover.arrivals, now: carryover.unixMilliseconds(at: now),
+            build: request.id, round: carryover.round)
     }
 
     /// Called before a stage of the image is built. The step caches come first: they name the writes to ask for.
@@ -52,7 +53,12 @@ extension BuildMachine {
         let effects: [Effect] = [
             .report(.stageStopped(title(of: index))), .report(.detail("\(title(of: index)): \(message)")),
         ]
-        guard carryover.caches.noteSetback(of: job, index, reports, cacheWriters) || phase != .building else {
+        let canStart = carryover.caches.noteSetback(of: job, index, reports, cacheWriters)
+        let overwritten = carryover.caches.overwritten(for: index, cacheWriters)
+        if !overwritten.isEmpty, phase == .building || !lostForGood.isEmpty {
+            return effects + rewrite(overwritten, for: index) + finished(job, .stopped)
+        }
+        guard canStart || phase != .building else {
             let again = runWritersAgain(after: job, "cannot start")
             return effects + (again ?? fail(request.failure(of: title(of: index), message))) + finished(job, .stopped)
         }
@@ -64,11 +70,53 @@ extension BuildMachine {
     /// planned again share that round.
     mutating func runWritersAgain(after job: Job, _ outcome: String) -> [Effect]? {
         guard phase == .building || !lostForGood.isEmpty, request.retries > 0,
-            case .run(let index) = vertices[job.vertex],
-            let reason = carryover.caches.runWritersAgain(for: job, index, which: outcome, cacheWriters)
+            case .run(let index) = vertices[job.vertex]
         else { return nil }
-        guard phase == .building else { return [.report(.warning(reason))] }
+        let lost = carryover.caches.lost(for: job, index, cacheWriters)
+        guard !lost.isEmpty, carryover.caches.renewals.takeRetry(of: index, cacheWriters) else { return nil }
+        let title = title(of: index)
+        return run(lost) { names in
+            "\(title) \(outcome) without the lost files of its cache mount, so \(names) will run again before one retry"
+        }
+    }
+
+    private mutating func rewrite(_ overwritten: CacheWriters.Rerun, for index: StageIndex) -> [Effect] {
+        let cause = "another build overwrote files that it needs in a cache mount"
+        guard request.retries > 0, carryover.caches.renewals.protect(overwritten.caches, for: index, cacheWriters)
+        else {
+            guard phase == .building else { return [] }
+            return fail(
+                request.failure(of: title(of: index), "\(cause), again and again: give the mount an `id` of its own"))
+        }
+        let title = title(of: index)
+        return run(overwritten) { "\(title) cannot start: \(cause), so \($0) will run again" }
+    }
+
+    /// Called while the images are delivered.
+    mutating func runWritersAgain(forLinksOf caches: Set<BlobDigest>) -> [Effect] {
+        let lost = carryover.caches.lostForLinks(in: caches, cacheWriters)
+        let reason =
+            "a linked target needs files in a cache mount that are lost, so \(cacheWriters.names(of: lost)) will run again"
+        (failure, mustPlanAgain) = (reason, true)
         carryover.addSpareRound()
-        return planAgain(reason)
+        return [.report(.warning(reason))] + mark(lost)
+    }
+
+    private mutating func run(_ rerun: CacheWriters.Rerun, because reason: (_ names: String) -> String) -> [Effect] {
+        let (text, effects) = (reason(cacheWriters.names(of: rerun)), mark(rerun))
+        guard phase == .building else { return effects + [.report(.warning(text))] }
+        carryover.addSpareRound()
+        return effects + planAgain(text)
+    }
+
+    private mutating func mark(_ rerun: CacheWriters.Rerun) -> [Effect] {
+        carryover.caches.renewals.runAgain(rerun, cacheWriters)
+        // What an earlier round has published is no cache hit either.
+        for image in Set(rerun.stages.map(\.image)).union(rerun.images) {
+            for digest in images[image].states.compactMap(\.digest) { carryover.superseded[digest] = nil }
+        }
+        return rerun.stages.compactMap { cacheWriters[$0].stage.linkedImage }.map {
+            .rerunWriters(of: $0, rerun.caches)
+        }
     }
 }

@@ -41,6 +41,8 @@ extension BuildMachine {
         case delivered
         /// Answers `deliverImages`: no host gave a layer that an output reads.
         case layerLost(message: String)
+        /// Answers `deliverImages`: a build that links to this one has missed its writes to these cache mounts.
+        case writesLost(Set<BlobDigest>)
         /// Whether there was a broken stage to reject.
         case rejected(Bool)
         case rejectionFailed(message: String)
@@ -52,7 +54,7 @@ extension BuildMachine {
             case .listed, .expanded, .expandedEarly, .remembered, .cachesFound, .described, .adopted, .verified,
                 .ancestryChecked,
                 .imageFailed,
-                .indexed, .indexFailed, .kept, .delivered, .layerLost,
+                .indexed, .indexFailed, .kept, .delivered, .layerLost, .writesLost,
                 .rejected, .rejectionFailed, .failed:
                 true
             case .ran, .published, .began, .supply, .offered, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick,
@@ -94,6 +96,8 @@ extension BuildMachine {
         /// Hand over the images: whoever reads their layers may find a stage broken.
         case deliver([ImageRecord])
         case deliverImages([FinishedImage])
+        /// Asks the build of a linked image to run its writers of these cache mounts again.
+        case rerunWriters(of: FinishedImage, Set<BlobDigest>)
         case rejectBroken
         case end(BuildOutcome)
 
@@ -102,7 +106,7 @@ extension BuildMachine {
             case .list, .expand, .expandEarly, .remember, .findCaches, .describe, .inspect, .adopt, .verify,
                 .checkAncestry, .index, .keep, .deliver, .deliverImages, .rejectBroken:
                 true
-            case .run, .relocate, .publish, .assemble, .stop, .recall, .report, .end: false
+            case .run, .relocate, .publish, .assemble, .stop, .recall, .rerunWriters, .report, .end: false
             }
         }
     }

@@ -182,7 +182,7 @@ package struct BuildMachine: Sendable {
         case .indexFailed(let image, let message): return indexFailed(image, message)
         case .failed(let message): return fail(message)
         case .ran, .published, .began, .supply, .offered, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick,
-            .waiting, .assembled, .cancelled, .kept, .delivered, .layerLost, .rejected, .rejectionFailed:
+            .waiting, .assembled, .cancelled, .kept, .delivered, .layerLost, .writesLost, .rejected, .rejectionFailed:
             return []
         }
     }

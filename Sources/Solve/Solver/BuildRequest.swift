@@ -1,4 +1,5 @@
 // What a coordinator is asked to build, and how.
+package import Digests
 package import Images
 package import Reports
 package import Stages
@@ -38,6 +39,8 @@ package struct BuildRequest: Sendable {
     package let repo: String
     /// Unix milliseconds of the host when the build began; tags far ahead of it are ignored.
     package let beganAt: Int64
+    /// Tells this build from all others that may use a cache mount.
+    package var id: BlobDigest
     /// Docker's rule: the steps that ignore the cache start with empty cache mounts.
     package var emptiesCacheMounts = false
     /// For steps that fail.
@@ -66,6 +69,7 @@ package struct BuildRequest: Sendable {
         self.retries = retries
         self.repo = repo
         self.beganAt = beganAt
+        id = BlobDigest(of: Array("\(beganAt) \(repo)".utf8))
     }
 }
 

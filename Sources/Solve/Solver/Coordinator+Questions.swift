@@ -45,9 +45,11 @@ extension Coordinator.World {
                 guard hasRepo else { return .listed([]) }
                 async let secondary = repo.secondaryTags()
                 return .listed(try await repo.tags(), secondary: try await secondary)
-            case .run, .relocate, .publish, .assemble, .stop, .recall, .report, .end:
+            case .run, .relocate, .publish, .assemble, .stop, .recall, .rerunWriters, .report, .end:
                 preconditionFailure("only questions are answered")
             }
+        } catch let lost as LostWrites.Request {
+            return .writesLost(lost.caches)
         } catch {
             switch question {
             case .expand(let request):

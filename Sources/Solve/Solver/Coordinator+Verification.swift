@@ -145,6 +145,9 @@ extension MadeStage {
                 again.cacheNeeds[index].holders = [nodeName].filter { !$0.isEmpty && $0 != node.name }
                 (again.cacheNeeds[index].fallback, again.cacheNeeds[index].keepsSpare) = (.empty, false)
                 again.cacheNeeds[index].patience = Self.cachePatience
+                // The first run, and the steps after it, may have overwritten the writers' files.
+                (again.cacheNeeds[index].onOverwrite, again.cacheNeeds[index].saving) = (.ignore, 0)
+                again.cacheNeeds[index].job.protection = .none
             }
             try await node.worker.perform([again], report: { _ in }) { progress in
                 if case .made(_, let result) = progress { copy.withLock { $0 = result } }

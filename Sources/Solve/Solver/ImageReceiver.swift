@@ -26,6 +26,7 @@ package struct AssemblyOrder: Sendable {
     /// As in `FinishedImage`.
     package var holders: [BlobDigest: [String]] = [:]
     package var scan: LayerName?
+    package var cacheMounts: LinkedCaches?
     /// `StepRecord.createdAt` of the top layer that this build adds, and below a linked copy of the next one too. Lower
     /// layers do not count: one that is evicted and built again with the same bytes must not change the image.
     package var layerTimes: [Int64?]
@@ -47,6 +48,7 @@ extension AssemblyOrder {
         let chain = Array(sequence(first: order.stage) { image.stages[$0.number].parent })
         linked = chain.compactMap { image.stages[$0.number].linkedImage }.first
         labels = order.labels
+        cacheMounts = machine.carryover.caches.linked(to: order.stage, machine.cacheWriters)
         layerTimes = []
         for step in chain where machine.layer(of: step) != .some(nil) {
             layerTimes.append(image.stepRecord(step.number) { machine.images[$0] }?.createdAt)

@@ -34,10 +34,24 @@ package struct CacheCopies: Hashable, Sendable {
         package var measureAt: Int64 = 0
         /// Its files are being replaced. Whoever gets its lock in this state finds the remains of a failure.
         package var isUpdating = false
+        package var log = CopyLog()
 
         package init(place: Place, copy: CacheCopy, head: BlobDigest, usedAt: Int64) {
             (self.place, self.copy, self.head, self.usedAt) = (place, copy, head, usedAt)
             self.copy.add([head])
+        }
+
+        /// Makes `id` stand for all of `writes`, as they are in `source`.
+        fileprivate mutating func add(_ id: BlobDigest, standingFor writes: [BlobDigest], of source: Entry) {
+            copy.add(id, standingFor: writes, of: source.copy)
+            log.ends[id] = writes.map { source.log.ends[$0] ?? source.log.checkpoint }.max()
+        }
+
+        /// Called before the first checkpoint of a copy that 0.3.0 or an earlier release wrote to. Its last step may have
+        /// overwritten the files of any other.
+        package mutating func distrustEarlierWrites() {
+            for write in copy.writes { log.ends[write] = log.checkpoint + 1 }
+            for write in copy.writes.prefix(while: { $0 != head }) { copy.noteOverwritten(write, by: nil) }
         }
     }
 
@@ -68,21 +82,41 @@ package struct CacheCopies: Hashable, Sendable {
     /// - Parameter step: nil for a client that states no needs: all of its steps must meet in one copy.
     package func candidates(for need: CacheNeed, in directory: BlobDigest, step: BlobDigest?) -> [Entry] {
         let own = entries.filter { $0.place.directory == directory && $0.copy.generation >= need.generation }
+        func fitness(_ entry: Entry) -> (Int, Int, Int64) {
+            (entry.copy.isComplete ? 1 : 0, entry.log.isReserved(against: need) ? 0 : 1, entry.usedAt)
+        }
         guard need.writes.isEmpty else {
             return own.filter { $0.copy.covers(need.writes) && ($0.copy.isComplete || need.fallback != .none) }
-                .sorted { ($0.copy.isComplete ? 1 : 0, $0.usedAt) > ($1.copy.isComplete ? 1 : 0, $1.usedAt) }
+                .filter { need.onOverwrite == .ignore || !$0.copy.hasOverwritten(need.writes, for: need.job) }
+                .sorted { fitness($0) > fitness($1) }
         }
-        func rank(_ entry: Entry) -> (Int64, Int, Int) {
-            (step.flatMap { entry.steps[$0] } ?? 0, entry.usedAt > 0 ? 1 : 0, -entry.place.number)
+        func rank(_ entry: Entry) -> (Int, Int64, Int, Int) {
+            let isBound = need.job != .unknown && entry.log.images.contains(need.job.image)
+            return (
+                isBound ? 1 : 0, step.flatMap { entry.steps[$0] } ?? 0, entry.usedAt > 0 ? 1 : 0, -entry.place.number
+            )
         }
         // A stand-in is kept from unrelated steps, whose files its steps would take for those of the lost writes.
-        return own.filter { $0.copy.isComplete && $0.copy.generation >= generation }.sorted { rank($0) > rank($1) }
+        return own.filter { $0.copy.isComplete && $0.copy.generation >= generation }
+            .filter { !$0.log.isReserved(against: need) }.sorted { rank($0) > rank($1) }
+    }
+
+    /// Whether a copy had what the step needs, until another job changed it.
+    package func hasOverwritten(_ need: CacheNeed) -> Bool {
+        entries.contains { $0.copy.generation >= need.generation && $0.copy.hasOverwritten(need.writes, for: need.job) }
+    }
+
+    package mutating func endReservations(before now: Int64) {
+        for index in entries.indices where entries[index].log.reservation?.until ?? now < now {
+            entries[index].log.reservation = nil
+        }
     }
 
     /// Records a new directory. It is a stand-in if the step needs any writes.
     package mutating func addEmpty(for need: CacheNeed, at place: Place, head: BlobDigest) {
         let copy = CacheCopy(missing: need.writes.map(\.id), generation: max(generation, need.generation))
         self[place] = Entry(place: place, copy: copy, head: head, usedAt: 0)
+        self[place]?.log.checkpoint = 1
     }
 
     /// Called before the step runs: nobody learns of `write` unless it succeeds.
@@ -94,8 +128,13 @@ package struct CacheCopies: Hashable, Sendable {
         guard var entry = self[place] else { return }
         generation = max(generation, need.generation)
         entry.usedAt = max(now, 1)
-        entry.copy.add(need.writes.map(\.id) + [write].compactMap(\.self))
+        entry.copy.add(need.writes.map(\.id))
+        for id in need.writes.map(\.id) where entry.log.ends[id] == nil && !entry.copy.missing.contains(id) {
+            entry.log.ends[id] = entry.log.checkpoint
+        }
         if let write {
+            // A step that is repeated keeps its ID.
+            entry.add(write, standingFor: [], of: entry)
             entry.head = write
             if let step { entry.steps[step] = now } else { entry.copy.untrackedUntil = now + Self.publishTimeMax }
         }
@@ -111,8 +150,14 @@ package struct CacheCopies: Hashable, Sendable {
     package mutating func answer(_ query: CacheQuery.Item) -> CacheReport.Item {
         generation = max(generation, query.generation)
         for index in entries.indices {
+            if query.alias == nil, entries[index].log.reservation?.job.build == query.job.build {
+                entries[index].log.reservation = nil
+            }
             if let alias = query.alias, query.writes.allSatisfy(entries[index].copy.writes.contains) {
-                entries[index].copy.add([alias])
+                var source = entries[index]
+                // Independent writers of one image may overwrite each other's files in a clean build too.
+                if query.writes.count > 1 { source.copy.acceptOverwrites(by: query.job) }
+                entries[index].add(alias, standingFor: query.writes, of: source)
             }
         }
         let asked = Set(query.writes)
@@ -144,7 +189,18 @@ package struct CacheCopies: Hashable, Sendable {
         of source: Entry, at place: Place, files: BlobDigest, replaced: Entry?, usedAt: Int64
     ) {
         var entry = Entry(place: place, copy: source.copy, head: source.head, usedAt: usedAt)
-        entry.copy.add((replaced?.copy.writes ?? []) + source.copy.writes)
+        entry.log = source.log
+        entry.log.users = []
+        if let replaced {
+            // `source` descends from the state that the replaced copy had, or arrived in.
+            let common = [replaced.head, replaced.origin?.head].compactMap(\.self).filter(source.copy.writes.contains)
+            let known = Set(source.copy.writes)
+            for id in replaced.copy.writes where !known.contains(id) {
+                entry.add(id, standingFor: Array(common.prefix(1)), of: source)
+                if let job = replaced.copy.overwritten[id] { entry.copy.noteOverwritten(id, by: job) }
+            }
+            entry.copy.add(source.copy.writes)
+        }
         (entry.steps, entry.origin) = (source.steps, Origin(head: source.head, files: files))
         generation = max(generation, source.copy.generation)
         self[place] = entry

@@ -17,6 +17,8 @@ package struct CacheCopy: Hashable, Sendable {
     package private(set) var writes: [BlobDigest] = []
     /// The writes that were lost when this copy was started empty in their place.
     package private(set) var missing: [BlobDigest] = []
+    /// Those of `writes` whose files a later step has changed or removed, each with one of that step's `CacheJob.ids`.
+    package private(set) var overwritten: [BlobDigest: BlobDigest] = [:]
     /// `--no-cache` in a Docker build begins the next one. Negative for a copy that was damaged.
     package var generation: Int64
     /// Unix milliseconds until which steps wrote to it without a record.
@@ -27,6 +29,9 @@ package struct CacheCopy: Hashable, Sendable {
     package static let writesMax = 4_096
     /// Marks a copy that must not go to a remote cache. As a write it moves with the copy.
     package static let privateWrite = BlobDigest(of: Array("weft-private-write".utf8))
+
+    /// In `overwritten`, for more than one job.
+    private static let severalJobs = BlobDigest(of: Array("weft-several-jobs".utf8))
 
     package init(writes: [BlobDigest] = [], missing: [BlobDigest] = [], generation: Int64 = 0) {
         (self.writes, self.missing, self.generation) = (writes, missing, generation)
@@ -44,6 +49,27 @@ package struct CacheCopy: Hashable, Sendable {
         needed.allSatisfy { contains($0) || missing.contains($0.id) }
     }
 
+    /// Whether one of the writes is no longer as the job would find it in a clean build.
+    package func hasOverwritten(_ needed: [CacheWrite], for job: CacheJob) -> Bool {
+        needed.contains { overwritten[$0.id].map { !job.ids.contains($0) } ?? false }
+    }
+
+    /// - Parameter job: nil where that is not known.
+    package mutating func noteOverwritten(_ write: BlobDigest, by job: BlobDigest?) {
+        overwritten[write] = overwritten[write] ?? job == job ? job ?? Self.severalJobs : Self.severalJobs
+    }
+
+    package mutating func acceptOverwrites(by job: CacheJob) {
+        overwritten = overwritten.filter { !job.ids.contains($0.value) }
+    }
+
+    /// Makes `id` a write that is overwritten like `others` of `source` together.
+    package mutating func add(_ id: BlobDigest, standingFor others: [BlobDigest], of source: CacheCopy) {
+        add([id])
+        overwritten[id] = nil
+        for job in others.compactMap({ source.overwritten[$0] }) { noteOverwritten(id, by: job) }
+    }
+
     /// Writes that it has already become the most recent ones.
     package mutating func add(_ ids: [BlobDigest]) {
         var added: Set<BlobDigest> = []
@@ -51,7 +77,9 @@ package struct CacheCopy: Hashable, Sendable {
         let new = (ids + writes.filter { $0 == Self.privateWrite }).filter {
             !missing.contains($0) && added.insert($0).inserted
         }
-        writes = (writes.filter { !added.contains($0) } + new).suffix(Self.writesMax)
+        let all = writes.filter { !added.contains($0) } + new
+        for id in all.dropLast(Self.writesMax) { overwritten[id] = nil }
+        writes = all.suffix(Self.writesMax)
     }
 
     /// Called before a step uses the copy. It can be exported only if it began for an audience, and all its writers had that.
@@ -69,7 +97,10 @@ package struct CacheCopy: Hashable, Sendable {
         writes.contains(audience) && !writes.contains(Self.privateWrite)
     }
 
-    package mutating func keepWrites(where isKept: (BlobDigest) -> Bool) { writes.removeAll { !isKept($0) } }
+    package mutating func keepWrites(where isKept: (BlobDigest) -> Bool) {
+        writes.removeAll { !isKept($0) }
+        overwritten = overwritten.filter { isKept($0.key) }
+    }
 }
 
 /// What a step's request says about one of its cache mounts.
@@ -81,6 +112,16 @@ package struct CacheNeed: Hashable, Sendable {
         case standIn
         /// The same, or a new one.
         case empty
+    }
+
+    /// What becomes of a request whose writes were overwritten.
+    package enum OnOverwrite: UInt8, Sendable {
+        /// They count as lost, and `fallback` applies.
+        case fallBack
+        /// The step does not start: its build runs the writers again.
+        case stop
+        /// For a handover or an export, which pass that state on.
+        case ignore
     }
 
     /// `MountedCache.id`.
@@ -95,6 +136,10 @@ package struct CacheNeed: Hashable, Sendable {
     package var patience: Int64 = 0
     /// Other nodes will fetch the copy while this step uses it, so the node first makes one for them.
     package var keepsSpare = false
+    package var job = CacheJob.unknown
+    package var onOverwrite = OnOverwrite.fallBack
+    /// Without `writes`: milliseconds that a copy of one of the `holders` is expected to save the step.
+    package var saving: Int64 = 0
 
     /// Caches of a step, and writes of a need.
     package static let countMax = 1_024

@@ -2,7 +2,7 @@
 package import Digests
 package import Images
 
-/// Immutable. It is a class only because a `BaseImage` can hold one.
+/// Immutable, apart from `lostWrites`. It is a class because a `BaseImage` can hold one.
 package final class FinishedImage: Sendable {
     /// The platform that was asked for. The config may have its base's.
     package let platform: Platform
@@ -19,11 +19,15 @@ package final class FinishedImage: Sendable {
     package let holders: [BlobDigest: [String]]
     /// What the SBOM scanner wrote. It is no layer of the image.
     package let scan: LayerName?
+    package let cacheMounts: LinkedCaches?
+    package let lostWrites = LostWrites()
 
     package init(
         platform: Platform, config: ImageConfig, key: BlobDigest, base: BaseImage?, baseHistoryCount: Int,
-        builtLayers: [LayerName], holders: [BlobDigest: [String]], scan: LayerName? = nil
+        builtLayers: [LayerName], holders: [BlobDigest: [String]], scan: LayerName? = nil,
+        cacheMounts: LinkedCaches? = nil
     ) {
+        self.cacheMounts = cacheMounts
         self.scan = scan
         self.platform = platform
         self.config = config

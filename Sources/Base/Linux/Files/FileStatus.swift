@@ -13,6 +13,23 @@ package struct FileTime: Hashable, Comparable, Sendable {
         self.nanoseconds = min(max(nanoseconds, 0), 999_999_999)
     }
 
+    package init(unixNanoseconds: Int64) {
+        let (whole, rest) = unixNanoseconds.quotientAndRemainder(dividingBy: 1_000_000_000)
+        self.init(seconds: rest < 0 ? whole - 1 : whole, nanoseconds: rest < 0 ? rest + 1_000_000_000 : rest)
+    }
+
+    /// The system's clock, which file systems follow a tick late.
+    package static var present: FileTime {
+        var now = timespec()
+        _ = unsafe clock_gettime(CLOCK_REALTIME, &now)
+        return FileTime(seconds: Int64(now.tv_sec), nanoseconds: Int64(now.tv_nsec))
+    }
+
+    /// Limited to 285 years on either side of 1970, so that small sums do not overflow.
+    package var unixNanoseconds: Int64 {
+        min(max(seconds, -9_000_000_000), 9_000_000_000) * 1_000_000_000 + nanoseconds
+    }
+
     package static func < (left: FileTime, right: FileTime) -> Bool {
         (left.seconds, left.nanoseconds) < (right.seconds, right.nanoseconds)
     }

@@ -16,7 +16,7 @@ package struct ContextManifest: Equatable, Sendable {
         /// The modification time in Unix seconds.
         package let seconds: Int64
         /// Equal only for equal contents; empty for a directory.
-        let content: [UInt8]
+        package let content: [UInt8]
 
         package init(path: [UInt8], kind: Kind, mode: UInt32, seconds: Int64, content: [UInt8] = []) {
             (self.path, self.kind, self.mode, self.seconds, self.content) = (path, kind, mode, seconds, content)

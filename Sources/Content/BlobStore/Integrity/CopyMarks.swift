@@ -11,12 +11,13 @@ package struct CopyMarks: Sendable {
     private static let bootBytesMax = 64
 
     private let folder: CacheFolder
+    private let copy: String
     private let files: FilePath
     private let unsynced: FilePath
     private let released: FilePath
 
     package init(of copy: String, in folder: CacheFolder) {
-        (self.folder, files) = (folder, folder.path.appending(copy))
+        (self.folder, self.copy, files) = (folder, copy, folder.path.appending(copy))
         unsynced = folder.path.appending(copy + Self.suffixes[0])
         released = folder.path.appending(copy + Self.suffixes[1])
     }
@@ -57,7 +58,8 @@ package struct CopyMarks: Sendable {
         folder.syncs.start { [self] in
             // A write in the clock tick of the mark has the same time.
             let changes = TreeChanges(of: files, after: FileTime(seconds: began.seconds - 1))
-            guard (try? changes.sync()) != nil else { return }
+            // An older record or note beside newer files would hide an overwrite, or a changed input.
+            guard (try? changes.sync()) != nil, (try? folder.sync(copy, key: key)) != nil else { return }
             try? folder.withLock(key) {
                 let now = StoredTree.status(released)
                 if now?.identity == mark.identity, now?.modified == mark.modified { try Disk.remove(unsynced) }

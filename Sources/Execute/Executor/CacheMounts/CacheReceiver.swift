@@ -7,11 +7,18 @@ package import Mirroring
 import Sandbox
 import Stages
 import SystemPackage
-import Wire
 
 /// It updates an own copy in place only if that loses nothing. Otherwise it makes a further one, for which files that an
 /// own copy has at the same path are copied and not sent.
 package final class CacheReceiver {
+    enum Origin {
+        case elsewhere
+        /// A copy of this host, for a step of this host.
+        case duplicate
+        /// A copy of this host, for other nodes to fetch.
+        case spare
+    }
+
     private struct Target {
         let entry: CacheCopies.Entry
         let lease: CacheMounts.Lease
@@ -24,7 +31,7 @@ package final class CacheReceiver {
     private static let sourcesMax = 2
 
     private let wanted: CacheRequest
-    private let source: CacheCopies.Entry
+    private let source: CopyHeader
     private let files: BlobDigest
     private let copies: CopyStore
     private let mounts: CacheMounts
@@ -38,31 +45,36 @@ package final class CacheReceiver {
     package convenience init(
         _ request: CacheRequest, header: [UInt8], listing: [UInt8], into caches: HostCaches, audience: BlobDigest? = nil
     ) throws {
-        var reader = ByteReader(header[...], varints: .canonical)
-        var entry = try CacheCopies.Entry(from: &reader)
-        entry.copy.noteAudience(audience, isNew: true, isWritten: false)
-        guard entry.copy.covers(request.need.writes), entry.copy.generation >= request.need.generation else {
+        var header = try CopyHeader(encoded: header)
+        header.entry.copy.noteAudience(audience, isNew: true, isWritten: false)
+        guard header.entry.copy.covers(request.need.writes), header.entry.copy.generation >= request.need.generation
+        else {
             throw CacheUnavailable("it offered another copy")
         }
-        try self.init(request, entry: entry, listing: TreeListing(encoded: listing), caches.copies, isSpare: false)
+        try self.init(
+            request, header: header, listing: TreeListing(encoded: listing), caches.copies, origin: .elsewhere)
     }
 
-    init(_ request: CacheRequest, entry: CacheCopies.Entry, listing: TreeListing, _ copies: CopyStore, isSpare: Bool)
+    init(_ request: CacheRequest, header: CopyHeader, listing: TreeListing, _ copies: CopyStore, origin: Origin)
         throws
     {
-        let mounts = try copies.mounts()
+        var header = header
+        if origin == .spare || header.entry.log.isReserved(against: request.need) { header.entry.log.reservation = nil }
+        let (entry, mounts) = (header.entry, try copies.mounts())
         let own = try copies.update(request.key, directory: request.directory) { $0.entries }
             .filter { $0.place.directory == request.directory }.sorted { $0.usedAt > $1.usedAt }
         let target = try Self.target(among: own, for: entry, request.key, copies, mounts)
         let staging = try Staging(in: copies.store)
         let update = TreeUpdate(to: listing, from: target?.listing, staging: try Directory(staging.path))
-        let sources = isSpare ? [entry] : own.sorted { $0.sharesHistory(with: entry) && !$1.sharesHistory(with: entry) }
+        let sources =
+            origin != .elsewhere
+            ? [entry] : own.sorted { $0.sharesHistory(with: entry) && !$1.sharesHistory(with: entry) }
         if let target { try update.reuseFiles(ofTarget: Directory(duplicating: target.lease.descriptor)) }
         for other in sources.prefix(Self.sourcesMax) where other.place != target?.entry.place && update.wantedBytes > 0
         {
             if let root = try? Directory(copies.path(other.place)) { try update.reuseFiles(of: root) }
         }
-        (wanted, source, files, self.isSpare) = (request, entry, listing.digest, isSpare)
+        (wanted, source, files, self.isSpare) = (request, header, listing.digest, origin == .spare)
         (self.copies, self.mounts, self.target, self.staging, self.update) = (copies, mounts, target, staging, update)
     }
 
@@ -71,7 +83,7 @@ package final class CacheReceiver {
         among own: [CacheCopies.Entry], for source: CacheCopies.Entry, _ key: CacheKey, _ copies: CopyStore,
         _ mounts: CacheMounts
     ) throws -> Target? {
-        for place in own.filter({ $0.sharesHistory(with: source) }).map(\.place) {
+        for place in own.filter({ $0.sharesHistory(with: source) && $0.log.reservation == nil }).map(\.place) {
             let taken = try copies.update(key, directory: nil) { record in
                 try copies.lease(place, exclusive: true, of: &record, in: mounts).flatMap { lease in
                     record[place].map { ($0, lease) }
@@ -118,10 +130,12 @@ package final class CacheReceiver {
         var index = target?.index ?? ContentIndex()
         try update.apply(to: Directory(duplicating: lease.descriptor), index: &index)
         try? index.write(to: copies.index(place))
+        try source.writeNotes(of: place, at: Directory(duplicating: lease.descriptor), in: copies.store.cacheFolder)
         try copies.update(wanted.key, directory: nil) { record in
             let usedAt = isSpare ? 0 : NodeRunner.unixMilliseconds
             record.noteArrival(
-                of: source, at: place, files: files, replaced: target == nil ? nil : record[place], usedAt: usedAt)
+                of: source.entry, at: place, files: files, replaced: target == nil ? nil : record[place], usedAt: usedAt
+            )
         }
         copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(place))])
         if !isSpare { copies.removeSurplus(of: wanted.key, in: mounts) }

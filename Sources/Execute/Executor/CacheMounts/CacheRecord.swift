@@ -17,7 +17,7 @@ package struct CacheKey: Hashable, Sendable {
 }
 
 /// The format is a sequence of varints, digests of 32 bytes, and lists with their count in front. An optional value is a
-/// list of at most one.
+/// list of at most one. The entries' logs come last, where release 0.3.0 ignores them, and drops them when it writes.
 struct CacheRecord: Equatable {
     let key: CacheKey
     var copies: CacheCopies
@@ -29,6 +29,7 @@ struct CacheRecord: Equatable {
         bytes.append(lengthPrefixed: key.buildClass.utf8)
         bytes.append(signed: copies.generation)
         bytes.append(list: copies.entries) { $0 += $1.encoded }
+        for entry in copies.entries { bytes.append(lengthPrefixed: entry.encodedLog) }
         return bytes
     }
 
@@ -38,6 +39,8 @@ struct CacheRecord: Equatable {
         copies = CacheCopies()
         copies.generation = try reader.signed()
         copies.entries = try reader.list { try CacheCopies.Entry(from: &$0) }
+        guard !reader.isAtEnd else { return }
+        for index in copies.entries.indices { try copies.entries[index].readLog(try reader.bytes()) }
     }
 }
 
@@ -74,9 +77,9 @@ extension CacheCopies.Entry {
 }
 
 extension [UInt8] {
-    fileprivate mutating func append(signed number: Int64) { append(varint: number.zigzag) }
+    mutating func append(signed number: Int64) { append(varint: number.zigzag) }
 
-    fileprivate mutating func append<Value>(list: [Value], _ write: (inout [UInt8], Value) -> Void) {
+    mutating func append<Value>(list: [Value], _ write: (inout [UInt8], Value) -> Void) {
         append(varint: UInt64(list.count))
         for value in list { write(&self, value) }
     }
@@ -86,11 +89,11 @@ extension ByteReader {
     /// Far beyond any time or generation, and small enough for sums of two.
     private static let numberMax: Int64 = 1 << 61
 
-    fileprivate mutating func signed() throws -> Int64 {
+    mutating func signed() throws -> Int64 {
         Swift.min(Swift.max(Int64(zigzag: try varint()), -Self.numberMax), Self.numberMax)
     }
 
-    fileprivate mutating func list<Value>(_ read: (inout ByteReader) throws -> Value) throws -> [Value] {
+    mutating func list<Value>(_ read: (inout ByteReader) throws -> Value) throws -> [Value] {
         var values: [Value] = []
         for _ in 0..<(try number() as Int) { values.append(try read(&self)) }
         return values

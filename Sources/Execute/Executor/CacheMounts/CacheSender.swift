@@ -12,15 +12,21 @@ package final class FrozenCopy: Sendable {
     let entry: CacheCopies.Entry
     package let listing: TreeListing
     private let lease: CacheMounts.Lease
+    private let folder: CacheFolder
 
-    fileprivate init(_ entry: CacheCopies.Entry, _ listing: TreeListing, _ lease: CacheMounts.Lease) {
-        (self.entry, self.listing, self.lease) = (entry, listing, lease)
+    fileprivate init(
+        _ entry: CacheCopies.Entry, _ listing: TreeListing, _ lease: CacheMounts.Lease, in folder: CacheFolder
+    ) {
+        (self.entry, self.listing, self.lease, self.folder) = (entry, listing, lease, folder)
     }
 
     package var state: CacheCopy { entry.copy }
 
     /// For `CacheReceiver`.
-    package var header: [UInt8] { entry.encoded }
+    package var header: [UInt8] { CopyHeader(of: entry, in: folder).encoded }
+
+    /// For a receiver of release 0.3.0.
+    package var shortHeader: [UInt8] { entry.encoded }
 
     /// - Parameter request: `CacheReceiver.request`.
     package func contents(_ request: [UInt8]) throws -> ContentReader {
@@ -46,6 +52,7 @@ package final class CacheSender: Sendable {
     /// `patience`.
     package func freeze(_ request: CacheRequest) async throws -> FrozenCopy {
         let mounts = try copies.mounts()
+        if request.need.writes.isEmpty { try requireGain(request) }
         let deadline = ContinuousClock.now + .milliseconds(min(max(request.need.patience, 0), Self.patienceMax))
         var attempt = try await scans.run(request.key) { try freezeIdle(request, mounts) }
         if let copy = attempt.copy { return copy }
@@ -59,14 +66,27 @@ package final class CacheSender: Sendable {
         }
     }
 
+    /// A copy that a step only wants in order to start warm must move in less time than it saves.
+    private func requireGain(_ request: CacheRequest) throws {
+        let found = try copies.update(request.key, directory: request.directory) {
+            $0.candidates(for: request.need, in: request.directory, step: nil)
+        }
+        guard let warmest = found.max(by: { $0.usedAt < $1.usedAt }) else { return }
+        guard try copies.moveTime(of: warmest, in: request.key) < request.need.saving else {
+            throw CacheUnavailable("moving it would take longer than it saves")
+        }
+    }
+
     private func freezeIdle(
         _ request: CacheRequest, _ mounts: CacheMounts
     ) throws -> (copy: FrozenCopy?, busy: CacheCopies.Place) {
+        try copies.catchUp(request, in: mounts)
         var (shared, taken) = (FrozenCopy?.none, (entry: CacheCopies.Entry, lease: CacheMounts.Lease)?.none)
         let place = try copies.update(request.key, directory: request.directory) { record in
-            let found = record.candidates(for: request.need, in: request.directory, step: nil)
+            var found = record.candidates(for: request.need, in: request.directory, step: nil)
+            if request.need.writes.isEmpty { found.sort { $0.usedAt < $1.usedAt } }
             guard let first = found.first else { throw CacheUnavailable("it has no such copy") }
-            // The least recently used first: a spare keeps no step waiting.
+            // For writes, the least recently used first: a spare keeps no step waiting. Otherwise the warmest.
             for entry in found.reversed() where entry.copy.isComplete == first.copy.isComplete {
                 shared = frozen.withLock { $0[entry.place]?.copy }
                 if shared == nil, let lease = try copies.lease(entry.place, exclusive: true, of: &record, in: mounts) {
@@ -77,13 +97,41 @@ package final class CacheSender: Sendable {
             return first.place
         }
         guard let (entry, lease) = taken else { return (shared, place) }
-        let copy = FrozenCopy(entry, try copies.scan(entry.place, lease).listing, lease)
+        let copy = FrozenCopy(entry, try copies.scan(entry.place, lease).listing, lease, in: copies.store.cacheFolder)
         frozen.withLock { $0 = $0.filter { $0.value.copy != nil }.merging([entry.place: Shared(copy: copy)]) { $1 } }
         return (copy, place)
     }
 }
 
 extension CopyStore {
+    /// What a move is expected to take: `benchmarks/peers/cache_mounts.py move` measures it.
+    private static let bytesPerMillisecond: Int64 = 100_000
+    private static let filesPerMillisecond: Int64 = 10
+    /// A copy is measured again after so many times the duration of the last walk.
+    private static let pausesPerWalk: Int64 = 50
+
+    /// Milliseconds.
+    func moveTime(of entry: CacheCopies.Entry, in key: CacheKey) throws -> Int64 {
+        let start = NodeRunner.unixMilliseconds
+        guard entry.measureAt <= start else { return entry.copy.moveTime }
+        let usage = store.cacheFolder.usage(of: Self.name(entry.place))
+        let time = usage.bytes / Self.bytesPerMillisecond + usage.files / Self.filesPerMillisecond
+        try update(key, directory: nil) { record in
+            record[entry.place]?.copy.moveTime = time
+            record[entry.place]?.measureAt = start + (NodeRunner.unixMilliseconds - start) * Self.pausesPerWalk
+        }
+        return time
+    }
+
+    /// As `CopyCheckpoints.catchUp`, for the copies that could serve the request.
+    func catchUp(_ request: CacheRequest, in mounts: CacheMounts) throws {
+        let entries = try update(request.key, directory: request.directory) { record in
+            for entry in record.entries { try noteDeadUsers(of: entry.place, in: &record, mounts) }
+            return record.entries.filter { $0.place.directory == request.directory }
+        }
+        try CopyCheckpoints(self, request.key).catchUp(entries, in: mounts)
+    }
+
     /// - Parameter lease: an exclusive one.
     func scan(_ place: Place, _ lease: CacheMounts.Lease) throws -> (listing: TreeListing, index: ContentIndex) {
         let (listing, index) = try TreeScan.run(

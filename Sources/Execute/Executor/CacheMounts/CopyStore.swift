@@ -29,8 +29,6 @@ final class CopyStore: Sendable {
 
     func mounts() throws -> CacheMounts { try CacheMounts(path: store.prepareCaches().string) }
 
-    static func randomID() -> BlobDigest { BlobDigest(of: (0..<32).map { _ in UInt8.random(in: .min ... .max) }) }
-
     // MARK: Records
 
     /// Those of all caches of the store.
@@ -53,6 +51,7 @@ final class CopyStore: Sendable {
             {
                 record.copies[entry.place] = Self.damaged(entry.place)
             }
+            record.copies.endReservations(before: NodeRunner.unixMilliseconds)
             let value = try body(&record.copies)
             if record != stored, stored != nil || !record.copies.entries.isEmpty {
                 try folder.write(key.digest, record.encoded, copies: record.copies.entries.map { Self.name($0.place) })
@@ -68,7 +67,7 @@ final class CopyStore: Sendable {
         where copies[place] == nil && folder.contains(Self.name(place)) {
             var copy = CacheCopy()
             copy.untrackedUntil = marks(place).exist ? nil : NodeRunner.unixMilliseconds
-            copies[place] = CacheCopies.Entry(place: place, copy: copy, head: Self.randomID(), usedAt: 1)
+            copies[place] = CacheCopies.Entry(place: place, copy: copy, head: .random(), usedAt: 1)
         }
     }
 
@@ -76,18 +75,38 @@ final class CopyStore: Sendable {
 
     /// Nil while the copy is in use in a way that excludes this one, and for one that turns out to be damaged: its
     /// update was cut short, or another program has changed it.
+    ///
+    /// - Parameter mayBeBehind: otherwise it is also nil until `CopyCheckpoints.catchUp`.
     func lease(
-        _ place: Place, exclusive: Bool, of copies: inout CacheCopies, in mounts: CacheMounts
+        _ place: Place, exclusive: Bool, of copies: inout CacheCopies, in mounts: CacheMounts, mayBeBehind: Bool = false
     ) throws -> CacheMounts.Lease? {
-        guard let lease = try mounts.lease(Self.name(place), exclusive: exclusive) else { return nil }
+        try noteDeadUsers(of: place, in: &copies, mounts)
+        guard mayBeBehind || copies[place]?.log.isBehind != true,
+            let lease = try mounts.lease(Self.name(place), exclusive: exclusive)
+        else { return nil }
         guard copies[place]?.isUpdating == true || marks(place).findsChange() else { return lease }
         copies[place] = Self.damaged(place)
         return nil
     }
 
+    /// Users whose copy is not locked were killed.
+    func noteDeadUsers(of place: Place, in copies: inout CacheCopies, _ mounts: CacheMounts) throws {
+        guard var entry = copies[place], !entry.log.users.isEmpty,
+            let alone = try mounts.lease(Self.name(place), exclusive: true)
+        else { return }
+        alone.end()
+        for index in entry.log.users.indices { entry.log.users[index].flags.insert(.hasEnded) }
+        copies[place] = entry
+    }
+
+    /// Excludes other threads and processes from the copy's notes. It must not be called under the lock of a record.
+    func withNotes<Value>(of place: Place, _ body: () throws -> Value) throws -> Value {
+        try folder.withLock(BlobDigest(of: Array(Self.name(place).utf8)), body)
+    }
+
     /// An entry that no step gets, and that goes with the next surplus.
     static func damaged(_ place: Place) -> CacheCopies.Entry {
-        CacheCopies.Entry(place: place, copy: CacheCopy(generation: -1), head: randomID(), usedAt: 0)
+        CacheCopies.Entry(place: place, copy: CacheCopy(generation: -1), head: .random(), usedAt: 0)
     }
 
     /// Makes the directory of a further copy. The caller adds its entry.
@@ -101,6 +120,7 @@ final class CopyStore: Sendable {
                 continue
             }
             try? Kernel.remove(try FileName(index(place).string), at: Kernel.workingDirectory)
+            for note in CacheFolder.Note.allCases { try folder.write(note, of: Self.name(place), nil) }
             return (place, lease)
         }
         throw SandboxError.host("all \(CacheFolder.copiesMax) copies of a cache mount are in use")

@@ -1,6 +1,8 @@
 // One user's time on a copy of a cache mount, between the marks that show damage (`CopyMarks`).
 import BlobStore
+import Digests
 import Sandbox
+import Stages
 import Synchronization
 
 /// It must be neither created nor released under the lock of the copy's record.
@@ -9,13 +11,17 @@ final class CopyUse: Sendable {
     private let place: CopyStore.Place
     private let key: CacheKey
     private let mounts: CacheMounts
+    private let user: BlobDigest?
     private let lease: Mutex<CacheMounts.Lease?>
 
+    /// - Parameter user: `CopyUser.id` of a step.
     init(
-        of place: CopyStore.Place, _ lease: CacheMounts.Lease, key: CacheKey, writes: Bool, in copies: CopyStore,
+        of place: CopyStore.Place, _ lease: CacheMounts.Lease, key: CacheKey, writes: Bool, user: BlobDigest? = nil,
+        in copies: CopyStore,
         _ mounts: CacheMounts
     ) throws {
         (self.copies, self.place, self.key, self.mounts) = (copies, place, key, mounts)
+        self.user = user
         self.lease = Mutex(lease)
         if writes { try copies.store.cacheFolder.withLock(key.digest) { try copies.marks(place).beginWrites() } }
     }
@@ -27,6 +33,11 @@ final class CopyUse: Sendable {
     func end() {
         guard let lease = lease.withLock({ $0.take() }) else { return }
         defer { lease.end() }
+        try? copies.update(key, directory: nil) { record in
+            // A step that was cancelled has had no checkpoint.
+            guard let index = record[place]?.log.users.firstIndex(where: { $0.id == user }) else { return }
+            record[place]?.log.users[index].flags.insert(.hasEnded)
+        }
         try? copies.store.cacheFolder.withLock(key.digest) {
             lease.end()
             guard let alone = try mounts.lease(CopyStore.name(place), exclusive: true) else { return }

@@ -29,22 +29,8 @@ package struct CacheRequest: Hashable, Sendable {
 
 /// One for each process. All calls block their thread.
 package final class HostCaches: Sendable {
-    /// A copy that a step has mounted.
-    struct Mounted {
-        let lease: CacheMounts.Lease
-        let place: CacheCopies.Place
-        let isNew: Bool
-        let isComplete: Bool
-        fileprivate var use: CopyUse?
-    }
-
     /// Between two tries of a lock: flock can't be awaited.
     static let lockInterval = Duration.milliseconds(20)
-    /// What a move is expected to take: `benchmarks/peers/cache_mounts.py move` measures it.
-    private static let bytesPerMillisecond: Int64 = 100_000
-    private static let filesPerMillisecond: Int64 = 10
-    /// A copy is measured again after so many times the duration of the last walk.
-    private static let pausesPerWalk: Int64 = 50
 
     let copies: CopyStore
     package let sender: CacheSender
@@ -94,7 +80,7 @@ package final class HostCaches: Sendable {
     ///
     /// - Returns: from where and how many bytes, if it did.
     func obtain(_ request: CacheRequest) async throws -> (node: String, bytes: Int64)? {
-        guard let peers, !request.need.writes.isEmpty else { return nil }
+        guard let peers, !request.need.writes.isEmpty || request.need.saving > 0 else { return nil }
         _ = try copies.mounts()
         // A step whose copy is here does not wait for another step's fetch.
         guard try request.need.keepsSpare || candidates(request).isEmpty else { return nil }
@@ -102,7 +88,7 @@ package final class HostCaches: Sendable {
             let own = try candidates(request)
             guard own.isEmpty else {
                 // Without a spare the other nodes wait longer, which fails nothing.
-                if request.need.keepsSpare, own.count == 1 { try? await keepSpare(request) }
+                if request.need.keepsSpare, own.count == 1 { try? await duplicate(request, patience: 0, isSpare: true) }
                 return nil
             }
             var reasons: [String] = []
@@ -112,7 +98,7 @@ package final class HostCaches: Sendable {
                     reasons.append("\(node): \(error)")
                 }
             }
-            guard !reasons.isEmpty, request.need.fallback != .empty else { return nil }
+            guard !reasons.isEmpty, !request.need.mayStartEmpty else { return nil }
             throw CacheUnavailable("cannot fetch a cache mount from " + reasons.joined(separator: "; "))
         }
     }
@@ -141,76 +127,37 @@ package final class HostCaches: Sendable {
         }
     }
 
-    private func keepSpare(_ request: CacheRequest) async throws {
+    private func duplicate(_ request: CacheRequest, patience: Int64, isSpare: Bool) async throws {
         var need = request.need
-        need.patience = 0
+        need.patience = patience
         let frozen = try await sender.freeze(
             CacheRequest(buildClass: request.buildClass, directory: request.directory, need: need))
-        try CacheReceiver(request, entry: frozen.entry, listing: frozen.listing, copies, isSpare: true).commit()
+        let header = CopyHeader(of: frozen.entry, in: copies.store.cacheFolder)
+        try CacheReceiver(
+            request, header: header, listing: frozen.listing, copies, origin: isSpare ? .spare : .duplicate
+        ).commit()
         withExtendedLifetime(frozen) {}
     }
 
-    /// Waits while the copy is locked. A private mount takes another copy instead, unless it needs writes.
-    ///
-    /// - Parameters:
-    ///   - write: nil for a read-only mount.
-    ///   - step: nil for a client that states no needs.
-    func mount(
-        _ request: CacheRequest, as mount: CacheMounts.Request, write: BlobDigest?, step: BlobDigest?,
-        audience: BlobDigest? = nil
-    ) async throws -> Mounted {
-        let mounts = try copies.mounts()
-        var hasSurplus = false
+    /// A step that finds every copy in use by conflicting steps waits no longer than a warm one is expected to save it.
+    func mount(_ request: CacheRequest, _ wish: CopyChooser.Wish) async throws -> MountedCopy {
+        var wish = wish
+        if let runs = histories.read(request.key.digest)?.steps.last(where: { $0.name == wish.step }),
+            let cold = runs.firstRun
+        {
+            wish.patience = max(cold - (runs.laterRuns ?? cold / 2), 0)
+        }
         while true {
-            let mounted = try copies.update(request.key, directory: request.directory) { record in
-                defer { hasSurplus = !record.surplus(now: NodeRunner.unixMilliseconds).isEmpty }
-                let mounted = try lease(request, as: mount, step: step, of: &record, in: mounts)
-                if let mounted {
-                    record[mounted.place]?.copy.noteAudience(audience, isNew: mounted.isNew, isWritten: write != nil)
-                    record.noteUse(
-                        of: mounted.place, need: request.need, write: write, step: step,
-                        now: NodeRunner.unixMilliseconds)
-                }
-                return mounted
+            do { return try await CopyChooser(request, wish, in: copies).mount() } catch is CopyChooser.Reserved {
+                try await duplicate(request, patience: .max, isSpare: false)
             }
-            if var mounted {
-                mounted.use = try CopyUse(
-                    of: mounted.place, mounted.lease, key: request.key, writes: write != nil || mounted.isNew,
-                    in: copies,
-                    mounts)
-                if hasSurplus { copies.removeSurplus(of: request.key, in: mounts) }
-                return mounted
-            }
-            try await Task.sleep(for: Self.lockInterval)
         }
-    }
-
-    private func lease(
-        _ request: CacheRequest, as mount: CacheMounts.Request, step: BlobDigest?, of record: inout CacheCopies,
-        in mounts: CacheMounts
-    ) throws -> Mounted? {
-        let (need, isExclusive) = (request.need, mount.sharing != .shared)
-        let found = record.candidates(for: need, in: request.directory, step: step)
-        let mayChoose = mount.sharing == .private && need.writes.isEmpty
-        for entry in found.prefix(mayChoose ? found.count : 1) where !copies.isGated(entry.place) {
-            guard let lease = try copies.lease(entry.place, exclusive: isExclusive, of: &record, in: mounts) else {
-                continue
-            }
-            return Mounted(lease: lease, place: entry.place, isNew: false, isComplete: entry.copy.isComplete)
-        }
-        guard found.isEmpty || mayChoose else { return nil }
-        guard need.mayStartEmpty else {
-            throw CacheUnavailable("its cache mount no longer has what earlier steps wrote")
-        }
-        let (place, lease) = try copies.create(in: request.directory, mount, exclusive: isExclusive, in: mounts)
-        record.addEmpty(for: need, at: place, head: CopyStore.randomID())
-        return Mounted(lease: lease, place: place, isNew: true, isComplete: need.writes.isEmpty)
     }
 
     /// A history that cannot be written costs a cold run at most, so it fails no step.
     ///
     /// - Parameter duration: nil for a command that failed.
-    func noteRun(of use: CacheUse, _ request: CacheRequest, on mounted: Mounted, duration: Duration?) {
+    func noteRun(of use: CacheUse, _ request: CacheRequest, on mounted: MountedCopy, duration: Duration?) {
         // Later steps of the build may count on what this one left there.
         copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(mounted.place))])
         let key = CacheKey(cache: use.cache, buildClass: request.buildClass).digest
@@ -233,16 +180,8 @@ package final class HostCaches: Sendable {
     }
 
     private func moveTime(of write: BlobDigest, in key: CacheKey) throws -> Int64 {
-        let start = NodeRunner.unixMilliseconds
         let written = try copies.update(key, directory: nil) { $0.entries.first { $0.copy.writes.contains(write) } }
-        guard let entry = written, entry.measureAt <= start else { return written?.copy.moveTime ?? 0 }
-        let usage = copies.store.cacheFolder.usage(of: CopyStore.name(entry.place))
-        let time = usage.bytes / Self.bytesPerMillisecond + usage.files / Self.filesPerMillisecond
-        try copies.update(key, directory: nil) { record in
-            record[entry.place]?.copy.moveTime = time
-            record[entry.place]?.measureAt = start + (NodeRunner.unixMilliseconds - start) * Self.pausesPerWalk
-        }
-        return time
+        return try written.map { try copies.moveTime(of: $0, in: key) } ?? 0
     }
 
     // MARK: Handover
@@ -258,7 +197,7 @@ package final class HostCaches: Sendable {
         .map { key, entry in
             var need = CacheNeed(
                 cache: key.cache, writes: [CacheWrite(id: entry.head)], generation: entry.copy.generation)
-            need.fallback = .standIn
+            (need.fallback, need.onOverwrite) = (.standIn, .ignore)
             return CacheRequest(buildClass: key.buildClass, directory: entry.place.directory, need: need)
         }
     }
@@ -266,7 +205,7 @@ package final class HostCaches: Sendable {
     /// Fetches the copy from a node that hands it over, and takes that node's times of steps: they draw steps here.
     package func takeOver(_ request: CacheRequest, history: [UInt8], from node: String) async throws {
         var need = request.need
-        (need.holders, need.fallback) = ([node], .standIn)
+        (need.holders, need.fallback, need.onOverwrite) = ([node], .standIn, .ignore)
         _ = try await obtain(CacheRequest(buildClass: request.buildClass, directory: request.directory, need: need))
         try add(history: history, of: request)
     }

@@ -1,5 +1,8 @@
 // The cache mounts of one step, from fetching them to the record of its run.
+import BlobStore
 import Digests
+import InputTimes
+import Linux
 import Reports
 import Sandbox
 import Stages
@@ -11,7 +14,7 @@ struct StepCacheMounts {
         let mount: CacheMounts.Request
         let request: CacheRequest
         var isWritable: Bool
-        var copy: HostCaches.Mounted?
+        var copy: MountedCopy?
         /// From where the copy came for this step, in words.
         var arrival: String?
         var isRestored = false
@@ -41,15 +44,16 @@ struct StepCacheMounts {
     }
 
     /// Fetches all, then locks them in the order of their ids: two steps that lock the same ones never wait for each other.
-    mutating func take(report: (BuildEvent) -> Void) async throws {
+    mutating func take(for work: CopyUser.Work, report: (BuildEvent) -> Void) async throws {
         let sorted = caches.sorted { $0.key < $1.key }
         for (id, cache) in sorted { caches[id] = try await fetched(cache) }
         for (id, cache) in sorted {
-            let copy = try await host.mount(
-                cache.request, as: cache.mount,
-                write: cache.isWritable ? order.cacheWrite ?? CopyStore.randomID() : nil,
-                step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step,
-                audience: order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience)
+            var wish = CopyChooser.Wish(
+                mount: cache.mount, write: cache.isWritable ? order.cacheWrite ?? .random() : nil,
+                step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step)
+            wish.audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
+            (wish.work, wish.runsAlone) = (work, order.runsAlone)
+            let copy = try await host.mount(cache.request, wish)
             caches[id]?.copy = copy
             let state = copy.isNew ? "empty" : caches[id]?.arrival ?? "warm"
             let loss = copy.isComplete ? "" : ", without the lost files of earlier steps"
@@ -72,8 +76,49 @@ struct StepCacheMounts {
 
     func lease(of request: CacheMounts.Request) -> CacheMounts.Lease? { caches[request.id]?.copy?.lease }
 
+    /// Decides the times that the step sees, and records them in the copies that it may write to.
+    func times(of tree: InputTree, for step: InputStep) throws -> ShownTimes {
+        let copies = caches.sorted { $0.key < $1.key }.compactMap { _, cache in cache.copy.map { (cache, $0) } }
+        return try times(of: tree, for: step, in: copies[...], known: [])
+    }
+
+    /// The notes of all copies stay locked until the times are recorded, so that steps which start at once agree on them.
+    private func times(
+        of tree: InputTree, for step: InputStep, in copies: ArraySlice<(Cache, MountedCopy)>, known: [ShownTimes.Mount]
+    ) throws -> ShownTimes {
+        guard let (cache, copy) = copies.first else { return ShownTimes(tree, for: known, now: .present) }
+        let (folder, name) = (host.copies.store.cacheFolder, CopyStore.name(copy.place))
+        return try host.copies.withNotes(of: copy.place) {
+            let log = try host.copies.update(cache.request.key, directory: nil) { $0[copy.place]?.log }
+            let stored = folder.read(.inputs, of: name).flatMap { try? SeenInputs(encoded: $0) }
+            var seen = stored ?? SeenInputs()
+            let mount = log?.newest.map { newest in
+                ShownTimes.Mount(
+                    seen.compare(tree, of: step, continuesWrites: !cache.request.need.writes.isEmpty),
+                    newest: FileTime(unixNanoseconds: newest))
+            }
+            let shown = try times(
+                of: tree, for: step, in: copies.dropFirst(), known: known + [mount].compactMap(\.self))
+            guard cache.isWritable else { return shown }
+            let own = log?.users.first { $0.id == copy.user }?.work
+            let hasCompany = log?.users.contains { $0.flags.contains(.writes) && own?.agrees(with: $0.work) != true }
+            seen.note(tree, shown: shown.times, to: step, hasCompany: hasCompany ?? false)
+            if seen != stored { try folder.write(.inputs, of: name, seen.encoded) }
+            return shown
+        }
+    }
+
+    /// Throws `SharedMountConflict` when the step must run again.
+    ///
     /// - Parameter duration: nil for a command that failed.
-    func noteRun(duration: Duration?) {
+    func finish(duration: Duration?) throws {
+        let valid = try caches.values.compactMap { cache in
+            try cache.copy.map {
+                try CopyCheckpoints(host.copies, cache.request.key).end(
+                    $0.user, on: $0.place, hasSucceeded: duration != nil)
+            }
+        }
+        guard !valid.contains(false) else { throw SharedMountConflict() }
         for cache in caches.values {
             guard let copy = cache.copy else { continue }
             if cache.isWritable { host.noteRun(of: cache.mounted.use, cache.request, on: copy, duration: duration) }
@@ -81,10 +126,11 @@ struct StepCacheMounts {
         }
     }
 
-    private func use(of cache: Cache, _ copy: HostCaches.Mounted) -> MountUse {
+    private func use(of cache: Cache, _ copy: MountedCopy) -> MountUse {
         let need = cache.request.need
         let write = cache.isWritable ? order.cacheWrite : nil
-        let left = CacheNeed(cache: need.cache, writes: write.map { [CacheWrite(id: $0)] } ?? need.writes)
+        var left = CacheNeed(cache: need.cache, writes: write.map { [CacheWrite(id: $0)] } ?? need.writes)
+        left.onOverwrite = .ignore
         return MountUse(
             copy: copy.place,
             request: CacheRequest(buildClass: buildClass, directory: cache.request.directory, need: left),
@@ -100,7 +146,7 @@ extension StageOrder {
             return self
         }
         var order = self
-        order.cacheWrite = CopyStore.randomID()
+        order.cacheWrite = .random()
         return order
     }
 }

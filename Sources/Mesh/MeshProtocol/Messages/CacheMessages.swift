@@ -77,6 +77,9 @@ extension CacheNeed: Message {
         fields.texts(5, holders)
         fields.count(6, patience)
         fields.flag(7, keepsSpare)
+        fields.message(8, job == .unknown ? nil : job)
+        fields.count(9, onOverwrite.rawValue)
+        fields.count(10, saving)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -86,6 +89,27 @@ extension CacheNeed: Message {
         fallback = Fallback(rawValue: try fields.count(4, "fallback")) ?? .none
         holders = Array(try fields.texts(5, "holders").prefix(Self.holdersMax))
         (patience, keepsSpare) = (try fields.count(6, "patience"), try fields.flag(7, "keepsSpare"))
+        job = try fields.optionalMessage(8, "job") ?? .unknown
+        onOverwrite = OnOverwrite(rawValue: try fields.count(9, "onOverwrite")) ?? .fallBack
+        saving = try fields.count(10, "saving")
+    }
+}
+
+extension CacheJob: Message {
+    package func write(to fields: inout FieldWriter) {
+        fields.digest(1, build)
+        fields.digest(2, image)
+        fields.text(3, platform)
+        fields.flag(4, hasReaders)
+        fields.count(5, protection.rawValue)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        self.init(
+            build: try fields.blobDigest(1, "build"), image: try fields.blobDigest(2, "image"),
+            platform: try fields.text(3, "platform", max: 256))
+        hasReaders = try fields.flag(4, "hasReaders")
+        protection = Protection(rawValue: try fields.count(5, "protection")) ?? .image
     }
 }
 
@@ -95,12 +119,14 @@ extension CacheQuery.Item: Message {
         fields.digests(2, writes)
         fields.count(3, generation)
         fields.digest(4, alias)
+        fields.message(5, job == .unknown ? nil : job)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             cache: try fields.blobDigest(1, "cache"), writes: try fields.blobDigests(2, "writes"),
             generation: try fields.count(3, "generation"), alias: try fields.optionalBlobDigest(4, "alias"))
+        job = try fields.optionalMessage(5, "job") ?? .unknown
     }
 }
 
@@ -121,13 +147,16 @@ extension CacheReport.Item: Message {
     }
 }
 
+/// Overwritten writes have fields of their own, so a client of 0.3.0 takes them for lost.
 extension CacheCopy: Message {
     package func write(to fields: inout FieldWriter) {
-        fields.digests(1, writes)
+        fields.digests(1, writes.filter { overwritten[$0] == nil })
         fields.digests(2, missing)
         fields.count(3, generation)
         fields.count(4, present: untrackedUntil)
         fields.count(5, moveTime)
+        fields.digests(6, writes.filter { overwritten[$0] != nil })
+        fields.digests(7, writes.compactMap { overwritten[$0] })
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -135,6 +164,9 @@ extension CacheCopy: Message {
             writes: try fields.blobDigests(1, "writes"), missing: try fields.blobDigests(2, "missing"),
             generation: try fields.count(3, "generation"))
         (untrackedUntil, moveTime) = (try fields.optionalCount(4, "untrackedUntil"), try fields.count(5, "moveTime"))
+        let (lost, jobs) = (try fields.blobDigests(6, "overwritten"), try fields.blobDigests(7, "overwrittenBy"))
+        for (write, job) in zip(lost, jobs) { noteOverwritten(write, by: job) }
+        if !lost.isEmpty { add(Array(lost.prefix(jobs.count))) }
     }
 }
 
@@ -145,6 +177,8 @@ package struct CacheTransfer: Message, Hashable, Sendable {
     package let need: CacheNeed
     /// In an offer: when steps used the cache and how long they took, as the store has it.
     package let history: [UInt8]
+    /// In a request: the receiver reads what follows the entry in a copy's header, which 0.3.0 has no room for.
+    package var wantsState = false
 
     package static let bytesMax = 256 << 10
 
@@ -157,6 +191,7 @@ package struct CacheTransfer: Message, Hashable, Sendable {
         fields.digest(2, directory)
         fields.message(3, need)
         fields.data(4, history)
+        fields.flag(5, wantsState)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -164,5 +199,6 @@ package struct CacheTransfer: Message, Hashable, Sendable {
             buildClass: try fields.text(1, "buildClass", max: WireName.nodeBytesMax),
             directory: try fields.blobDigest(2, "directory"), need: try fields.message(3, "need"),
             history: try fields.data(4, "history", max: Self.bytesMax))
+        wantsState = try fields.flag(5, "wantsState")
     }
 }

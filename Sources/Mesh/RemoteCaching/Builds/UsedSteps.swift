@@ -77,6 +77,7 @@ package struct UsedSteps: Sendable {
             var seen: Set<StageDigest> = []
             let inputs = stage.inputs.flatMap { tops[$0.number] }.filter { seen.insert($0).inserted }
             tops.append(inputs)
+            if stage.publicity == .published { mounts.formUnion(stage.caches) }
             guard stage.publicity == .step, stage.work.changesFiles, let digest = image.digest(number) else { continue }
             let layer = image.layer(number, among: images)
             let record = image.stepRecord(number, among: images)

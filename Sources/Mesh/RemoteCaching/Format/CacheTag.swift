@@ -109,8 +109,3 @@ struct RefreshMarker: Sendable, CustomStringConvertible {
 
     var description: String { "\(CacheTag.prefix)0-\(name)-\(number)" }
 }
-
-extension UInt64 {
-    /// From the first eight bytes of a hash.
-    init(leading bytes: some Collection<UInt8>) { self = bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
-}

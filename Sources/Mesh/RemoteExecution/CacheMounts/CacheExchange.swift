@@ -45,22 +45,24 @@ package final class CacheExchange: Sendable {
         }
         return await withTaskExecutorPreference(host.threads) { [incoming] in
             do {
-                guard served.path == PeerPath.cacheOffers else { return try await send(transfer.request, incoming) }
+                guard served.path == PeerPath.cacheOffers else { return try await send(transfer, incoming) }
                 try await takeOver(transfer, from: node)
                 return .text(.ok, "taken")
             } catch { return .text(.conflict, "\(error)") }
         }
     }
 
-    private func send(_ request: CacheRequest, _ incoming: FrameReader) async throws -> ServedResponse {
+    private func send(_ transfer: CacheTransfer, _ incoming: FrameReader) async throws -> ServedResponse {
         // The response outlives the transfer, and must not keep steps from the copy.
-        let held = Handoff(try await caches.sender.freeze(request))
+        let held = Handoff(try await caches.sender.freeze(transfer.request))
         return ServedResponse(
             HTTPResponse(status: .ok),
             body: .stream(length: nil) { [threads = host.threads] body in
                 try await withTaskExecutorPreference(threads) {
                     try await Deadline.within(CacheFetcher.transferTimeMax, otherwise: CacheFetcher.timeout) {
-                        if let copy = held.take() { try await Self.send(copy, incoming, into: body) }
+                        guard let copy = held.take() else { return }
+                        try await body.write(frame: transfer.wantsState ? copy.header : copy.shortHeader)
+                        try await Self.send(copy, incoming, into: body)
                     }
                 }
             })
@@ -69,7 +71,6 @@ package final class CacheExchange: Sendable {
     private static func send(_ copy: FrozenCopy, _ incoming: FrameReader, into body: Body) async throws {
         defer { withExtendedLifetime(copy) {} }
         var incoming = incoming
-        try await body.write(frame: copy.header)
         try await body.write(frame: copy.listing.encoded)
         let contents = try copy.contents(try await incoming.frame(atMost: TreeListing.entriesMax * 4))
         while let piece = try contents.next() { try await body.write(piece) }

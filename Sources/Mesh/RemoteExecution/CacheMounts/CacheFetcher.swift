@@ -16,7 +16,6 @@ package struct CacheFetcher: CacheMountPeers {
     /// For one copy, on both sides. The sender may have to hash all of it before its first byte, so no pace applies.
     static let transferTimeMax = Duration.seconds(30 * 60)
     static let timeout = CacheUnavailable("the transfer took more than 30 minutes")
-    private static let headerBytesMax = 1 << 20
 
     private let links: PeerLinks
     private let logger: Logger
@@ -48,12 +47,14 @@ package struct CacheFetcher: CacheMountPeers {
         }
         let outgoing = Body()
         defer { outgoing.finish() }
-        try await outgoing.write(frame: CacheTransfer(request).encoded)
+        var transfer = CacheTransfer(request)
+        transfer.wantsState = true
+        try await outgoing.write(frame: transfer.encoded)
         let (head, body) = try await links.stream(to: address).exchange(.peer(.post, PeerPath.caches), body: outgoing)
         defer { body.abandon() }
         guard head.status == .ok else { throw CacheUnavailable(await PeerLinks.text(of: body, head)) }
         var incoming = FrameReader(body)
-        let header = try await incoming.frame(atMost: Self.headerBytesMax)
+        let header = try await incoming.frame(atMost: TreeListing.bytesMax)
         let listing = try await incoming.frame(atMost: TreeListing.bytesMax)
         let receiver = try CacheReceiver(request, header: header, listing: listing, into: caches)
         let bytes = receiver.wantedBytes

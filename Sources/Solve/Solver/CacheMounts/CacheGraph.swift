@@ -2,7 +2,7 @@
 import Digests
 import Stages
 
-/// Stages are known by their numbers.
+/// Stages are known by their numbers. A linked image counts as one writer.
 struct CacheGraph: Sendable {
     /// By stage.
     private(set) var caches: [[MountedCache]] = []
@@ -10,16 +10,24 @@ struct CacheGraph: Sendable {
     private var ancestors: [[BlobDigest: Set<Int>]] = []
     /// By cache, sets of writers that do not all depend on each other, and that a later stage needs in one copy.
     private var groups: [BlobDigest: [Set<Int>]] = [:]
+    /// `CacheJob.build` of the first linked image that has writers.
+    private(set) var linkedBuild: BlobDigest?
 
     init(_ stages: [Stage] = []) {
-        let caches = stages.map(\.caches)
+        let caches = stages.map { $0.linkedImage?.cacheMounts?.written ?? $0.caches }
+        let links = Set(stages.indices.filter { stages[$0].linkedImage != nil })
         guard caches.contains(where: { !$0.isEmpty }) else { return }
         self.caches = caches
+        linkedBuild = links.sorted().first { !caches[$0].isEmpty }.flatMap {
+            stages[$0].linkedImage?.cacheMounts?.build
+        }
         for (number, stage) in stages.enumerated() {
             var below: [BlobDigest: Set<Int>] = [:]
             for input in stage.inputs.map(\.number) {
-                below.merge(ancestors[input]) { $0.union($1) }
-                for cache in caches[input] where cache.isWritable { below[cache.id, default: []].insert(input) }
+                var writers = ancestors[input]
+                for cache in caches[input] where cache.isWritable { writers[cache.id, default: []].insert(input) }
+                // Two linked images have run apart, so no copy need have the writes of both. The parent comes first.
+                below.merge(writers) { $0.union($0.isDisjoint(with: links) ? $1 : $1.subtracting(links)) }
             }
             ancestors.append(below)
             for cache in caches[number] { group(below[cache.id] ?? [], cache.id) }

@@ -22,6 +22,8 @@ struct CacheLocations: Sendable {
         var senders: [Scheduler.NodeID] = []
         /// False when they only have stand-ins.
         var isComplete = false
+        /// No complete copy is left, and another job has overwritten the writes in one.
+        var isOverwritten = false
         /// Milliseconds.
         var moveTime: Int64 = 0
     }
@@ -89,18 +91,22 @@ struct CacheLocations: Sendable {
         let ids = need.writes.map(\.id)
         let missing = need.fallback == .none ? [] : source?.copy.missing ?? ids
         var copy = CacheCopy(missing: missing, generation: need.generation)
-        copy.add((ids.isEmpty ? [] : source?.copy.writes ?? []) + ids + [write].compactMap(\.self))
+        let intact = source?.copy.writes.filter { source?.copy.overwritten[$0] == nil } ?? []
+        copy.add((ids.isEmpty ? [] : intact) + ids + [write].compactMap(\.self))
         copy.moveTime = max(moveTime, ids.isEmpty ? 0 : source?.copy.moveTime ?? 0)
         known[need.cache, default: []].insert(Known(node: node, copy: copy), at: 0)
     }
 
     /// Nil when the nodes must be asked: they never were, or those that had the data have left and may have handed it over.
-    func holders(of writes: [NeededWrite], in cache: BlobDigest, generation: Int64, _ writers: CacheWriters) -> Holders?
-    {
-        let covering = (known[cache] ?? []).filter { known in
+    func holders(
+        of writes: [NeededWrite], in cache: BlobDigest, generation: Int64, for job: CacheJob, _ writers: CacheWriters
+    ) -> Holders? {
+        var covering = (known[cache] ?? []).filter { known in
             known.copy.generation >= generation && known.copy.covers(writes.map { $0.write(for: known.node) })
         }
         let exact = writes.map { CacheWrite(id: $0.id) }
+        let spoiled = covering.count { $0.copy.hasOverwritten(exact, for: job) }
+        covering.removeAll { $0.copy.hasOverwritten(exact, for: job) }
         func sends(_ known: Known) -> Bool { writers.movesCopies(known.node) && known.copy.covers(exact) }
         let present = covering.filter { writers.nodes[$0.node] != nil }
         var usable = present.filter { sends($0) || writers.hasSlots($0.node) }
@@ -111,6 +117,7 @@ struct CacheLocations: Sendable {
         return Holders(
             nodes: nodes(usable), senders: nodes(usable.filter(sends)),
             isComplete: usable.first?.copy.isComplete ?? false,
+            isOverwritten: spoiled > 0 && usable.first?.copy.isComplete != true,
             moveTime: min(max(usable.map(\.copy.moveTime).max() ?? 0, 0), Self.moveTimeMax))
     }
 

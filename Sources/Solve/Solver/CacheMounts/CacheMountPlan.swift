@@ -20,6 +20,10 @@ struct CacheMountPlan: Sendable {
         let writes: [NeededWrite]
         /// Nil while a writer has yet to run, and when the nodes must be asked.
         let holders: CacheLocations.Holders?
+
+        /// False where the writers are those of an image that this build does not make.
+        var canRerun: Bool { !lineage.all.isEmpty || lineage.bases.contains { $0.image != nil } }
+        var mustRerun: Bool { canRerun && holders?.isOverwritten == true }
     }
 
     /// From so many setbacks on a step waits for a node that has its data, and from `setbacksMax` on the data is lost.
@@ -33,6 +37,8 @@ struct CacheMountPlan: Sendable {
     private static let patienceMax: Int64 = 60_000
     /// A spare copy delays the holder's own steps by about this at most.
     private static let spareTimeMax: Int64 = 30_000
+    /// Each may keep a step that only wants a warm start waiting for an eighth of its saving.
+    private static let warmHoldersMax = 2
     private static let hour: Int64 = 3_600_000
 
     private var table = CacheWriteTable()
@@ -44,6 +50,7 @@ struct CacheMountPlan: Sendable {
     private var sent: [BuildMachine.Job: [CacheNeed]] = [:]
     /// Jobs that must not reach their node.
     private var misplaced: Set<BuildMachine.Job> = []
+    private var isReleased = false
     var renewals: CacheRenewals
 
     init(renewals: CacheRenewals = CacheRenewals()) { self.renewals = renewals }
@@ -59,7 +66,7 @@ struct CacheMountPlan: Sendable {
             let index = StageIndex(image: image, number: number)
             for cache in writers.caches(of: index) {
                 let lineage = writers.lineage(below: index, cache.id)
-                ids[cache.id, default: []].formUnion([lineage.base].compactMap(\.self))
+                ids[cache.id, default: []].formUnion(lineage.bases.map(\.id))
                 for writer in lineage.latest + [index] {
                     ids[cache.id]?.formUnion(table.candidates(writer, writers))
                     uses.formUnion(writers.caches(of: writer).map(\.use))
@@ -94,13 +101,49 @@ struct CacheMountPlan: Sendable {
         let graph = writers.images[index.image].cacheGraph
         let mounted = writers[index].stage.collectsSteps ? Array(graph.caches.joined()) : graph.caches(of: index.number)
         let items = Set(mounted.filter(\.isWritable).map(\.id)).sorted().compactMap { cache -> CacheQuery.Item? in
-            let writes = writers.lineage(upTo: index, cache).latest.compactMap { write(of: $0, in: cache, writers)?.id }
-            return writes.isEmpty ? nil : CacheQuery.Item(cache: cache, writes: writes, alias: id)
+            let lineage = resolved(writers.lineage(upTo: index, cache), cache)
+            let writes = lineage.latest.compactMap { write(of: $0, in: cache, writers)?.id }
+            var item = CacheQuery.Item(cache: cache, writes: writes, alias: id)
+            item.job = writers.job(of: index.image)
+            return writes.isEmpty ? nil : item
         }
         return items.isEmpty ? nil : CacheQuery(items: Array(items.prefix(CacheNeed.countMax)))
     }
 
+    /// Ends the build's reservations, once.
+    mutating func release(_ writers: CacheWriters) -> CacheQuery? {
+        let caches = Set(renewals.protections.keys).subtracting(renewals.awaitedByLinks).sorted()
+        guard !isReleased, !caches.isEmpty else { return nil }
+        isReleased = true
+        let jobs = Dictionary(writers.images.indices.map(writers.job).map { ($0.build, $0) }) { first, _ in first }
+        let items = jobs.sorted { $0.key < $1.key }.flatMap { _, job in
+            caches.map { cache in
+                var item = CacheQuery.Item(cache: cache, writes: [])
+                item.job = job
+                return item
+            }
+        }
+        return CacheQuery(items: Array(items.prefix(CacheNeed.countMax)))
+    }
+
+    /// For the builds that link to the image whose last stage this is.
+    func linked(to index: StageIndex, _ writers: CacheWriters) -> LinkedCaches {
+        let all = writers.images[index.image].cacheGraph.caches.joined().filter(\.isWritable)
+        let written = Dictionary(all.map { ($0.id, $0) }) { $1 }.sorted { $0.key < $1.key }.map(\.value)
+        return renewals.linked(
+            as: writers.job(of: index.image).build,
+            written: written.filter { !writers.lineage(upTo: index, $0.id).latest.isEmpty })
+    }
+
     // MARK: Needs
+
+    /// With either writers or one base.
+    private func resolved(_ lineage: CacheWriters.Lineage, _ cache: BlobDigest) -> CacheWriters.Lineage {
+        guard let base = lineage.bases.first(where: { isFound($0.id, in: cache) }) else {
+            return CacheWriters.Lineage(latest: lineage.latest, all: lineage.all)
+        }
+        return CacheWriters.Lineage(bases: [base])
+    }
 
     private func write(of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters) -> NeededWrite? {
         table.write(of: index, in: cache, writers) { isFound($0, in: cache) }
@@ -115,12 +158,13 @@ struct CacheMountPlan: Sendable {
             let partners = writers.images[index.image].cacheGraph.partners(of: index.number, cache.id).filter {
                 write(of: StageIndex(image: index.image, number: $0), in: cache.id, writers) != nil
             }
-            let lineage = writers.lineage(below: index, cache.id, with: partners)
+            let lineage = resolved(writers.lineage(below: index, cache.id, with: partners), cache.id)
             var writes = lineage.latest.compactMap { write(of: $0, in: cache.id, writers) }
             let isKnown = writes.count == lineage.latest.count
-            if let base = lineage.base, isFound(base, in: cache.id) { writes.append(NeededWrite(id: base)) }
+            writes += lineage.bases.map { NeededWrite(id: $0.id) }
             var holders = locations.holders(
-                of: writes, in: cache.id, generation: renewals.generation(of: cache.id), writers)
+                of: writes, in: cache.id, generation: renewals.generation(of: cache.id),
+                for: writers.job(of: index.image), writers)
             if readers[index]?.setbacks ?? 0 >= Self.setbacksMax { holders = CacheLocations.Holders() }
             return Need(cache: cache, lineage: lineage, writes: writes, holders: isKnown ? holders : nil)
         }
@@ -179,7 +223,8 @@ struct CacheMountPlan: Sendable {
 
     // MARK: Jobs
 
-    /// Adds to the request what the step needs on the job's node.
+    /// Adds to the request what the step needs on the job's node. One whose writes were overwritten gets no fallback, so it ends
+    /// there unless it is a cache hit.
     mutating func complete(_ order: inout StageOrder, for job: BuildMachine.Job, _ writers: CacheWriters) {
         var salt: [String] = []
         for need in needs(of: order.stage, writers) {
@@ -187,7 +232,11 @@ struct CacheMountPlan: Sendable {
             var stated = CacheNeed(
                 cache: need.cache.id, writes: need.writes.prefix(CacheNeed.countMax).map { $0.write(for: job.node) },
                 generation: renewals.generation(of: need.cache.id))
-            if !need.writes.isEmpty {
+            stated.job = self.job(of: order.stage, in: need.cache.id, writers)
+            stated.onOverwrite = need.canRerun ? .stop : .fallBack
+            if need.writes.isEmpty {
+                offerWarmCopies(to: &stated, of: need, order.stage, on: job.node, writers)
+            } else if !need.mustRerun {
                 let senders = holders.senders.filter { $0 != job.node }.prefix(CacheNeed.holdersMax)
                 stated.fallback = holders.isComplete ? .none : holders.nodes.isEmpty ? .empty : .standIn
                 stated.holders = senders.compactMap { writers.nodes[$0]?.name }
@@ -201,18 +250,54 @@ struct CacheMountPlan: Sendable {
                 if need.holders == nil || !(canStart || holders.nodes.contains(job.node)) { misplaced.insert(job) }
             }
             order.cacheNeeds.append(stated)
-            salt += writers.lineage(below: order.stage, need.cache.id).latest.map {
-                name(of: $0, in: need.cache.id, writers)
-            }
+            let below = resolved(writers.lineage(below: order.stage, need.cache.id), need.cache.id)
+            salt += below.latest.map { name(of: $0, in: need.cache.id, writers) } + below.bases.map(\.id.hex)
         }
         if !salt.isEmpty { order.cacheSalt = BlobDigest(of: Array(salt.joined(separator: " ").utf8)) }
         if !order.cacheNeeds.isEmpty { sent[job] = order.cacheNeeds }
     }
 
+    private func job(of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters) -> CacheJob {
+        var job = writers.job(of: index.image)
+        let (image, digest) = (writers.images[index.image], writers[index].state.digest)
+        job.protection = renewals.protections[cache] ?? .none
+        job.hasReaders =
+            digest.flatMap { dependents[$0] }?.isEmpty == false
+            || image.cacheGraph.caches.indices.contains { number in
+                number != index.number && image.states[number].result == nil
+                    && image.cacheGraph.caches(of: number).contains { $0.id == cache }
+                    && image.cacheGraph.writers(below: number, cache).contains(index.number)
+            }
+        // Readers that are not planned yet.
+        if job.protection != .none,
+            !image.dependents.isEmpty || image.last == nil || renewals.awaitedByLinks.contains(cache)
+        {
+            job.hasReaders = true
+        }
+        return job
+    }
+
+    /// A node without the cache fetches it if the holder finds that faster than what it saves.
+    private func offerWarmCopies(
+        to stated: inout CacheNeed, of need: Need, _ index: StageIndex, on node: Scheduler.NodeID,
+        _ writers: CacheWriters
+    ) {
+        guard writers.movesCopies(node), !renewals.isEmptied(need.cache.id) else { return }
+        let savings = writers.images[index.image].caches.benefit(of: [need.cache.use])?.savings ?? [:]
+        let warm = savings.filter { $0.key != node && writers.movesCopies($0.key) }.sorted {
+            ($0.value, $1.key.raw) > ($1.value, $0.key.raw)
+        }
+        stated.holders = warm.prefix(Self.warmHoldersMax).compactMap { writers.nodes[$0.key]?.name }
+        stated.saving = (warm.first?.value ?? 0) / 1_000_000
+        stated.patience = min(stated.saving / 8, Self.patienceMax)
+    }
+
     /// A published writer by what all builds know of it, whether they ran it or reuse it: equal steps above it run once.
     private func name(of writer: StageIndex, in cache: BlobDigest, _ writers: CacheWriters) -> String {
         let (stage, state) = writers[writer]
-        guard stage.publicity == .published else { return write(of: writer, in: cache, writers)?.id.hex ?? "" }
+        guard stage.publicity == .published, stage.linkedImage == nil else {
+            return write(of: writer, in: cache, writers)?.id.hex ?? ""
+        }
         return (state.digest?.hex ?? "") + (stage.selection.inputs?.hex ?? "")
     }
 
@@ -239,7 +324,8 @@ struct CacheMountPlan: Sendable {
         for need in needs where !result.isCached {
             let lineage = writers.lineage(below: index, need.cache)
             let before = locations.holders(
-                of: need.writes.map { NeededWrite(id: $0.id) }, in: need.cache, generation: need.generation, writers)
+                of: need.writes.map { NeededWrite(id: $0.id) }, in: need.cache, generation: need.generation,
+                for: need.job, writers)
             if before?.nodes.contains(job.node) != true {
                 for digest in lineage.latest.compactMap({ writers[$0].state.digest }) {
                     affected.formUnion(dependents[digest] ?? [])
@@ -265,21 +351,35 @@ struct CacheMountPlan: Sendable {
         let query = CacheQuery(refreshing: stated)
         locations.forget(query, writers)
         locations.note(reports, for: query, writers)
-        let isHard = misplaced.remove(job) != nil ? wasKnown : stated.allSatisfy(\.holders.isEmpty)
+        let isHard =
+            misplaced.remove(job) != nil ? wasKnown : stated.allSatisfy { $0.writes.isEmpty || $0.holders.isEmpty }
         readers[index, default: Reader()].setbacks += isHard ? Self.hardSetback : 1
         return readers[index]?.setbacks ?? 0 <= Self.setbacksMax + Self.hardSetback
     }
 
-    /// Marks the writers whose data the job lacked, and says so. Nil if it lacked none, or has had its retry.
-    mutating func runWritersAgain(
-        for job: BuildMachine.Job, _ index: StageIndex, which outcome: String, _ writers: CacheWriters
-    ) -> String? {
-        let caches = (sent[job] ?? []).filter { $0.fallback != .none }.map(\.cache)
-        let lost = Set(caches.flatMap { writers.lineage(below: index, $0).all }).sorted()
-        guard renewals.runAgain(lost, for: index, writers) else { return nil }
-        let names = lost.map { writers[$0].stage.title.description }.joined(separator: ", ")
-        return
-            "\(writers[index].stage.title) \(outcome) without the lost files of its cache mount, so \(names) will run again before one retry"
+    /// The writers whose data the job lacked.
+    func lost(for job: BuildMachine.Job, _ index: StageIndex, _ writers: CacheWriters) -> CacheWriters.Rerun {
+        var rerun = CacheWriters.Rerun()
+        for need in sent[job] ?? [] where need.fallback != .none {
+            rerun.add(resolved(writers.lineage(below: index, need.cache), need.cache), of: need.cache)
+        }
+        return rerun
+    }
+
+    func overwritten(for index: StageIndex, _ writers: CacheWriters) -> CacheWriters.Rerun {
+        var rerun = CacheWriters.Rerun()
+        for need in needs(of: index, writers) where need.mustRerun { rerun.add(need.lineage, of: need.cache.id) }
+        return rerun
+    }
+
+    /// All writers of the caches, whose copies are then kept for the build that asked.
+    mutating func lostForLinks(in caches: Set<BlobDigest>, _ writers: CacheWriters) -> CacheWriters.Rerun {
+        var rerun = CacheWriters.Rerun()
+        for last in writers.images.compactMap(\.last) {
+            for cache in caches { rerun.add(writers.lineage(upTo: last, cache), of: cache) }
+        }
+        renewals.protect(forLinks: caches)
+        return rerun
     }
 }
 

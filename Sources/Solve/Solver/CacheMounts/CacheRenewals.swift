@@ -17,29 +17,50 @@ struct CacheRenewals: Sendable {
 
     /// Nodes' generations are not trusted beyond this, so that there is always a next one.
     private static let generationMax: Int64 = 1 << 60
+    /// The first retry keeps other builds from the copy, and the second all other images, so a third is seldom needed.
+    private static let overwritesMax = 4
 
     private var generations: [BlobDigest: Int64] = [:]
     /// Caches to empty, and whether that has begun.
     private var resets: [BlobDigest: Bool] = [:]
     private var rerun: Set<Step> = []
+    /// By image whose steps were not known, the caches whose writers run again.
+    private var rerunImages: [Int: Set<BlobDigest>] = [:]
     private var retried: Set<Step> = []
+    /// By reader, how often its writers were overwritten.
+    private var overwrites: [Step: Int] = [:]
+    private(set) var protections: [BlobDigest: CacheJob.Protection] = [:]
+    /// The caches in which a linking build waits for this one's writes. That build ends their reservations.
+    private(set) var awaitedByLinks: Set<BlobDigest> = []
 
     func generation(of cache: BlobDigest) -> Int64 { generations[cache] ?? 0 }
 
     func isEmptied(_ cache: BlobDigest) -> Bool { resets[cache] != nil }
 
+    func linked(as build: BlobDigest, written: [MountedCache]) -> LinkedCaches {
+        LinkedCaches(
+            build: build, written: written, generations: generations, emptied: Set(resets.filter(\.value).keys))
+    }
+
     /// Makes the writers that are to run again ignore the cache.
     ///
     /// - Parameter emptiesMounts: stages that ignore the cache at the user's request start with empty mounts.
     mutating func prepare(_ expansion: inout Expansion, of image: ImageState, emptiesMounts: Bool) {
+        let links = expansion.stages.compactMap { $0.linkedImage?.cacheMounts }
+        for cache in links.flatMap(\.emptied) { resets[cache] = true }
         for stage in expansion.stages where emptiesMounts && stage.ignoresCache {
             for cache in stage.caches where resets[cache.id] == nil { resets[cache.id] = false }
         }
-        guard rerun.contains(where: { $0.image == image.number }) else { return }
+        // Another build's reset must not take the writes of a linked image from this one's steps.
+        let inherited = links.reduce(into: [BlobDigest: Int64]()) { $0.merge($1.generations, uniquingKeysWith: min) }
+        for (cache, generation) in inherited where generations[cache] == nil { generations[cache] = generation }
+        let caches = rerunImages[image.number] ?? []
+        guard !caches.isEmpty || rerun.contains(where: { $0.image == image.number }) else { return }
         for (number, stage) in expansion.stages.enumerated() {
             // An unstaged image would otherwise be a cache hit, and none of its steps would run.
             let hasSteps = image.target.configType == .dockerfile && stage.publicity == .published
-            if hasSteps || rerun.contains(Step(stage.title, of: image)) {
+            let isWriter = stage.caches.contains { $0.isWritable && caches.contains($0.id) }
+            if hasSteps || isWriter || rerun.contains(Step(stage.title, of: image)) {
                 expansion.stages[number].ignoresCache = true
             }
         }
@@ -59,11 +80,32 @@ struct CacheRenewals: Sendable {
         return isRenewed
     }
 
-    /// False when the reader has had its retry.
-    mutating func runAgain(_ stages: [StageIndex], for reader: StageIndex, _ writers: CacheWriters) -> Bool {
-        func step(_ index: StageIndex) -> Step { Step(writers[index].stage.title, of: writers.images[index.image]) }
-        guard !stages.isEmpty, retried.insert(step(reader)).inserted else { return false }
-        rerun.formUnion(stages.map(step))
-        return true
+    // MARK: Running writers again
+
+    private func step(_ index: StageIndex, _ writers: CacheWriters) -> Step {
+        Step(writers[index].stage.title, of: writers.images[index.image])
+    }
+
+    /// False when the reader has had its retry after lost files.
+    mutating func takeRetry(of reader: StageIndex, _ writers: CacheWriters) -> Bool {
+        retried.insert(step(reader, writers)).inserted
+    }
+
+    /// False when the reader's writers were overwritten too often.
+    mutating func protect(_ caches: Set<BlobDigest>, for reader: StageIndex, _ writers: CacheWriters) -> Bool {
+        let count = overwrites[step(reader, writers), default: 0] + 1
+        overwrites[step(reader, writers)] = count
+        for cache in caches where protections[cache] != .image { protections[cache] = count > 1 ? .image : .build }
+        return count <= Self.overwritesMax
+    }
+
+    mutating func protect(forLinks caches: Set<BlobDigest>) {
+        awaitedByLinks.formUnion(caches)
+        for cache in caches where protections[cache] == nil { protections[cache] = .build }
+    }
+
+    mutating func runAgain(_ lost: CacheWriters.Rerun, _ writers: CacheWriters) {
+        rerun.formUnion(lost.stages.filter { writers[$0].stage.linkedImage == nil }.map { step($0, writers) })
+        for image in lost.images { rerunImages[image, default: []].formUnion(lost.caches) }
     }
 }

@@ -34,7 +34,8 @@ struct CacheWriteTable: Sendable {
 
     /// All that `write` may give for the writer, before it is known which of its cache hits counts.
     func candidates(_ index: StageIndex, _ writers: CacheWriters) -> [BlobDigest] {
-        let state = writers[index].state
+        let (stage, state) = writers[index]
+        if let linked = stage.linkedImage { return [linked.key] }
         if case .reused = state.fate { return [state.published?.facts.imageID].compactMap(\.self) }
         guard let digest = state.digest else { return [] }
         let result = writers.maker(of: index).flatMap { writers[$0].state.result }
@@ -49,6 +50,7 @@ struct CacheWriteTable: Sendable {
         of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters, isFound: (BlobDigest) -> Bool
     ) -> NeededWrite? {
         let (stage, state) = writers[index]
+        if let linked = stage.linkedImage { return NeededWrite(id: linked.key) }
         let use = writers.caches(of: index).first { $0.id == cache }?.use
         guard let digest = state.digest, let use else { return nil }
         if let maker = writers.maker(of: index) {

@@ -12,14 +12,59 @@ struct CacheWriters {
     let nodes: [Scheduler.NodeID: NodeArrival]
     /// Unix milliseconds.
     let now: Int64
+    /// `BuildRequest.id`.
+    let build: BlobDigest
+    let round: Int
 
     /// The writers of one cache below one stage.
     struct Lineage {
         /// Those that no other depends on.
         var latest: [StageIndex] = []
         var all: [StageIndex] = []
-        /// Without any, the image ID of a base whose steps are not known. It counts if a copy has it.
-        var base: BlobDigest?
+        /// Images between the stage and those writers whose steps are not known, the nearest first. The first whose ID a copy
+        /// has stands for all writers.
+        var bases: [Base] = []
+    }
+
+    struct Base {
+        let id: BlobDigest
+        /// Nil for an image that this build does not make.
+        var image: Int?
+    }
+
+    /// Writers that must run again.
+    struct Rerun {
+        private(set) var caches: Set<BlobDigest> = []
+        private(set) var stages: [StageIndex] = []
+        /// Those whose steps are not known.
+        private(set) var images: Set<Int> = []
+
+        var isEmpty: Bool { caches.isEmpty }
+
+        mutating func add(_ lineage: Lineage, of cache: BlobDigest) {
+            let bases = lineage.bases.compactMap(\.image)
+            guard !lineage.all.isEmpty || !bases.isEmpty else { return }
+            caches.insert(cache)
+            stages = Set(stages + lineage.all).sorted()
+            images.formUnion(bases)
+        }
+    }
+
+    func names(of rerun: Rerun) -> String {
+        let stages = rerun.stages.map {
+            self[$0].stage.linkedImage == nil ? self[$0].stage.title.description : "a linked target"
+        }
+        return (rerun.images.sorted().map { "image \(images[$0].target.displayName)" } + stages).joined(separator: ", ")
+    }
+
+    /// Without `hasReaders` and `protection`.
+    func job(of image: Int) -> CacheJob {
+        let target = images[image].target
+        let own = "\(build.hex) \(target.platform)"
+        return CacheJob(
+            build: images[image].cacheGraph.linkedBuild ?? BlobDigest(of: Array(own.utf8)),
+            image: BlobDigest(of: Array("\(own) \(round) \(target.name)".utf8)),
+            platform: target.platform.description)
     }
 
     subscript(index: StageIndex) -> (stage: Stage, state: StageState) {
@@ -39,14 +84,28 @@ struct CacheWriters {
             return Lineage(latest: indexes(graph.latest(of: writers, cache)), all: indexes(writers.sorted()))
         }
         guard let id = baseID(of: index) else { return Lineage() }
-        for need in images[index.image].target.needs where images[need].published?.facts.imageID == id {
-            // An unstaged image that was a cache hit has no steps.
-            guard let last = images[need].last, !(self[last].stage.isDeferred && self[last].stage.parent == nil) else {
-                break
-            }
-            return lineage(upTo: last, cache)
+        guard let need = images[index.image].target.needs.first(where: { images[$0].published?.facts.imageID == id })
+        else {
+            return Lineage(bases: [Base(id: id)])
         }
-        return Lineage(base: id)
+        return lineage(of: need, cache)
+    }
+
+    /// An unstaged image that was a cache hit has no steps, and may be built on any image that it needs.
+    private func lineage(of image: Int, _ cache: BlobDigest) -> Lineage {
+        var (open, seen, bases) = ([image][...], Set([image]), [Base]())
+        while let next = open.popFirst() {
+            guard let last = images[next].last, let id = images[next].published?.facts.imageID else { continue }
+            if self[last].stage.isDeferred, self[last].stage.parent == nil {
+                bases.append(Base(id: id, image: next))
+                open += images[next].target.needs.filter { seen.insert($0).inserted }
+                continue
+            }
+            let below = lineage(upTo: last, cache)
+            bases += below.bases
+            if !below.latest.isEmpty { return Lineage(latest: below.latest, all: below.all, bases: bases) }
+        }
+        return Lineage(bases: bases)
     }
 
     /// The stage itself included.
@@ -60,7 +119,7 @@ struct CacheWriters {
         var root = index
         while let parent = images[root.image].stages[root.number].parent { root = parent }
         guard case .base(let base) = self[root].stage.work else { return self[root].stage.deferredBase }
-        return base.manifest.config.digest
+        return base.linked == nil ? base.manifest.config.digest : nil
     }
 
     /// The stage whose run stands for this one in the build; nil for a cache hit, and for one that is not planned.

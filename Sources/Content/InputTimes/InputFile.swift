@@ -1,0 +1,44 @@
+// One entry of a layer or a build context, as far as its time is concerned.
+package import Linux
+
+package struct InputFile: Equatable, Sendable {
+    package enum Kind: UInt8, Sendable {
+        case directory
+        /// It hides what lower layers have below it.
+        case opaqueDirectory
+        case file
+        case symbolicLink
+        case whiteout
+    }
+
+    /// Relative, and never empty except for a file that is mounted by itself.
+    package var path: [UInt8]
+    package let kind: Kind
+    /// A `ShortHash`.
+    package let content: UInt64
+    package let modified: FileTime
+    /// Equal for the names of one file in one layer; 0 for a file with one name.
+    package var inode: UInt64 = 0
+
+    package init(path: [UInt8], kind: Kind, content: UInt64, modified: FileTime) {
+        self.path = path
+        self.kind = kind
+        self.content = content
+        self.modified = modified
+    }
+
+    package var isDirectory: Bool { kind == .directory || kind == .opaqueDirectory }
+}
+
+extension [UInt8] {
+    static let slash = UInt8(ascii: "/")
+
+    /// Of a relative path; empty at the top.
+    var parentPath: [UInt8] { Array(self[..<(lastIndex(of: Self.slash) ?? 0)]) }
+
+    /// True also for the directory itself. Every path is within the empty one.
+    func isWithin(_ directory: [UInt8]) -> Bool {
+        starts(with: directory)
+            && (directory.isEmpty || count == directory.count || self[directory.count] == Self.slash)
+    }
+}

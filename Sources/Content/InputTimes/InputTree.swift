@@ -1,0 +1,71 @@
+// The files that a step sees: those of its layers, and those of its bind mounts.
+import Digests
+import Mirroring
+
+package struct InputTree: Sendable {
+    package struct Entry: Sendable {
+        /// With the path at which the step sees it.
+        package let file: InputFile
+        /// Counts the calls of `add`.
+        package let source: Int
+        package let pathInSource: [UInt8]
+        /// Higher for a later layer, and for a later source.
+        package let level: Int
+    }
+
+    package private(set) var entries: [Entry] = []
+    private var indices: [[UInt8]: Int] = [:]
+    private var (sourceCount, levelCount) = (0, 0)
+
+    package init() {}
+
+    /// Of all paths and contents.
+    package var hash: UInt64 {
+        entries.reduce(0) { $0 &+ Mixing.spread(ShortHash.of($1.file.path) ^ $1.file.content) }
+    }
+
+    func index(of path: [UInt8]) -> Int? { indices[path] }
+
+    /// Adds what an overlay shows at `path` and below, as mounted at `target`.
+    ///
+    /// - Parameter layers: top first. One that is stored as a difference from another has two parts, also top first.
+    package mutating func add(_ layers: [[LayerInputs]], at path: [UInt8] = [], as target: [UInt8] = []) {
+        // By path, whether lower layers still show through it.
+        var isOpen: [[UInt8]: Bool] = [:]
+        for (depth, parts) in layers.enumerated() {
+            for part in parts {
+                for file in Self.visible(in: part, &isOpen) where file.path.isWithin(path) {
+                    add(file, level: levelCount + layers.count - depth, moving: path, to: target)
+                }
+            }
+        }
+        (sourceCount, levelCount) = (sourceCount + 1, levelCount + layers.count)
+    }
+
+    private static func visible(in layer: LayerInputs, _ isOpen: inout [[UInt8]: Bool]) -> [InputFile] {
+        var hidden: Set<[UInt8]> = []
+        return layer.files.filter { file in
+            let above = isOpen[file.path]
+            guard above != false, hidden.isEmpty || !hidden.contains(file.path.parentPath) else {
+                if file.isDirectory { hidden.insert(file.path) }
+                return false
+            }
+            isOpen[file.path] = file.kind == .directory
+            return above == nil && file.kind != .whiteout
+        }
+    }
+
+    private mutating func add(_ file: InputFile, level: Int, moving path: [UInt8], to target: [UInt8]) {
+        var seen = file
+        let rest = file.path.dropFirst(path.count).drop { $0 == [UInt8].slash }
+        seen.path = target + (target.isEmpty || rest.isEmpty ? [] : [[UInt8].slash]) + rest
+        guard !seen.path.isEmpty else { return }
+        let entry = Entry(file: seen, source: sourceCount, pathInSource: file.path, level: level)
+        if let covered = indices[seen.path] {
+            entries[covered] = entry
+        } else {
+            indices[seen.path] = entries.count
+            entries.append(entry)
+        }
+    }
+}

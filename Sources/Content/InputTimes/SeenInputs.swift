@@ -1,0 +1,181 @@
+// The inputs that a copy of a cache mount last saw, each with the time that its step was shown (MeshInternals.md#file-times).
+package import Linux
+import Mirroring
+import Wire
+
+/// What a step is, apart from its files. Numbers are short hashes.
+package struct InputStep: Equatable, Sendable {
+    package let name: UInt64
+    package let command: UInt64
+    /// Of all that can change its outputs without changing an input: the command, variables, toolchains.
+    package let recipe: UInt64
+    package let platform: UInt64
+
+    package init(name: UInt64, command: UInt64, recipe: UInt64, platform: UInt64) {
+        self.name = name
+        self.command = command
+        self.recipe = recipe
+        self.platform = platform
+    }
+
+    fileprivate func isVersion(of other: InputStep) -> Bool { name == other.name || command == other.command }
+}
+
+package struct SeenInputs: Equatable, Sendable {
+    /// How a step's inputs compare with those of the record.
+    package struct Comparison: Equatable, Sendable {
+        /// By entry of the tree, its recorded time; nil for an input that counts as new.
+        package fileprivate(set) var times: [FileTime?]
+        /// The mount may have outputs of other versions of the new inputs.
+        package fileprivate(set) var isOutdated = false
+    }
+
+    private struct File: Equatable, Sendable {
+        /// Nil when steps with different contents ran at once.
+        let content: UInt64?
+        let isLink: Bool
+        let time: FileTime
+        /// A bit for each of `steps` that saw it.
+        var steps: UInt64
+    }
+
+    private static let programs = ["", "usr/", "usr/local/"].flatMap { prefix in
+        ["bin", "sbin", "lib", "lib64", "libexec"].map { Array((prefix + $0).utf8) }
+    }
+
+    /// The most recent last. All have one platform.
+    private var steps: [InputStep] = []
+    private var files: [[UInt8]: File] = [:]
+
+    package init() {}
+
+    private func versions(of step: InputStep) -> UInt64 {
+        steps.indices.reduce(0) { steps[$1].isVersion(of: step) ? $0 | 1 << $1 : $0 }
+    }
+
+    /// - Parameter continuesWrites: the step depends on earlier steps of the mount, so its outputs may be theirs.
+    package func compare(_ tree: InputTree, of step: InputStep, continuesWrites: Bool) -> Comparison {
+        var result = Comparison(times: Array(repeating: nil, count: tree.entries.count))
+        let earlier = steps.filter(step.isVersion)
+        let changed = earlier.filter { $0.recipe != step.recipe }
+        let isOtherPlatform = steps.last?.platform != step.platform
+        var isAllNew = isOtherPlatform || !changed.isEmpty || earlier.isEmpty && !continuesWrites
+        result.isOutdated = isOtherPlatform || changed.contains { $0.name == step.name }
+        for (index, entry) in tree.entries.enumerated() {
+            let known = files[entry.file.path]
+            if let known, known.content == entry.file.content {
+                result.times[index] = known.time
+                continue
+            }
+            // No tool compares the time of the compiler.
+            if known != nil || !earlier.isEmpty, Self.programs.contains(where: entry.file.path.isWithin) {
+                isAllNew = true
+            }
+            guard let known else { continue }
+            result.isOutdated = result.isOutdated || known.content != nil
+            // Tools follow a link, and its new target may be an old file.
+            isAllNew = isAllNew || known.isLink || entry.file.kind == .symbolicLink
+        }
+        // No time shows a removal, so a program would keep the removed source's object.
+        let shrunk = isAllNew ? [[]] : directoriesWithRemovals(in: tree, seenBy: versions(of: step))
+        if !isAllNew, !shrunk.isEmpty { result.isOutdated = true }
+        for (index, entry) in tree.entries.enumerated() {
+            if files[entry.file.path] == nil, let parent = tree.index(of: entry.file.path.parentPath) {
+                result.times[parent] = nil
+            }
+            if !shrunk.isEmpty, Self.ancestry(of: entry.file.path).contains(where: shrunk.contains) {
+                result.times[index] = nil
+            }
+        }
+        Self.keepOrder(of: tree, in: &result.times)
+        return result
+    }
+
+    private static func ancestry(of path: [UInt8]) -> some Sequence<[UInt8]> {
+        sequence(first: path) { $0.isEmpty ? nil : $0.parentPath }
+    }
+
+    /// For each file that is gone, the nearest directory that remains. Files that only other steps saw are not missed.
+    private func directoriesWithRemovals(in tree: InputTree, seenBy bits: UInt64) -> Set<[UInt8]> {
+        var directories: Set<[UInt8]> = []
+        for (path, file) in files where file.steps & bits != 0 && tree.index(of: path) == nil {
+            directories.insert(Self.ancestry(of: path).first { tree.index(of: $0) != nil } ?? [])
+        }
+        return directories
+    }
+
+    /// A lower layer may hold outputs. A file that is later than a new one there must stay later, so it is new too.
+    private static func keepOrder(of tree: InputTree, in times: inout [FileTime?]) {
+        var earliest: [Int: FileTime] = [:]
+        for (entry, time) in zip(tree.entries, times) where time == nil && entry.file.kind == .file {
+            earliest[entry.level] = min(earliest[entry.level] ?? entry.file.modified, entry.file.modified)
+        }
+        var floors: [Int: FileTime?] = [:]
+        for (index, entry) in tree.entries.enumerated() where times[index] != nil {
+            let floor = floors[entry.level] ?? earliest.filter { $0.key < entry.level }.values.min()
+            floors[entry.level] = .some(floor)
+            if let floor, entry.file.modified > floor { times[index] = nil }
+        }
+    }
+
+    /// Called before the step runs: one that is killed may have written outputs too.
+    ///
+    /// - Parameter hasCompany: a step with other sources is running, and may write outputs after any time given here.
+    package mutating func note(_ tree: InputTree, shown times: [FileTime], to step: InputStep, hasCompany: Bool) {
+        if steps.last?.platform != step.platform { self = SeenInputs() }
+        let replaced = versions(of: step)
+        files = files.filter { $0.value.steps & replaced == 0 || tree.index(of: $0.key) != nil }
+        let kept = steps.indices.filter { replaced & 1 << $0 == 0 }.suffix(UInt64.bitWidth - 1)
+        var renumbered: [UInt64: UInt64] = [:]
+        for index in files.indices {
+            let old = files.values[index].steps
+            let new = renumbered[old] ?? kept.enumerated().reduce(0) { $0 | (old >> $1.element & 1) << $1.offset }
+            (files.values[index].steps, renumbered[old]) = (new, new)
+        }
+        for (entry, time) in zip(tree.entries, times) {
+            let known = files[entry.file.path]
+            let isCertain = !hasCompany || known == nil || known?.content == entry.file.content && known?.time == time
+            files[entry.file.path] = File(
+                content: isCertain ? entry.file.content : nil, isLink: entry.file.kind == .symbolicLink, time: time,
+                steps: (known?.steps ?? 0) | 1 << kept.count)
+        }
+        files = files.filter { $0.value.steps != 0 }
+        steps = kept.map { steps[$0] } + [step]
+    }
+}
+
+/// The count of the steps and four varints for each. Then for each file its path with the length in front, its content or 0,
+/// 1 for a link, its time and its bits.
+extension SeenInputs {
+    package var encoded: [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(varint: UInt64(steps.count))
+        for step in steps {
+            for value in [step.name, step.command, step.recipe, step.platform] { bytes.append(varint: value) }
+        }
+        for (path, file) in files {
+            bytes.append(lengthPrefixed: path)
+            bytes.append(varint: file.content ?? 0)
+            bytes.append(file.isLink ? 1 : 0)
+            bytes.append(time: file.time)
+            bytes.append(varint: file.steps)
+        }
+        return bytes
+    }
+
+    package init(encoded bytes: [UInt8]) throws {
+        var reader = ByteReader(bytes[...], varints: .canonical)
+        for _ in 0..<min(try reader.number(), UInt(UInt64.bitWidth)) {
+            steps.append(
+                InputStep(
+                    name: try reader.varint(), command: try reader.varint(), recipe: try reader.varint(),
+                    platform: try reader.varint()))
+        }
+        while !reader.isAtEnd {
+            let (path, content) = (try reader.bytes(), try reader.varint())
+            files[path] = File(
+                content: content == 0 ? nil : content, isLink: try reader.byte() == 1, time: try reader.time(),
+                steps: try reader.varint())
+        }
+    }
+}

@@ -1,0 +1,69 @@
+// Decides which time a step with cache mounts sees for each of its inputs.
+package import Linux
+
+/// An input that a mount knows keeps its recorded time. Any other is later than everything in that mount.
+package struct ShownTimes: Equatable, Sendable {
+    /// A cache mount that has files.
+    package struct Mount: Sendable {
+        let inputs: SeenInputs.Comparison
+        let newest: FileTime
+
+        /// - Parameter newest: the latest modification time in it.
+        package init(_ inputs: SeenInputs.Comparison, newest: FileTime) {
+            (self.inputs, self.newest) = (inputs, newest)
+        }
+    }
+
+    private struct Inode: Hashable {
+        let source: Int
+        let level: Int
+        let number: UInt64
+    }
+
+    /// By entry of the tree.
+    package private(set) var times: [FileTime]
+    /// Nanoseconds, at most a second, until these times are no longer in the future.
+    package private(set) var wait: Int64 = 0
+
+    package init(_ tree: InputTree, for mounts: [Mount], now: FileTime) {
+        times = tree.entries.map(\.file.modified)
+        // New inputs keep their order.
+        let ranks = Dictionary(uniqueKeysWithValues: zip(Set(times).sorted(), Int64(0)...))
+        // Some tools compare whole seconds. Where they may have outputs to replace, the step waits for the next second.
+        let starts = mounts.map { mount in
+            mount.inputs.isOutdated || mount.newest.seconds != now.seconds
+                ? FileTime(seconds: mount.newest.seconds + 1).unixNanoseconds : mount.newest.unixNanoseconds + 1
+        }
+        for (index, actual) in times.enumerated() {
+            let recorded = mounts.compactMap { $0.inputs.times[index] }.max()
+            guard let start = zip(mounts, starts).filter({ $0.0.inputs.times[index] == nil }).map(\.1).max() else {
+                times[index] = recorded ?? actual
+                continue
+            }
+            let earliest = FileTime(unixNanoseconds: start + ranks[actual, default: 0])
+            let wanted = recorded ?? actual
+            times[index] = wanted.seconds > earliest.seconds ? wanted : earliest
+            if times[index] == earliest, earliest.seconds == now.seconds + 1 {
+                wait = max(wait, earliest.unixNanoseconds - now.unixNanoseconds)
+            }
+        }
+        joinHardLinks(of: tree)
+    }
+
+    /// The names of one file have one time.
+    private mutating func joinHardLinks(of tree: InputTree) {
+        for names in Self.hardLinks(among: Array(tree.entries.indices), of: tree) {
+            let latest = names.map { times[$0] }.max()
+            for index in names { times[index] = latest ?? times[index] }
+        }
+    }
+
+    /// Groups those of the entries that have several names by their file.
+    package static func hardLinks(among indices: [Int], of tree: InputTree) -> [[Int]] {
+        let inodes = Dictionary(grouping: indices.filter { tree.entries[$0].file.inode != 0 }) { index in
+            let entry = tree.entries[index]
+            return Inode(source: entry.source, level: entry.level, number: entry.file.inode)
+        }
+        return Array(inodes.values)
+    }
+}

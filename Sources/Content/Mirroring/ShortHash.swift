@@ -1,0 +1,35 @@
+// Hashes of 64 bits, for records that only ask whether a path or a content is the one that they saw before.
+import Digests
+import Layers
+import Linux
+import Wire
+
+/// The first bits of a SHA-256. They name nothing that another party could choose to collide with.
+package enum ShortHash {
+    package static func of(_ bytes: [UInt8]) -> UInt64 { UInt64(leading: BlobDigest(of: bytes).rawBytes) }
+
+    package static func of(words: [String]) -> UInt64 { of(Array(words.joined(separator: "\0").utf8)) }
+
+    /// Reads files with one buffer.
+    package struct Reader {
+        private let buffer = FileBuffer()
+
+        package init() {}
+
+        /// Covers the entry's kind, owner, mode and content or target, but no time.
+        package func of(_ entry: TreeWalk.Entry) throws -> UInt64 {
+            var bytes: [UInt8] =
+                switch entry.status.kind {
+                case .regular: try [0] + buffer.hash(entry.parent.openFile(entry.name)).content.rawBytes
+                case .symbolicLink:
+                    try [1] + entry.parent.target(ofLink: entry.name, atMost: LayerLimits.standard.pathBytes)
+                case .directory: [2]
+                case .character, .block, .fifo, .socket: [3]
+                }
+            for number in [entry.status.permissions, entry.status.owner, entry.status.group] {
+                bytes.append(varint: UInt64(number))
+            }
+            return ShortHash.of(bytes)
+        }
+    }
+}

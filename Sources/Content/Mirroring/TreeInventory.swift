@@ -1,0 +1,107 @@
+// The files of a tree with the update in which each first appeared, so that a later update can tell whose files changed.
+package import Layers
+package import Linux
+import Wire
+
+/// Paths and contents are short hashes. Directories are left out.
+package struct TreeInventory: Equatable, Sendable {
+    private struct File: Equatable, Sendable {
+        /// Nil while a running process may still be writing it: it can then change or vanish without counting.
+        var content: UInt64?
+        let addedIn: Int64
+        /// Of its inode and ctime when `content` was read; 0 when it must be read again.
+        var stamp: UInt64 = 0
+    }
+
+    package struct Changes: Equatable, Sendable {
+        /// The earliest update that added a file which is now changed or gone.
+        package var oldestOverwritten: Int64?
+        /// The latest modification time of any entry; nil for an empty tree.
+        package var newest: FileTime?
+
+        package init(oldestOverwritten: Int64?, newest: FileTime?) {
+            (self.oldestOverwritten, self.newest) = (oldestOverwritten, newest)
+        }
+    }
+
+    /// Counts the updates.
+    package private(set) var number: Int64 = 0
+    private var files: [UInt64: File] = [:]
+
+    package init() {}
+
+    /// - Parameter busySince: the start of the oldest process whose unfinished files must not count.
+    package mutating func update(from root: Directory, as number: Int64, busySince: FileTime? = nil) throws -> Changes {
+        let reader = ShortHash.Reader()
+        var oldest: Int64?
+        var old = files
+        var new: [UInt64: File] = [:]
+        let newest = try Self.walk(root) { entry, path, stamp in
+            let known = old[path]
+            var file = File(content: known?.content, addedIn: known?.addedIn ?? number, stamp: stamp)
+            let isUnfinished = known?.content == nil && busySince.map { entry.status.changed >= $0 } == true
+            if isUnfinished {
+                file.stamp = 0
+            } else if stamp == 0 || stamp != known?.stamp {
+                file.content = try reader.of(entry)
+            }
+            if known?.content == nil || known?.content == file.content { old[path] = nil }
+            new[path] = file
+        }
+        for file in old.values where file.content != nil { oldest = min(oldest ?? file.addedIn, file.addedIn) }
+        (self.number, files) = (number, new)
+        return Changes(oldestOverwritten: oldest, newest: newest)
+    }
+
+    /// For a tree that was just made equal to the one that this describes. No file is read.
+    package mutating func adopt(_ root: Directory) throws {
+        _ = try Self.walk(root) { _, path, stamp in files[path]?.stamp = stamp }
+    }
+
+    private static func walk(
+        _ root: Directory, visit: (TreeWalk.Entry, _ path: UInt64, _ stamp: UInt64) throws -> Void
+    ) throws -> FileTime? {
+        let start = FileTime.present
+        var newest: FileTime?
+        try TreeWalk.run(root) { entry in
+            newest = max(newest ?? entry.status.modified, entry.status.modified)
+            guard entry.status.kind != .directory, entry.status.kind != .socket else { return true }
+            try visit(entry, ShortHash.of(entry.path), stamp(of: entry.status, readAfter: start))
+            return true
+        }
+        return newest
+    }
+
+    /// 0 for a file that may change again within the same tick of the file system's clock.
+    private static func stamp(of status: FileStatus, readAfter start: FileTime) -> UInt64 {
+        let tick: Int64 = status.changed.nanoseconds == 0 ? 2_000_000_000 : 20_000_000
+        let changed = status.changed.unixNanoseconds
+        guard changed < start.unixNanoseconds - tick else { return 0 }
+        return UInt64(truncatingIfNeeded: changed) ^ status.identity.inode &* 0x9e37_79b9_7f4a_7c15
+    }
+}
+
+/// All are varints: the number, then for each file its path, its content or 0, its update and its stamp.
+extension TreeInventory {
+    /// - Parameter withStamps: false for another host, where they mean nothing.
+    package func encoded(withStamps: Bool) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(varint: UInt64(number))
+        for (path, file) in files {
+            for value in [path, file.content ?? 0, UInt64(file.addedIn), withStamps ? file.stamp : 0] {
+                bytes.append(varint: value)
+            }
+        }
+        return bytes
+    }
+
+    package init(encoded bytes: [UInt8]) throws {
+        var reader = ByteReader(bytes[...], varints: .canonical)
+        number = try reader.number()
+        while !reader.isAtEnd {
+            let (path, content) = (try reader.varint(), try reader.varint())
+            files[path] = File(
+                content: content == 0 ? nil : content, addedIn: try reader.number(), stamp: try reader.varint())
+        }
+    }
+}

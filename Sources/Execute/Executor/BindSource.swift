@@ -1,0 +1,92 @@
+// The files of a context or a stage that a RUN step bind-mounts.
+import BlobStore
+import Fetching
+import Linux
+import Reports
+import Sandbox
+import Stages
+import SystemPackage
+
+struct BindSource {
+    private let path: String
+    private let target: String
+    private let place: StagePlace
+    /// With the owners that the step's users see, if it is an overlay.
+    private var root: RootDirectory
+    /// The directories behind `root`, top first.
+    private var lower: [String] = []
+    private var isOverlay = false
+    private var manifest: ContextManifest?
+
+    /// Nil for another kind of mount.
+    init?(
+        _ mount: RunMount, of order: StageOrder, in place: StagePlace, _ runner: NodeRunner,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        guard case .bind(let source, let path, let target, _) = mount else { return nil }
+        (self.path, self.target, self.place) = (path, target, place)
+        if case .stage(let index) = source {
+            let stage = try await runner.mount(index, order, place, for: place.users, report: report)
+            (root, lower, isOverlay) = (stage.root, stage.lower, !stage.lower.isEmpty)
+        } else if let key = source.key(of: [PathText.relative(path)]) {
+            let snapshot = try runner.inputs.snapshot(of: order.stage, key)
+            var files = place.unusedPath("context")
+            if order.mayReuseFiles {
+                // Other steps read the same directory, so nothing may write to it.
+                let mirror = try ContextMirrors(runner.store).open(
+                    snapshot, group: [runner.scope.buildClass] + key.encoded, scratch: files)
+                place.hold(mirror.hold)
+                files = mirror.files
+            } else {
+                try snapshot.write(into: files)
+            }
+            (root, lower, manifest) = (try RootDirectory(path: files.string), [files.string], snapshot.manifest)
+        } else {
+            root = try RootDirectory(path: place.makeFolder("empty").string)
+        }
+    }
+
+    func add(to sources: inout StepSources, as mount: Int) throws {
+        let real = Array(try root.hostPath(of: path).utf8.dropFirst(root.hostPath(of: "/").utf8.count + 1))
+        if let manifest {
+            sources.add(context: manifest, in: lower[0], at: real, as: target, mount: mount)
+        } else if isOverlay {
+            try sources.add(stage: lower, at: real, as: target, mount: mount)
+        }
+    }
+
+    mutating func replaceLayers(with lower: [String]) throws {
+        (root, self.lower, isOverlay) = (try place.mountReadOnly(lower, for: place.users), lower, true)
+    }
+
+    /// A writable bind mount is a throw-away: changes are seen by this step only, as in BuildKit.
+    func open(writable: Bool) throws -> Handle {
+        let opened = try root.openFile(path)
+        guard writable else { return opened.handle }
+        return try (opened.isDirectory ? overlay() : copy()).handle
+    }
+
+    /// An overlay over the source takes what the step writes.
+    private func overlay() throws -> RootDirectory.OpenedFile {
+        let below = try root.hostPath(of: path)
+        let folders = try (place.makeFolder("upper"), place.makeFolder("work"), place.makeFolder("bind"))
+        // It is what the step sees of the mounted folder itself.
+        try HostFolder.setMode(folders.0, 0o755)
+        let writable = Overlay.Writable(upper: folders.0.string, work: folders.1.string)
+        try Overlay(lower: [below], writable: writable, users: place.users).mount(at: folders.2.string)
+        place.unmountAtEnd(folders.2)
+        return try RootDirectory(path: folders.2.string).openFile("/")
+    }
+
+    /// A file has no overlay: the step writes to a copy, with the owner that the file has on disk.
+    private func copy() throws -> RootDirectory.OpenedFile {
+        let plain = place.users != nil && isOverlay ? try place.mountReadOnly(lower, for: nil) : root
+        var source = CopySource(root: plain, origin: .image, patterns: [path])
+        source.hasWildcards = false
+        let target = try RootDirectory(path: place.makeFolder("bind").string)
+        try FileCopier.copy(CopyRequest(sources: [source], destination: "/file"), into: target) {
+            try Task.checkCancellation()
+        }
+        return try target.openFile("/file")
+    }
+}

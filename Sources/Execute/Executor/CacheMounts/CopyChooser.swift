@@ -1,0 +1,123 @@
+// Gives a step a copy of a cache mount that has what it needs, and that no conflicting step is using.
+import BlobStore
+import Digests
+import Sandbox
+import Stages
+
+/// A copy that a step has mounted.
+struct MountedCopy {
+    let lease: CacheMounts.Lease
+    let place: CacheCopies.Place
+    let isNew: Bool
+    let isComplete: Bool
+    /// `CopyUser.id`.
+    let user: BlobDigest
+    fileprivate var use: CopyUse?
+}
+
+struct CopyChooser {
+    /// What a step wants of the copy.
+    struct Wish {
+        let mount: CacheMounts.Request
+        /// Nil for a read-only mount.
+        let write: BlobDigest?
+        /// Nil for a client that states no needs.
+        let step: BlobDigest?
+        var audience: BlobDigest?
+        var work = CopyUser.Work()
+        var runsAlone = false
+        /// Milliseconds that it waits for a copy which conflicting steps use, before it starts an empty one.
+        var patience: Int64 = 0
+    }
+
+    /// Only a copy that is reserved for another image has the writes.
+    struct Reserved: Error {}
+
+    /// With so many copies a step waits for one of them, however long.
+    private static let copiesMax = CacheFolder.copiesMax / 2
+
+    private let copies: CopyStore
+    private let mounts: CacheMounts
+    private let request: CacheRequest
+    private let wish: Wish
+    private let id: BlobDigest
+    private let deadline: ContinuousClock.Instant
+
+    init(_ request: CacheRequest, _ wish: Wish, in copies: CopyStore) throws {
+        (self.copies, self.request, self.wish) = (copies, request, wish)
+        mounts = try copies.mounts()
+        id = wish.write ?? .random()
+        deadline = .now + .milliseconds(wish.patience)
+    }
+
+    private var need: CacheNeed { request.need }
+
+    /// Waits while the copy is locked. A private mount takes another copy instead, unless it needs writes.
+    func mount() async throws -> MountedCopy {
+        while true {
+            let (mounted, record) = try copies.update(request.key, directory: request.directory) { record in
+                (try choose(from: &record), record)
+            }
+            if var mounted {
+                mounted.use = try CopyUse(
+                    of: mounted.place, mounted.lease, key: request.key, writes: wish.write != nil || mounted.isNew,
+                    user: id, in: copies, mounts)
+                if !record.surplus(now: NodeRunner.unixMilliseconds).isEmpty {
+                    copies.removeSurplus(of: request.key, in: mounts)
+                }
+                return mounted
+            }
+            try CopyCheckpoints(copies, request.key).catchUp(record.entries, in: mounts)
+            try await Task.sleep(for: HostCaches.lockInterval)
+        }
+    }
+
+    private func choose(from record: inout CacheCopies) throws -> MountedCopy? {
+        var flags: CopyUser.Flags = wish.write == nil ? [] : .writes
+        if !need.writes.isEmpty { flags.insert(.needsWrites) }
+        if wish.runsAlone { flags.insert(.runsAlone) }
+        let now = NodeRunner.unixMilliseconds
+        var user = CopyUser(id: id, job: need.job, work: wish.work, flags: flags, startedAt: now)
+        guard let mounted = try lease(for: user, of: &record) else { return nil }
+        record[mounted.place]?.copy.noteAudience(wish.audience, isNew: mounted.isNew, isWritten: wish.write != nil)
+        record.noteUse(of: mounted.place, need: need, write: wish.write, step: wish.step, now: now)
+        user.base = need.writes.compactMap { record[mounted.place]?.log.ends[$0.id] }.max() ?? 0
+        record[mounted.place]?.log.begin(user)
+        return mounted
+    }
+
+    private func lease(for user: CopyUser, of record: inout CacheCopies) throws -> MountedCopy? {
+        let found = record.candidates(for: need, in: request.directory, step: wish.step)
+        if found.first?.log.isReserved(against: need) == true { throw Reserved() }
+        let isPrivate = wish.mount.sharing == .private && need.writes.isEmpty
+        let mayLeave =
+            wish.mount.sharing == .shared && need.writes.isEmpty && need.job != .unknown
+            && found.first?.log.images.contains(need.job.image) != true
+        for entry in found.prefix(isPrivate || mayLeave ? found.count : 1) {
+            try copies.noteDeadUsers(of: entry.place, in: &record, mounts)
+            let isAdmitted = entry.log.admits(user)
+            if isAdmitted, !copies.isGated(entry.place),
+                let lease = try copies.lease(
+                    entry.place, exclusive: wish.mount.sharing != .shared, of: &record, in: mounts)
+            {
+                return MountedCopy(
+                    lease: lease, place: entry.place, isNew: false, isComplete: entry.copy.isComplete, user: id)
+            }
+            // A transfer or a checkpoint ends soon.
+            if record[entry.place]?.log.isBehind == true || isAdmitted && !isPrivate { return nil }
+        }
+        guard found.isEmpty || isPrivate || mayLeave && deadline <= .now && found.count < Self.copiesMax else {
+            return nil
+        }
+        if need.onOverwrite == .stop, record.hasOverwritten(need) {
+            throw CacheUnavailable("another build overwrote what earlier steps wrote to its cache mount")
+        }
+        guard need.mayStartEmpty else {
+            throw CacheUnavailable("its cache mount no longer has what earlier steps wrote")
+        }
+        let (place, lease) = try copies.create(
+            in: request.directory, wish.mount, exclusive: wish.mount.sharing != .shared, in: mounts)
+        record.addEmpty(for: need, at: place, head: .random())
+        return MountedCopy(lease: lease, place: place, isNew: true, isComplete: need.writes.isEmpty, user: id)
+    }
+}

@@ -1,0 +1,44 @@
+// What travels with the files of a copy, to another node or to a remote cache.
+import BlobStore
+import Layers
+import Mirroring
+import Stages
+import Wire
+
+/// The entry, then its log, its inventory and its inputs, each with its length in front. Release 0.3.0 writes and reads only
+/// the entry.
+struct CopyHeader {
+    var entry: CacheCopies.Entry
+    private var inventory: [UInt8] = []
+    private var inputs: [UInt8] = []
+
+    /// No step may be using the copy.
+    init(of entry: CacheCopies.Entry, in folder: CacheFolder) {
+        self.entry = entry
+        let name = CopyStore.name(entry.place)
+        let stored = folder.read(.inventory, of: name).flatMap { try? TreeInventory(encoded: $0) }
+        (inventory, inputs) = (stored?.encoded(withStamps: false) ?? [], folder.read(.inputs, of: name) ?? [])
+    }
+
+    init(encoded bytes: [UInt8]) throws {
+        var reader = ByteReader(bytes[...], varints: .canonical)
+        entry = try CacheCopies.Entry(from: &reader)
+        guard !reader.isAtEnd else { return }
+        try entry.readLog(try reader.bytes())
+        (inventory, inputs) = (try reader.bytes(), try reader.bytes())
+    }
+
+    var encoded: [UInt8] {
+        var bytes = entry.encoded
+        for part in [entry.encodedLog, inventory, inputs] { bytes.append(lengthPrefixed: part) }
+        return bytes
+    }
+
+    /// Called when the copy's directory has the files.
+    func writeNotes(of place: CopyStore.Place, at root: Directory, in folder: CacheFolder) throws {
+        var adopted = try? TreeInventory(encoded: inventory)
+        try adopted?.adopt(root)
+        try folder.write(.inventory, of: CopyStore.name(place), adopted?.encoded(withStamps: true))
+        try folder.write(.inputs, of: CopyStore.name(place), inputs.isEmpty ? nil : inputs)
+    }
+}

@@ -1,0 +1,48 @@
+// What a step runs and with what, as far as that can change outputs that it keeps in a cache mount.
+import Images
+import InputTimes
+import Mirroring
+import Stages
+
+struct StepRecipe {
+    /// Build tools read these without being told to.
+    private static let toolVariables: Set<Substring> = ["CC", "CXX", "LD", "LDLIBS", "GOOS", "GOARCH", "CROSS_COMPILE"]
+
+    private let order: StageOrder
+    private let work: RunWork
+    private let text: String
+
+    init(_ work: RunWork, of order: StageOrder) {
+        (self.order, self.work) = (order, work)
+        var words = work.arguments + [String(decoding: work.script ?? [], as: UTF8.self)]
+        if case .stapel(let stapel) = order.work { words = stapel.commands?.items ?? [] }
+        text = words.joined(separator: "\n")
+    }
+
+    /// Its working directory, and those that the command names after `cd` or `-C`.
+    var directories: [String] {
+        let words = text.split { $0.isWhitespace || ";&|()\"'".contains($0) }
+        let named = zip(words, words.dropFirst()).filter { ($0 == "cd" || $0 == "-C") && $1.hasPrefix("/") }
+        return [work.workingDirectory] + named.map { String($1) }
+    }
+
+    /// Other variables, such as the ID of a commit, change with every build and must not make a tool start over.
+    private var variables: [String] {
+        let named = Set(text.split { !$0.isLetter && !$0.isNumber && $0 != "_" })
+        return work.environment.filter { variable in
+            let name = variable.prefix { $0 != "=" }
+            return named.contains(name) || name.hasSuffix("FLAGS") || name.hasPrefix("TARGET")
+                || Self.toolVariables.contains(name)
+        }.sorted()
+    }
+
+    /// - Parameter layerCount: a step that was put in below this one may be there only to touch files.
+    func step(toolchains: [String], layerCount: Int) -> InputStep {
+        let command = [text, work.workingDirectory]
+        let host = [order.programPlatform?.description ?? "", String(layerCount)]
+        return InputStep(
+            name: ShortHash.of(words: [order.title.description]), command: ShortHash.of(words: command),
+            recipe: ShortHash.of(words: command + host + variables + toolchains),
+            platform: ShortHash.of(words: [order.cacheNeeds.first?.job.platform ?? ""]))
+    }
+}

@@ -1,0 +1,130 @@
+// The files that a step with cache mounts reads, and the layers that show them with other times (MeshInternals.md#file-times).
+import BlobStore
+import Digests
+import InputTimes
+import Layers
+import Linux
+import Mirroring
+import Sandbox
+import Stages
+import SystemPackage
+
+/// A time can't be set in a layer that other steps use, and must not reach the step's own. So an overlay copies the files that
+/// need one into a further directory, which is then mounted above the others.
+struct StepSources {
+    /// The step's root, or what it bind-mounts.
+    private struct Source {
+        /// Top first.
+        let lower: [String]
+        /// The index of the mount; nil for the root.
+        let mount: Int?
+    }
+
+    private(set) var tree = InputTree()
+    /// The names of the layers that `LayerInputs` takes for toolchains.
+    private(set) var toolchains: [String] = []
+    /// Of the step's root.
+    private(set) var layerCount = 0
+    private var sources: [Source] = []
+    private let place: StagePlace
+    private let listings: LayerDigests
+    /// A Stapel stage has written files to its own layer before its commands run.
+    private let ownFiles: Set<[UInt8]>
+
+    /// - Parameter directories: where the step works.
+    init(root lower: [String], in place: StagePlace, of store: Store, directories: [String]) throws {
+        (self.place, listings) = (place, LayerDigests(of: store.layers))
+        let kept = LayerInputs.sources(among: directories.map(Self.path))
+        let own = try LayerInputs(reading: Directory(place.upper), sources: kept, mayBeToolchain: false)
+        ownFiles = Set(own.files.map(\.path))
+        let below = try layers(lower, keeping: kept)
+        tree.add([[own]] + below)
+        layerCount = below.count
+        sources = [Source(lower: lower, mount: nil)]
+    }
+
+    /// - Parameter path: in the stage, without links.
+    mutating func add(stage lower: [String], at path: [UInt8], as target: String, mount: Int) throws {
+        let layers = try layers(lower, keeping: LayerInputs.sources(among: [path]))
+        tree.add(layers, at: path, as: Self.path(target))
+        sources.append(Source(lower: lower, mount: mount))
+    }
+
+    mutating func add(context: ContextManifest, in directory: String, at path: [UInt8], as target: String, mount: Int) {
+        let files = context.entries.filter { !$0.path.isEmpty }.map { entry in
+            InputFile(
+                path: entry.path,
+                kind: entry.kind == .directory ? .directory : entry.kind == .link ? .symbolicLink : .file,
+                content: ShortHash.of(entry.content + Array("\(entry.kind.rawValue) \(entry.mode)".utf8)),
+                modified: FileTime(seconds: entry.seconds))
+        }
+        tree.add([[LayerInputs(files: files)]], at: path, as: Self.path(target))
+        sources.append(Source(lower: [directory], mount: mount))
+    }
+
+    private static func path(_ text: String) -> [UInt8] {
+        let relative = PathText.relative(text)
+        return relative == "." ? [] : Array(relative.utf8)
+    }
+
+    private mutating func layers(_ lower: [String], keeping kept: [[UInt8]]) throws -> [[LayerInputs]] {
+        let name = (["inputs"] + kept.map { String(decoding: $0, as: UTF8.self) }).joined(separator: "\n")
+        var layers: [[LayerInputs]] = []
+        var isBase = false
+        for path in lower.map({ FilePath($0) }) {
+            let inputs = try LayerInputs(
+                encoded: listings.listing(name, of: path) {
+                    try LayerInputs(reading: Directory(path), sources: kept).encoded
+                })
+            if inputs.isToolchain { toolchains.append(path.removingLastComponent().lastComponent?.string ?? "") }
+            if isBase { layers[layers.count - 1].append(inputs) } else { layers.append([inputs]) }
+            isBase = path.lastComponent?.string == LayerFolder.deltaName
+        }
+        return layers
+    }
+
+    // MARK: Times
+
+    /// Gives the lower directories of the sources that had to change, by the index of their mount.
+    func show(_ times: [FileTime]) async throws -> [Int?: [String]] {
+        let changed = tree.entries.indices.filter { times[$0] != tree.entries[$0].file.modified }
+        let own = TimeWriter(at: try Directory(place.upper))
+        for index in changed where isOwn(index) { try own.set(times[index], of: tree.entries[index].pathInSource) }
+        var lower: [Int?: [String]] = [:]
+        for (number, indices) in Dictionary(grouping: changed.filter { !isOwn($0) }, by: { tree.entries[$0].source }) {
+            lower[sources[number].mount] = try await layer(of: indices, times, on: sources[number].lower)
+        }
+        return lower
+    }
+
+    /// Called after the step. Files that it has left alone get their own times back before they become a layer.
+    func restoreOwnFiles(after times: [FileTime]) throws {
+        let own = TimeWriter(at: try Directory(place.upper))
+        for (index, entry) in tree.entries.enumerated() where times[index] != entry.file.modified && isOwn(index) {
+            try own.set(entry.file.modified, of: entry.pathInSource, ifItIs: times[index])
+        }
+    }
+
+    private func isOwn(_ index: Int) -> Bool {
+        tree.entries[index].source == 0 && ownFiles.contains(tree.entries[index].pathInSource)
+    }
+
+    private func layer(of indices: [Int], _ times: [FileTime], on lower: [String]) async throws -> [String] {
+        let (upper, merged) = (try place.makeFolder("times"), try place.makeFolder("merged"))
+        let top = try Directory(FilePath(lower[0])).status()
+        try Directory(upper).file().setMetadata(
+            owner: top.owner, group: top.group, permissions: top.permissions, attributes: [])
+        let overlay = Overlay(
+            lower: lower, writable: Overlay.Writable(upper: upper.string, work: try place.makeFolder("work").string))
+        try await withOverlay(overlay, at: merged.string) { merged in
+            let writer = TimeWriter(at: try Directory(FilePath(merged)))
+            for index in indices { try writer.set(times[index], of: tree.entries[index].pathInSource) }
+        }
+        let writer = TimeWriter(at: try Directory(upper))
+        for names in ShownTimes.hardLinks(among: indices, of: tree) {
+            try writer.link(names.map { tree.entries[$0].pathInSource })
+        }
+        try writer.set(top.modified, of: [])
+        return [upper.string] + lower
+    }
+}

@@ -1,0 +1,98 @@
+// Who runs a step that mounts a cache, and which steps may use one copy at the same time.
+package import Digests
+
+/// What a step's request says about its build.
+package struct CacheJob: Hashable, Sendable {
+    /// Who is kept from the copy between a step and its readers, once the build has had to run writers again.
+    package enum Protection: UInt8, Sendable {
+        case none
+        /// All but those steps of the build that need writes there.
+        case build
+        /// All other images.
+        case image
+    }
+
+    /// Random for each build and platform. Linked targets have that of their base.
+    package let build: BlobDigest
+    /// The same for the steps of one image in one round of that build.
+    package let image: BlobDigest
+    /// The target's, also for a step that runs on the build platform.
+    package let platform: String
+    /// Later steps of the build need what this one leaves.
+    package var hasReaders = false
+    package var protection = Protection.none
+
+    /// Stands for all clients of 0.3.0 and earlier, which say nothing.
+    package static let unknown = CacheJob(build: unknownID, image: unknownID, platform: "")
+    private static let unknownID = BlobDigest(of: Array("weft-unknown-job".utf8))
+
+    package init(build: BlobDigest, image: BlobDigest, platform: String) {
+        self.build = build
+        self.image = image
+        self.platform = platform
+    }
+
+    /// The overwrites that its steps accept: a clean build has them too.
+    package var ids: [BlobDigest] { [build, image] }
+}
+
+/// A step on a copy, from its start until its files have been looked at.
+package struct CopyUser: Hashable, Sendable {
+    /// Short hashes.
+    package struct Work: Hashable, Sendable {
+        package var command: UInt64 = 0
+        /// Of the command, with the variables and toolchains that it runs with.
+        package var recipe: UInt64 = 0
+        /// Of its input files and its platform.
+        package var sources: UInt64 = 0
+
+        package init() {}
+
+        /// One command with two recipes writes different files to the same paths.
+        package func agrees(with other: Work) -> Bool {
+            sources == other.sources && (command != other.command || recipe == other.recipe)
+        }
+    }
+
+    package struct Flags: OptionSet, Hashable, Sendable {
+        package let rawValue: UInt8
+
+        package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+        package static let writes = Flags(rawValue: 1)
+        package static let needsWrites = Flags(rawValue: 2)
+        /// It shares the copy with no other image.
+        package static let runsAlone = Flags(rawValue: 4)
+        /// Another step has run beside it.
+        package static let hadCompany = Flags(rawValue: 8)
+        /// Its result counts only if nothing is overwritten while it runs.
+        package static let isChecked = Flags(rawValue: 16)
+        /// That check has failed.
+        package static let isSpoiled = Flags(rawValue: 32)
+        /// Another build may have written the same new files, so no later step can rely on its write.
+        package static let isMixed = Flags(rawValue: 64)
+        package static let hasEnded = Flags(rawValue: 128)
+    }
+
+    /// That of its write.
+    package let id: BlobDigest
+    package let job: CacheJob
+    package let work: Work
+    package var flags: Flags
+    /// Unix milliseconds.
+    package let startedAt: Int64
+    /// The checkpoint after the last write that it needs.
+    package var base: Int64 = 0
+
+    package init(id: BlobDigest, job: CacheJob, work: Work, flags: Flags, startedAt: Int64) {
+        self.id = id
+        self.job = job
+        self.work = work
+        self.flags = flags
+        self.startedAt = startedAt
+    }
+
+    /// Who may still rely on a write that this step has overwritten. Images that build on one writer change its files in a
+    /// clean build too.
+    func author(ofWriteEndingAt end: Int64) -> BlobDigest { end <= base ? job.build : job.image }
+}
