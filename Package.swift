@@ -382,6 +382,7 @@ let modules: [Target] = [
         ]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
     tests(of: "Mirroring", with: ["Digests", "Layers", "Linux", "Wire", .system]),
+    tests(of: "InputTimes", with: ["Layers", "Linux", .system]),
     tests(of: "BlobStore", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
     tests(of: "Sandbox", with: ["CLinux", "Digests", "GoCompat", "Images", "Layers", "Linux", "Stages", .system]),
     tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),

@@ -88,6 +88,14 @@ def test_a_reader_that_edits_in_place_starts_from_the_writers_file(world):
         assert (OVERWROTE in run.errors) == (notes != '1'), run
 
 
+def test_a_writer_that_fails_on_its_own_files_gets_an_empty_mount(world):
+    builder = Builder(world)
+    steps = WRITE.replace('cp ', 'mkdir /kept/once && cp ') + READ
+    check_commit(builder, 'ours', steps=steps)
+    in_another_build(builder, 'echo theirs > program')
+    assert states(check_commit(builder, 'ours', steps=steps)) == ['warm', 'empty', 'warm']
+
+
 def test_a_write_of_this_build_is_overwritten_before_its_reader(world):
     """The step between them waits for a page, which comes when another build has ended."""
     builder = Builder(world)

@@ -32,7 +32,7 @@ def script_sources(texts):
     makefile = ('VPATH = sub\n'
                 '/kept/program: $(patsubst %.in,/kept/%.o,$(sort $(notdir $(wildcard *.in sub/*.in))))\n\tcat $^ > $@\n'
                 '/kept/%.o: %.in\n\techo $* >> /compiled\n'
-                '\techo echo $$(cat $<)$$TARGETARCH$$CC$$CFLAGS$(MODE)$$(cat /usr/bin/compiler 2>/dev/null) > $@\n')
+                '\techo echo $$(cat $<)$$TARGETARCH$$CC$${CFLAGS}$(MODE)$$(cat /usr/bin/compiler 2>/dev/null) > $@\n')
     return {'Makefile': makefile, **{f'{"" if part == "a" else "sub/"}{part}.in': text for part, text in texts.items()}}
 
 
@@ -299,3 +299,27 @@ def test_inputs_keep_their_metadata_and_stay_out_of_the_layer(world):
 def test_inputs_keep_their_metadata_on_a_node(world):
     mesh = Mesh(world, 'a')
     check_metadata(on_nodes(world, mesh, mesh.registry()))
+
+
+@slow
+def test_jobs_that_add_the_same_file_at_once_get_their_own_objects(world):
+    """The first two jobs overwrite nothing, so later ones may share the mount. The program is not kept in it."""
+    builder = Builder(world)
+    steps = (f'COPY src /src\n{RUN} cd /src && for f in *.in; do [ /kept/$f -nt $f ] || cp $f /kept; done'
+             f' && sleep $(cat pause) && cat /kept/new.in > /program || true\n')
+
+    def checkout(pause, **files):
+        return builder.directory(steps, {'src/old.in': '', 'src/pause': pause, **{f'src/{n}.in': t for n, t in files.items()}})
+
+    for pause in '0', '0.0':
+        builder.build(checkout(pause))
+    built = build_at_once([(builder, checkout('3', new=text)) for text in 'ab'])
+    assert [image['/program'].data for _, image in built] == [b'a', b'b']
+
+
+def test_a_command_does_not_keep_the_objects_of_another(world):
+    pipeline, found = Pipeline(Builder(world)), []
+    for mode, setup in ('release', ''), ('debug', 'RUN true\n'), ('release', ''):
+        pipeline.tool, pipeline.setup = SCRIPT._replace(command=SCRIPT.command.replace('-s', f'-s MODE={mode}')), setup
+        found.append(pipeline.job('1 2 3', file_time=OLD_TIME)[0].split()[0])
+    assert found == ['1release', '1debug', '1release']

@@ -69,9 +69,9 @@ def test_a_large_mount_is_restored_for_its_reader_and_uploaded_once(world):
     builder, proxy = Builder(world), start_proxy(world)
     cache = RegistryCache(proxy.registry, host=proxy.host)
     write = (f'cd /kept && head -c {16 * MIB} /dev/urandom > large && mkdir -m 2750 empty && echo text > file && ln file hard'
-             ' && ln -s file soft && busybox chown 7:8 file && touch -d @1000 file && touch old')
+             ' && ln -s file soft && busybox chown 7:8 file && touch -d @1000 file')
     read = ("cd /kept && sha256sum large file > /facts && stat -c '%N %u:%g %a %h %Y' empty file hard soft >> /facts"
-            ' && echo * > /names && rm -f old && cp /source new')
+            ' && echo * > /names && rm -f old-* && touch old-$(cat /source)')
     directory = builder.directory(f'{step("deps", write, MOUNT)}COPY source /\n{step("app", read, MOUNT)}', {'source': '1'})
 
     def uploaded():
@@ -86,7 +86,7 @@ def test_a_large_mount_is_restored_for_its_reader_and_uploaded_once(world):
         directory.write({'source': source})
         run = job(builder, directory, *cache.both, runs='app')
         assert len(restored(run)) == 1 and run.image['/facts'] == first['/facts'], (run.image['/facts'], first['/facts'], run)
-        assert run.image['/names'].data == b'empty file hard large new soft\n' and uploaded() < MIB
+        assert run.image['/names'].data.decode() == f'empty file hard large old-{int(source) - 1} soft\n' and uploaded() < MIB
 
 
 @long

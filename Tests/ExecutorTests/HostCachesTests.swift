@@ -56,9 +56,10 @@ import Testing
         _ name: String, on host: HostCaches, _ request: CacheRequest = request(),
         sharing: CacheMounts.Sharing = .shared,
         isIdle: Bool = false
-    ) async throws -> HostCaches.Mounted {
+    ) async throws -> MountedCopy {
         let mount = CacheMounts.Request(id: "x", sharing: sharing)
-        let copy = try await host.mount(request, as: mount, write: Self.id(name), step: Self.id("step"))
+        let copy = try await host.mount(
+            request, CopyChooser.Wish(mount: mount, write: Self.id(name), step: Self.id("step")))
         if !isIdle {
             try Kernel.writeFile(
                 FileName(name), at: .duplicate(of: copy.lease.descriptor), Array(name.utf8), mode: 0o644)
@@ -66,7 +67,7 @@ import Testing
         return copy
     }
 
-    private func names(_ copy: HostCaches.Mounted) throws -> [String] {
+    private func names(_ copy: MountedCopy) throws -> [String] {
         try Kernel.names(in: Kernel.openDirectory(.itself, at: .duplicate(of: copy.lease.descriptor))).map(\.text)
             .sorted()
     }
@@ -175,6 +176,45 @@ import Testing
         #expect(try await names(start("next", on: a)) == ["next"] && count(on: a) == 1)
     }
 
+    /// A step of its own build that must not take overwritten files.
+    private static func request(of build: String, _ writes: [String] = []) -> CacheRequest {
+        request(writes) { need in
+            (need.job, need.onOverwrite) = (CacheJob(build: id(build), image: id(build), platform: ""), .stop)
+        }
+    }
+
+    @Test func `a step that was cancelled has overwritten files too, and that moves with the copy`() async throws {
+        try await start("program", on: a, Self.request(of: "1"))
+        let other = try await start("other", on: a, Self.request(of: "2"), isIdle: true)
+        try Kernel.remove("program", at: .duplicate(of: other.lease.descriptor))
+        other.lease.end()
+        await #expect(throws: CacheUnavailable.self) {
+            try await start("read", on: a, Self.request(of: "3", ["program"]))
+        }
+        try await b.takeOver(Self.request(["other"]), history: [], from: "a")
+        await #expect(throws: CacheUnavailable.self) {
+            try await start("read", on: b, Self.request(of: "3", ["program"]))
+        }
+        #expect(try await names(start("read", on: b, Self.request(of: "3", ["other"]))) == ["read"])
+    }
+
+    @Test func `of a copy without a log, only the last write counts`() async throws {
+        for name in ["earlier", "last"] { try await start(name, on: a) }
+        try a.copies.update(Self.request().key, directory: nil) { $0.entries[0].log = CopyLog() }
+        await #expect(throws: CacheUnavailable.self) {
+            try await start("read", on: a, Self.request(of: "1", ["earlier"]))
+        }
+        #expect(try await names(start("read", on: a, Self.request(of: "1", ["last"]))) == ["earlier", "last", "read"])
+    }
+
+    @Test func `a reader of another build leaves a reserved copy alone`() async throws {
+        var need = Self.request(of: "1").need
+        (need.job.protection, need.job.hasReaders) = (.build, true)
+        try await start("program", on: a, CacheRequest(buildClass: "", directory: Self.cache, need: need))
+        #expect(try await names(start("foreign", on: a, Self.request(of: "2", ["program"]))) == ["foreign", "program"])
+        #expect(try await names(start("own", on: a, Self.request(of: "1", ["program"]))).contains("foreign") == false)
+    }
+
     @Test func `a record is read as it was written`() throws {
         var entry = CacheCopies.Entry(
             place: CacheCopies.Place(directory: Self.cache, number: 3),
@@ -184,8 +224,22 @@ import Testing
         (entry.steps, entry.origin) = ([Self.id("d"): 8], CacheCopies.Origin(head: Self.id("e"), files: Self.id("f")))
         var record = CacheRecord(key: CacheKey(cache: Self.cache, buildClass: "ci"))
         (record.copies.generation, record.copies.entries) = (2, [entry])
+        let released = record
+        var job = CacheJob(build: Self.id("g"), image: Self.id("h"), platform: "linux/arm64")
+        (job.hasReaders, job.protection) = (true, .build)
+        var work = CopyUser.Work()
+        (work.command, work.recipe, work.sources) = (.max, 9, 10)
+        let user = CopyUser(id: Self.id("i"), job: job, work: work, flags: [.writes, .hasEnded], startedAt: 11)
+        entry.log.begin(user, needing: [Self.id("j")])
+        (entry.log.checkpoint, entry.log.newest, entry.log.ends) = (13, -14, [Self.id("a"): 15])
+        entry.log.commands = [CopyLog.Command(hash: 16, version: 17, score: -1)]
+        entry.copy.noteOverwritten(Self.id("a"), by: job.image)
+        record.copies.entries = [entry]
         #expect(try CacheRecord(encoded: record.encoded) == record)
-        for count in record.encoded.indices {
+        // Release 0.3.0 wrote no logs.
+        let releasedCount = record.encoded.count - entry.encodedLog.count - 2
+        #expect(try CacheRecord(encoded: Array(record.encoded.prefix(releasedCount))) == released)
+        for count in record.encoded.indices where count != releasedCount {
             #expect(throws: (any Error).self) { try CacheRecord(encoded: Array(record.encoded.prefix(count))) }
         }
     }

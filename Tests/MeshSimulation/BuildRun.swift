@@ -1,4 +1,5 @@
 // One build of a drawn project in a simulated world: the real actors, over simulated parts.
+import Digests
 package import Reports
 package import Scheduling
 package import Solver
@@ -38,8 +39,11 @@ package struct BuildRun: Sendable {
         var nodes = Coordinator.Nodes(arrivals, changes: mesh?.changes) { try await world.clock.sleep(for: $0) }
         nodes.noteDemand = { mesh?.offerSlot(for: $0) }
         let earlier = world.faultMessages.count
+        var request = drawn.request(
+            mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations, retries: retries)
+        request.id = BlobDigest(of: Array("\(builder) \(world.milliseconds)".utf8))
         coordinator = Coordinator(
-            drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations, retries: retries),
+            request,
             world: Coordinator.World(
                 frontend: project,
                 destination: .repo(repo) { records in

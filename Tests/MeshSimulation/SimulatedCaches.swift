@@ -6,9 +6,15 @@ import Synchronization
 /// A step's text is its program: `read NAME@VERSION` fails without that file, `try NAME@VERSION` goes on without it, and
 /// `write NAME@VERSION` replaces it. To read another version than the expected one breaks the rule.
 package final class SimulatedCaches: Sendable {
+    private struct File {
+        var version: Substring
+        /// The checkpoint that first saw it.
+        let addedIn: Int64
+    }
+
     private struct Host {
         var caches: [BlobDigest: CacheCopies] = [:]
-        var files: [CacheCopies.Place: [Substring: Substring]] = [:]
+        var files: [CacheCopies.Place: [Substring: File]] = [:]
         var users: [CacheCopies.Place: Int] = [:]
         var usedAt: [CacheUse: Int64] = [:]
     }
@@ -47,15 +53,22 @@ package final class SimulatedCaches: Sendable {
 
     /// Runs the step's program around `work`, and gives the ID of its write.
     func run(_ order: StageOrder, at node: String, _ work: () async throws -> Void) async throws -> BlobDigest? {
-        guard let mounted = MountedCache.all(in: order.work.mounts, of: order.title).first else {
+        guard let cache = MountedCache.all(in: order.work.mounts, of: order.title).first else {
             try await work()
             return nil
         }
-        let need = older.contains(node) ? CacheNeed(cache: mounted.id) : order.cacheNeeds[0]
+        let need = older.contains(node) ? CacheNeed(cache: cache.id) : order.cacheNeeds[0]
         if !has(need, at: node) { try await fetch(need, to: node) }
-        if need.keepsSpare { _ = copy(need, from: node, to: node) }
-        let (place, write) = try mount(need, mounted.use, at: node)
-        defer { state.withLock { $0.hosts[node]?.users[place]? -= 1 } }
+        if need.keepsSpare { _ = copy(need, from: node, to: node, isSpare: true) }
+        var mounted = try mount(need, cache.use, of: order, at: node)
+        while mounted == nil {
+            try await world.clock.sleep(for: .milliseconds(100))
+            let first = state.withLock { Self.candidates(need, $0.hosts[node]).first }
+            if first?.log.isReserved(against: need) == true { _ = copy(need, from: node, to: node, isSpare: false) }
+            mounted = try mount(need, cache.use, of: order, at: node)
+        }
+        guard let (place, write) = mounted else { return nil }
+        defer { end(write, on: place, at: node) }
         try await work()
         try interpret(order, place, at: node)
         return older.contains(node) ? nil : write
@@ -74,7 +87,7 @@ package final class SimulatedCaches: Sendable {
             world.require(!node.isEmpty && !older.contains(holder), "a copy is to move from '\(holder)' to '\(node)'")
             for _ in 0...need.patience / 500 where has(need, at: holder) {
                 try await world.clock.sleep(for: .milliseconds(500))
-                if copy(need, from: holder, to: node) {
+                if copy(need, from: holder, to: node, isSpare: false) {
                     return world.say("a cache mount moves from \(holder) to \(node)")
                 }
             }
@@ -82,32 +95,47 @@ package final class SimulatedCaches: Sendable {
     }
 
     /// False unless `source` has an idle copy for the need.
-    private func copy(_ need: CacheNeed, from source: String, to node: String) -> Bool {
+    private func copy(_ need: CacheNeed, from source: String, to node: String, isSpare: Bool) -> Bool {
         let now = world.milliseconds
         return state.withLock { state in
             let host = state.hosts[source]
-            guard let entry = Self.candidates(need, host).last(where: { host?.users[$0.place] ?? 0 == 0 }) else {
+            guard var entry = Self.candidates(need, host).last(where: { host?.users[$0.place] ?? 0 == 0 }) else {
                 return false
             }
+            if isSpare || entry.log.isReserved(against: need) { entry.log.reservation = nil }
             let (files, place) = (state.newID(), CacheCopies.Place(directory: need.cache, number: state.count))
             state.hosts[node, default: Host()].files[place] = host?.files[entry.place]
             state.hosts[node]?.caches[need.cache, default: CacheCopies()]
-                .noteArrival(of: entry, at: place, files: files, replaced: nil, usedAt: source == node ? 0 : now)
+                .noteArrival(of: entry, at: place, files: files, replaced: nil, usedAt: isSpare ? 0 : now)
             return true
         }
     }
 
-    private func mount(_ need: CacheNeed, _ use: CacheUse, at node: String) throws -> (CacheCopies.Place, BlobDigest) {
+    /// Nil while the step must wait.
+    private func mount(_ need: CacheNeed, _ use: CacheUse, of order: StageOrder, at node: String) throws -> (
+        CacheCopies.Place, BlobDigest
+    )? {
         let now = world.milliseconds
         return try state.withLock { state in
             var host = state.hosts[node] ?? Host()
+            host.caches[need.cache]?.endReservations(before: now)
             let (write, found) = (state.newID(), Self.candidates(need, host, step: use.step).first)
-            guard found != nil || need.mayStartEmpty else { throw CacheUnavailable("\(node) has no copy") }
+            let isStopped = need.onOverwrite == .stop && host.caches[need.cache]?.hasOverwritten(need) == true
+            guard found != nil || need.mayStartEmpty && !isStopped else {
+                throw CacheUnavailable("\(node) has no copy")
+            }
+            var work = CopyUser.Work()
+            work.sources = UInt64(leading: BlobDigest(of: Array(order.title.text.utf8)).rawBytes)
+            // Steps that share a copy on trial are the executor's business.
+            let user = CopyUser(id: write, job: need.job, work: work, flags: [.writes, .runsAlone], startedAt: now)
+            let isTracked = !older.contains(node)
+            if isTracked, let log = found?.log, !log.admits(user) || log.isReserved(against: need) { return nil }
             let place = found?.place ?? CacheCopies.Place(directory: need.cache, number: state.count)
             if found == nil {
                 host.caches[need.cache, default: CacheCopies()].addEmpty(for: need, at: place, head: write)
             }
             host.caches[need.cache]?.noteUse(of: place, need: need, write: write, step: use.step, now: now)
+            if isTracked { host.caches[need.cache]?[place]?.log.begin(user, needing: need.writes.map(\.id)) }
             host.users[place, default: 0] += 1
             host.usedAt[use] = now
             state.hosts[node] = host
@@ -115,14 +143,37 @@ package final class SimulatedCaches: Sendable {
         }
     }
 
+    private func end(_ write: BlobDigest, on place: CacheCopies.Place, at node: String) {
+        let now = world.milliseconds
+        state.withLock { state in
+            state.hosts[node]?.users[place]? -= 1
+            guard var entry = state.hosts[node]?.caches[place.directory]?[place] else { return }
+            entry.log.end(write, hasSucceeded: true, of: &entry.copy, now: now)
+            state.hosts[node]?.caches[place.directory]?[place] = entry
+        }
+    }
+
+    /// Each write is followed by a checkpoint.
+    private func write(_ name: Substring, _ version: Substring, to place: CacheCopies.Place, at node: String) {
+        state.withLock { state in
+            guard var entry = state.hosts[node]?.caches[place.directory]?[place] else { return }
+            let old = state.hosts[node]?.files[place]?[name]
+            let isOverwrite = old?.version != version && !older.contains(node)
+            entry.log.noteCheckpoint(oldestOverwritten: isOverwrite ? old?.addedIn : nil, newest: nil, of: &entry.copy)
+            state.hosts[node]?.files[place, default: [:]][name] = File(
+                version: version, addedIn: old?.addedIn ?? entry.log.checkpoint)
+            state.hosts[node]?.caches[place.directory]?[place] = entry
+        }
+    }
+
     private func interpret(_ order: StageOrder, _ place: CacheCopies.Place, at node: String) throws {
         for command in order.title.text.split(separator: ";").map({ $0.split { $0 == " " || $0 == "@" } }) {
             let (verb, name, version) = (command[0], command[1], command[2])
             guard verb != "write" else {
-                state.withLock { $0.hosts[node]?.files[place, default: [:]][name] = version }
+                write(name, version, to: place, at: node)
                 continue
             }
-            guard let found = state.withLock({ $0.hosts[node]?.files[place]?[name] }) else {
+            guard let found = state.withLock({ $0.hosts[node]?.files[place]?[name]?.version }) else {
                 state.withLock { $0.misses += 1 }
                 world.say("\(order.title) misses \(name)")
                 if verb == "read" { throw SimulatedFault(description: "\(name) is missing") }

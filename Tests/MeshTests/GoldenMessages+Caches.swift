@@ -38,6 +38,20 @@ extension GoldenMessages {
         ]
     }
 
+    static var cacheJobs: [(String, any Message)] {
+        let other = BlobDigest(of: [2])
+        var need = CacheNeed(cache: blob)
+        need.job = CacheJob(build: blob, image: other, platform: "linux/amd64")
+        (need.job.hasReaders, need.job.protection, need.onOverwrite, need.saving) = (true, .image, .stop, 4)
+        var transfer = CacheTransfer(buildClass: "ci", directory: blob, need: need)
+        transfer.wantsState = true
+        var item = CacheQuery.Item(cache: blob, writes: [])
+        item.job = need.job
+        var copy = CacheCopy(writes: [blob, other])
+        copy.noteOverwritten(other, by: blob)
+        return [("job.transfer", transfer), ("job.query", item), ("job.copy", copy)]
+    }
+
     static var stepRecords: [(String, any Message)] {
         var record = StepRecord(layer: nil, on: .anything, refreshedAt: 1)
         record.createdAt = 2

@@ -12,7 +12,8 @@ import Testing
     private static let messages =
         GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.offers
         + GoldenMessages.fingerprints
-        + GoldenMessages.remoteCache + GoldenMessages.deltaLayers + GoldenMessages.stepRecords + GoldenMessages.frames
+        + GoldenMessages.remoteCache + GoldenMessages.deltaLayers + GoldenMessages.stepRecords
+        + GoldenMessages.cacheJobs + GoldenMessages.frames
 
     /// Name and bytes of each line.
     private static func lines() throws -> [(name: String, bytes: [UInt8])] {

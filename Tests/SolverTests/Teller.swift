@@ -249,7 +249,7 @@ struct Teller {
             let facts = StageFacts(index: id, repo: "r", digest: BlobDigest(of: id.digest.rawBytes), isRemote: true)
             return .indexed(image: image, IndexOutcome(facts: facts, isWritten: isNew))
         case .keep: return failing[line].map { .failed(message: $0) } ?? .kept
-        case .stop, .recall, .report, .end: return nil
+        case .stop, .recall, .rerunWriters, .report, .end: return nil
         }
     }
 
@@ -286,6 +286,7 @@ struct Teller {
         case .publish(_, let order): "publish \(order.title) of \(text(order.content))"
         case .stop: "stop"
         case .recall: "recall"
+        case .rerunWriters: "rerun writers"
         case .report(let event): line(event)
         case .index(_, let request):
             "index " + request.stages.entries.map { "\($0.platform)@\($0.stage.timestamp)" }.joined(separator: " ")

@@ -98,6 +98,7 @@ struct TwoNodes {
             case .end(let outcome): self.outcome = outcome
             case .stop(let job): stopped.insert(job)
             case .recall(let job): recalled.append(job)
+            case .rerunWriters: break
             case .deliver: send(.delivered, at: seconds)
             case .rejectBroken: send(.rejected(false), at: seconds)
             case .describe, .inspect, .adopt, .verify, .checkAncestry, .index, .report, .assemble, .deliverImages: break

@@ -13,6 +13,9 @@ package struct LayerInputs: Equatable, Sendable {
     private static let (installedFilesMax, installedBytesMax) = (1_000, Int64(64) << 20)
     private static let installedPaths = paths("bin etc lib lib32 lib64 nix opt root sbin usr var/cache var/lib var/log")
     private static let installedNames = paths("node_modules site-packages")
+    /// The longer of two comes first.
+    private static let projectParents = paths("opt usr/local/share usr/local usr/share usr var/lib")
+    private static let softwareNames = paths("apt bin cargo dpkg etc go include lib lib64 libexec sbin src")
     private static let usualSources = paths("usr/src usr/local/src")
 
     /// Each directory comes before its entries.
@@ -50,10 +53,24 @@ package struct LayerInputs: Equatable, Sendable {
         return false
     }
 
-    /// Those of the directories that `init` would otherwise take for installed software. A directory such as `usr` is no source.
-    package static func sources(among directories: [[UInt8]]) -> [[UInt8]] {
-        directories.filter { isInstalled($0, usualSources) }
+    /// The directories such as `opt/app` that hold these paths, except where a path is that of a program or a library.
+    ///
+    /// - Parameter paths: a step's working directory, and then those that its command names.
+    package static func projects(around paths: [[UInt8]]) -> [[UInt8]] {
+        let projects = paths.compactMap { path -> [UInt8]? in
+            guard let parent = projectParents.first(where: path.isWithin) else { return nil }
+            let names = path.dropFirst(parent.count).split(separator: [UInt8].slash).map(Array.init)
+            guard let name = names.first else {
+                return path == paths.first && parent == projectParents[0] ? parent : nil
+            }
+            let isProgram = path != paths.first && names.dropLast().last == Array("bin".utf8)
+            let isSoftware = isProgram || softwareNames.contains(name)
+            return isSoftware ? nil : parent + [[UInt8].slash] + name
+        }
+        return Set(projects + paths.prefix(1).filter(isInstalled)).sorted { $0.lexicographicallyPrecedes($1) }
     }
+
+    package static func isInstalled(_ path: [UInt8]) -> Bool { isInstalled(path, usualSources) }
 
     private static func paths(_ text: String) -> [[UInt8]] { text.split(separator: " ").map { Array($0.utf8) } }
 

@@ -10,6 +10,8 @@ package struct InputStep: Equatable, Sendable {
     /// Of all that can change its outputs without changing an input: the command, variables, toolchains.
     package let recipe: UInt64
     package let platform: UInt64
+    /// It depends on earlier steps of the mount, so its outputs may be theirs.
+    package var continuesWrites = false
 
     package init(name: UInt64, command: UInt64, recipe: UInt64, platform: UInt64) {
         self.name = name
@@ -30,10 +32,20 @@ package struct SeenInputs: Equatable, Sendable {
         package fileprivate(set) var isOutdated = false
     }
 
+    /// The steps that are already writing to the mount.
+    package enum Company: Sendable {
+        case none
+        case sameSources
+        /// They may write outputs of their own versions after any time that is recorded now.
+        case otherSources
+    }
+
     private struct File: Equatable, Sendable {
         /// Nil when steps with different contents ran at once.
         let content: UInt64?
         let isLink: Bool
+        /// It was new to the record, and its step or others have been running ever since.
+        let isFresh: Bool
         let time: FileTime
         /// A bit for each of `steps` that saw it.
         var steps: UInt64
@@ -53,13 +65,32 @@ package struct SeenInputs: Equatable, Sendable {
         steps.indices.reduce(0) { steps[$1].isVersion(of: step) ? $0 | 1 << $1 : $0 }
     }
 
-    /// - Parameter continuesWrites: the step depends on earlier steps of the mount, so its outputs may be theirs.
-    package func compare(_ tree: InputTree, of step: InputStep, continuesWrites: Bool) -> Comparison {
+    /// Whether a step has run since this one whose outputs may lie at the same paths.
+    private func wasReplaced(_ step: InputStep, by rivals: Set<UInt64>) -> Bool {
+        let later = steps.reversed().prefix { !$0.isVersion(of: step) }.filter { !$0.continuesWrites }
+        return later.contains { rivals.contains($0.command) || rivals.contains(step.command) }
+    }
+
+    /// Whether a running step has another version of a file that the mount has no outputs of. Both would only add theirs, so
+    /// no overwrite would show that one took the other's.
+    package func hasOtherFreshFile(than tree: InputTree, of step: InputStep) -> Bool {
+        let isOtherRecipe =
+            steps.last?.platform != step.platform
+            || steps.contains { $0.command == step.command && $0.recipe != step.recipe }
+        return tree.entries.contains { entry in
+            files[entry.file.path].map { $0.isFresh && (isOtherRecipe || $0.content != entry.file.content) } ?? false
+        }
+    }
+
+    /// - Parameter rivals: the commands that have overwritten the outputs of others.
+    package func compare(_ tree: InputTree, of step: InputStep, rivals: Set<UInt64>) -> Comparison {
         var result = Comparison(times: Array(repeating: nil, count: tree.entries.count))
         let earlier = steps.filter(step.isVersion)
         let changed = earlier.filter { $0.recipe != step.recipe }
         let isOtherPlatform = steps.last?.platform != step.platform
-        var isAllNew = isOtherPlatform || !changed.isEmpty || earlier.isEmpty && !continuesWrites
+        var isAllNew =
+            isOtherPlatform || !changed.isEmpty
+            || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
         result.isOutdated = isOtherPlatform || changed.contains { $0.name == step.name }
         for (index, entry) in tree.entries.enumerated() {
             let known = files[entry.file.path]
@@ -119,9 +150,8 @@ package struct SeenInputs: Equatable, Sendable {
     }
 
     /// Called before the step runs: one that is killed may have written outputs too.
-    ///
-    /// - Parameter hasCompany: a step with other sources is running, and may write outputs after any time given here.
-    package mutating func note(_ tree: InputTree, shown times: [FileTime], to step: InputStep, hasCompany: Bool) {
+    package mutating func note(_ tree: InputTree, shown times: [FileTime], to step: InputStep, beside company: Company)
+    {
         if steps.last?.platform != step.platform { self = SeenInputs() }
         let replaced = versions(of: step)
         files = files.filter { $0.value.steps & replaced == 0 || tree.index(of: $0.key) != nil }
@@ -134,9 +164,11 @@ package struct SeenInputs: Equatable, Sendable {
         }
         for (entry, time) in zip(tree.entries, times) {
             let known = files[entry.file.path]
-            let isCertain = !hasCompany || known == nil || known?.content == entry.file.content && known?.time == time
+            let isCertain =
+                company != .otherSources || known == nil || known?.content == entry.file.content && known?.time == time
             files[entry.file.path] = File(
-                content: isCertain ? entry.file.content : nil, isLink: entry.file.kind == .symbolicLink, time: time,
+                content: isCertain ? entry.file.content : nil, isLink: entry.file.kind == .symbolicLink,
+                isFresh: known == nil || company != .none && known?.isFresh == true, time: time,
                 steps: (known?.steps ?? 0) | 1 << kept.count)
         }
         files = files.filter { $0.value.steps != 0 }
@@ -144,19 +176,19 @@ package struct SeenInputs: Equatable, Sendable {
     }
 }
 
-/// The count of the steps and four varints for each. Then for each file its path with the length in front, its content or 0,
-/// 1 for a link, its time and its bits.
+/// The count of the steps, and the fields of each. Then the fields of each file, after its path. A missing content is 0.
 extension SeenInputs {
     package var encoded: [UInt8] {
         var bytes: [UInt8] = []
         bytes.append(varint: UInt64(steps.count))
         for step in steps {
             for value in [step.name, step.command, step.recipe, step.platform] { bytes.append(varint: value) }
+            bytes.append(step.continuesWrites ? 1 : 0)
         }
         for (path, file) in files {
             bytes.append(lengthPrefixed: path)
             bytes.append(varint: file.content ?? 0)
-            bytes.append(file.isLink ? 1 : 0)
+            bytes += [file.isLink ? 1 : 0, file.isFresh ? 1 : 0]
             bytes.append(time: file.time)
             bytes.append(varint: file.steps)
         }
@@ -170,11 +202,13 @@ extension SeenInputs {
                 InputStep(
                     name: try reader.varint(), command: try reader.varint(), recipe: try reader.varint(),
                     platform: try reader.varint()))
+            steps[steps.count - 1].continuesWrites = try reader.byte() == 1
         }
         while !reader.isAtEnd {
             let (path, content) = (try reader.bytes(), try reader.varint())
             files[path] = File(
-                content: content == 0 ? nil : content, isLink: try reader.byte() == 1, time: try reader.time(),
+                content: content == 0 ? nil : content, isLink: try reader.byte() == 1, isFresh: try reader.byte() == 1,
+                time: try reader.time(),
                 steps: try reader.varint())
         }
     }

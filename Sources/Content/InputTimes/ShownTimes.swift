@@ -34,13 +34,20 @@ package struct ShownTimes: Equatable, Sendable {
             mount.inputs.isOutdated || mount.newest.seconds != now.seconds
                 ? FileTime(seconds: mount.newest.seconds + 1).unixNanoseconds : mount.newest.unixNanoseconds + 1
         }
-        for (index, actual) in times.enumerated() {
-            let recorded = mounts.compactMap { $0.inputs.times[index] }.max()
-            guard let start = zip(mounts, starts).filter({ $0.0.inputs.times[index] == nil }).map(\.1).max() else {
+        for (index, own) in times.enumerated() {
+            let rank = ranks[own, default: 0]
+            // A context's times are rounded up, and outputs that are older than their source would be made again next time.
+            let actual =
+                own > now && own.seconds <= now.seconds + 1
+                ? FileTime(unixNanoseconds: now.unixNanoseconds + rank) : own
+            // A time from a host whose clock is ahead counts as none.
+            let known = mounts.map { $0.inputs.times[index].flatMap { $0.seconds <= now.seconds + 1 ? $0 : nil } }
+            let recorded = known.compactMap(\.self).max()
+            guard let start = zip(known, starts).filter({ $0.0 == nil }).map(\.1).max() else {
                 times[index] = recorded ?? actual
                 continue
             }
-            let earliest = FileTime(unixNanoseconds: start + ranks[actual, default: 0])
+            let earliest = FileTime(unixNanoseconds: start + rank)
             let wanted = recorded ?? actual
             times[index] = wanted.seconds > earliest.seconds ? wanted : earliest
             if times[index] == earliest, earliest.seconds == now.seconds + 1 {

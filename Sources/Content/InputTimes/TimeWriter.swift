@@ -1,6 +1,7 @@
 // Sets the times of entries below a directory, without following any link.
 package import Layers
 package import Linux
+import Mirroring
 
 package final class TimeWriter {
     private let root: Directory
@@ -19,6 +20,14 @@ package final class TimeWriter {
             return
         }
         try parent.setModified(of: name, to: time)
+    }
+
+    /// Gives all entries that are later than `limit` that time.
+    package func limit(to limit: FileTime) throws {
+        try TreeWalk.run(root) { entry in
+            if entry.status.modified > limit { try entry.parent.setModified(of: entry.name, to: limit) }
+            return true
+        }
     }
 
     /// Makes the paths names of one file again: an overlay copies each of them up by itself.

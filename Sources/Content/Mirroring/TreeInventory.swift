@@ -24,6 +24,13 @@ package struct TreeInventory: Equatable, Sendable {
         }
     }
 
+    /// What npm, pip, cargo, go, apt, Gradle and Maven keep about their own use of a cache, and change in every run.
+    private static let bookkeeping = Set(
+        """
+        _logs _update-notifier-last-checked selfcheck .global-cache .rustc_info.json trim.txt pkgcache.bin srcpkgcache.bin \
+        journal-1 gc.properties resolver-status.properties
+        """.split(separator: " ").map { Array($0.utf8) })
+
     /// Counts the updates.
     package private(set) var number: Int64 = 0
     private var files: [UInt64: File] = [:]
@@ -65,6 +72,7 @@ package struct TreeInventory: Equatable, Sendable {
         var newest: FileTime?
         try TreeWalk.run(root) { entry in
             newest = max(newest ?? entry.status.modified, entry.status.modified)
+            guard !bookkeeping.contains(entry.name) else { return false }
             guard entry.status.kind != .directory, entry.status.kind != .socket else { return true }
             try visit(entry, ShortHash.of(entry.path), stamp(of: entry.status, readAfter: start))
             return true

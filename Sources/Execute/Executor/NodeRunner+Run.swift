@@ -53,7 +53,7 @@ extension NodeRunner {
         request.setID = SetIDGuard.Request(upper: place.upper.string, lower: lower, isTraced: place.isTraced)
         do {
             try await run(request, work, order, mounts, place, report: report)
-        } catch  where !(error is NeedsTracing || error is SharedMountConflict) {
+        } catch  where !(error is NeedsTracing || error is MountRetry) {
             await shell.offer(after: error, report: report)
             throw error
         }

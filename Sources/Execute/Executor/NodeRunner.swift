@@ -124,7 +124,7 @@ package struct NodeRunner: StageRunner {
     /// `keys` are those under which this host saves the record. The key of a cache hit has one already.
     private typealias Made = (record: StepRecord, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
 
-    /// Each of the two reasons to repeat a step can occur once.
+    /// Each reason to repeat a step can occur once.
     private func make(
         _ order: StageOrder, _ cache: StepCache, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Made {
@@ -135,9 +135,9 @@ package struct NodeRunner: StageRunner {
             {
                 report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
                 isTraced = true
-            } catch is SharedMountConflict where !order.runsAlone {
-                report(.stageOutput(order.title, line: SharedMountConflict.notice, isError: false))
-                order.runsAlone = true
+            } catch let retry as MountRetry where retry == .alone ? !order.runsAlone : !order.startsEmpty {
+                report(.stageOutput(order.title, line: retry.notice, isError: false))
+                if retry == .alone { order.runsAlone = true } else { order.startsEmpty = true }
             }
         }
     }

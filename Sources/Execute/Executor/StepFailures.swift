@@ -25,7 +25,17 @@ struct NeedsTracing: Error {
         "weft: the step may have written to a setuid or setgid file; it runs again, traced, to keep that bit"
 }
 
-/// Files in a cache mount were overwritten while steps with other sources shared it, so the step may have taken theirs.
-struct SharedMountConflict: Error {
-    static let notice = "weft: a cache mount was overwritten while another build used it: running the step again, alone"
+/// A step must run once more because of a cache mount.
+enum MountRetry: Error {
+    /// It shared the mount with steps that have other sources, and could have taken their files.
+    case alone
+    /// A writer that had to run again has failed on the files that it left the first time.
+    case empty
+
+    var notice: String {
+        switch self {
+        case .alone: "weft: another build conflicts with this one in a cache mount: running the step again, alone"
+        case .empty: "weft: running the step again with an empty cache mount"
+        }
+    }
 }

@@ -77,7 +77,7 @@ struct StepMountMaker {
         for set: inout StepMountSet
     ) async throws {
         let recipe = StepRecipe(work, of: order)
-        var sources = try StepSources(root: set.lower, in: place, of: runner.store, directories: recipe.directories)
+        var sources = try StepSources(root: set.lower, in: place, of: runner.store, paths: recipe.paths)
         for (index, bind) in binds.sorted(by: { $0.key < $1.key }) { try bind.add(to: &sources, as: index) }
         let step = recipe.step(toolchains: sources.toolchains, layerCount: sources.layerCount)
         var facts = CopyUser.Work()

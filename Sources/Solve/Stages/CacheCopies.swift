@@ -106,6 +106,14 @@ package struct CacheCopies: Hashable, Sendable {
         entries.contains { $0.copy.generation >= need.generation && $0.copy.hasOverwritten(need.writes, for: need.job) }
     }
 
+    /// The image's next steps will meet in another copy.
+    package mutating func unbind(_ job: CacheJob) {
+        for index in entries.indices {
+            entries[index].log.images.removeAll { $0 == job.image }
+            if entries[index].log.reservation?.job.image == job.image { entries[index].log.reservation = nil }
+        }
+    }
+
     package mutating func endReservations(before now: Int64) {
         for index in entries.indices where entries[index].log.reservation?.until ?? now < now {
             entries[index].log.reservation = nil

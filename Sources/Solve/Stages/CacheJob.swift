@@ -12,9 +12,9 @@ package struct CacheJob: Hashable, Sendable {
         case image
     }
 
-    /// Random for each build and platform. Linked targets have that of their base.
+    /// Random for each build. Linked targets have that of their base.
     package let build: BlobDigest
-    /// The same for the steps of one image in one round of that build.
+    /// The same for the steps of one image and platform in one round of that build.
     package let image: BlobDigest
     /// The target's, also for a step that runs on the build platform.
     package let platform: String
@@ -81,8 +81,6 @@ package struct CopyUser: Hashable, Sendable {
     package var flags: Flags
     /// Unix milliseconds.
     package let startedAt: Int64
-    /// The checkpoint after the last write that it needs.
-    package var base: Int64 = 0
 
     package init(id: BlobDigest, job: CacheJob, work: Work, flags: Flags, startedAt: Int64) {
         self.id = id
@@ -91,8 +89,4 @@ package struct CopyUser: Hashable, Sendable {
         self.flags = flags
         self.startedAt = startedAt
     }
-
-    /// Who may still rely on a write that this step has overwritten. Images that build on one writer change its files in a
-    /// clean build too.
-    func author(ofWriteEndingAt end: Int64) -> BlobDigest { end <= base ? job.build : job.image }
 }

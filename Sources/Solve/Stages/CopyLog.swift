@@ -10,12 +10,22 @@ package struct CopyLog: Hashable, Sendable {
         package var version: UInt64
         /// -1 after it overwrote a file. Each later run of another version that only added files raises it, up to 1.
         package var score: Int64
+        /// Its first run needed no writes and overwrote files, so it has the output paths of another command.
+        package var isRival = false
 
         package init(hash: UInt64, version: UInt64, score: Int64) {
             self.hash = hash
             self.version = version
             self.score = score
         }
+    }
+
+    /// A step of the image has needed the write.
+    package struct Dependency: Hashable, Sendable {
+        package let image: BlobDigest
+        package let write: BlobDigest
+
+        package init(image: BlobDigest, write: BlobDigest) { (self.image, self.write) = (image, write) }
     }
 
     package struct Reservation: Hashable, Sendable {
@@ -35,6 +45,7 @@ package struct CopyLog: Hashable, Sendable {
 
     private static let commandsMax = 256
     private static let imagesMax = 64
+    private static let dependenciesMax = 256
     /// For the steps between a writer and its next reader. A build that fails before that reader leaves the copy reserved.
     private static let reservationTime: Int64 = 600_000
 
@@ -49,6 +60,7 @@ package struct CopyLog: Hashable, Sendable {
     package var commands: [Command] = []
     /// `CacheJob.image` of recent steps: all steps of an image must meet in one copy.
     package var images: [BlobDigest] = []
+    package var dependencies: [Dependency] = []
     package var reservation: Reservation?
 
     package init() {}
@@ -79,8 +91,10 @@ package struct CopyLog: Hashable, Sendable {
 
     private func score(of user: CopyUser) -> Int64 { commands.first { $0.hash == user.work.command }?.score ?? 0 }
 
-    package mutating func begin(_ user: CopyUser) {
+    package mutating func begin(_ user: CopyUser, needing writes: [BlobDigest] = []) {
         var user = user
+        dependencies = (dependencies + writes.map { Dependency(image: user.job.image, write: $0) }).suffix(
+            Self.dependenciesMax)
         for index in users.indices {
             var flags = CopyUser.Flags.hadCompany
             switch overlap(user, users[index]) {
@@ -122,8 +136,13 @@ package struct CopyLog: Hashable, Sendable {
         (checkpoint, self.newest) = (checkpoint + 1, newest)
         guard let oldestOverwritten else { return }
         let writers = users.filter { $0.flags.contains(.writes) }
+        let needed = Set(dependencies)
         for (write, end) in ends where end >= oldestOverwritten {
-            let authors = Set(writers.map { $0.author(ofWriteEndingAt: end) })
+            // Images that build on one writer change its files in a clean build too.
+            let authors = Set(
+                writers.map {
+                    needed.contains(Dependency(image: $0.job.image, write: write)) ? $0.job.build : $0.job.image
+                })
             copy.noteOverwritten(write, by: authors.count == 1 ? authors.first : nil)
         }
         if oldestOverwritten <= 1 { copy.untrackedUntil = nil }
@@ -131,7 +150,9 @@ package struct CopyLog: Hashable, Sendable {
             users[index].flags.insert(.isSpoiled)
         }
         for user in writers where writers.count == 1 || user.flags.contains(.isChecked) {
+            let isFirst = !commands.contains { $0.hash == user.work.command }
             noteRun(of: user) { _ in -1 }
+            if isFirst, !user.flags.contains(.needsWrites) { commands[commands.count - 1].isRival = true }
         }
     }
 
@@ -156,7 +177,8 @@ package struct CopyLog: Hashable, Sendable {
 
     private mutating func noteRun(of user: CopyUser, score: (_ earlier: Command?) -> Int64) {
         let earlier = commands.firstIndex { $0.hash == user.work.command }.map { commands.remove(at: $0) }
-        let command = Command(hash: user.work.command, version: Self.version(of: user), score: score(earlier))
+        var command = Command(hash: user.work.command, version: Self.version(of: user), score: score(earlier))
+        command.isRival = earlier?.isRival ?? false
         commands = commands.suffix(Self.commandsMax - 1) + [command]
     }
 }

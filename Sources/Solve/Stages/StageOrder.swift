@@ -39,6 +39,8 @@ package struct StageOrder: Sendable {
     package var cacheWrite: BlobDigest?
     /// It shares no cache mount with another image. It is not sent: the host sets it when it repeats the step.
     package var runsAlone = false
+    /// Its cache mounts that need no writes are new ones. It is set like `runsAlone`.
+    package var startsEmpty = false
     /// No step of the build waits for this one, so its node need not hold the slot afterwards.
     package var isFinal = false
     package var introspection: Introspection?

@@ -40,7 +40,9 @@ struct CacheRuleStory {
         capacity = Scheduler.NodeCapacity(run: 1 + random.below(2), transfer: 2)
         // Which published stage an older node's copy belongs to is judged by times, which fails when a newer copy is lost.
         let mayBeStaged = isLossless || !hasOlderNode
-        projects = ["a", "b"].map { MountProject($0, mayBeStaged: mayBeStaged, &random) }
+        // An older node records no overwrites.
+        let overwrites = !hasOlderNode && random.chance(50)
+        projects = ["a", "b"].map { MountProject($0, mayBeStaged: mayBeStaged, overwrites: overwrites, &random) }
         self.random = random
     }
 
@@ -132,7 +134,12 @@ private struct MountProject {
     private let cache: String
     private let verb: String
 
-    init(_ name: String, mayBeStaged: Bool, _ random: inout SeededGenerator) {
+    /// Its files have the names of the other project's, and some of its commits are reverts.
+    private let overwrites: Bool
+    private var earlier: [[Int]] = []
+
+    init(_ name: String, mayBeStaged: Bool, overwrites: Bool, _ random: inout SeededGenerator) {
+        self.overwrites = overwrites
         (self.name, isStaged) = (name, random.chance(40) && mayBeStaged)
         (cache, verb) = (random.chance(70) ? "shared" : name, random.chance(80) ? "read" : "try")
         // Branches, which COPYs then join, and a last RUN.
@@ -152,9 +159,11 @@ private struct MountProject {
     }
 
     mutating func edit(_ random: inout SeededGenerator) {
+        if overwrites, !earlier.isEmpty, random.chance(40) { versions = earlier[random.below(earlier.count)] }
+        defer { earlier.append(versions) }
         let edited = 1 + random.below(shape.count - 1)
         for number in shape.indices where number == edited || ancestors(of: number).contains(edited) {
-            versions[number] += 1
+            versions[number] = earlier.count + 1
         }
     }
 
@@ -166,8 +175,8 @@ private struct MountProject {
                 return .copy("\(name) \(versions[number])", on: place.on, from: from, begins: begins)
             }
             let reads = ancestors(of: number).sorted().filter { $0 > 0 && shape[$0].from == nil }
-            let commands =
-                reads.map { "\(verb) \(name)\($0)@\(versions[$0])" } + ["write \(name)\(number)@\(versions[number])"]
+            func file(_ number: Int) -> String { "\(overwrites ? "file" : name)\(number)@\(name)\(versions[number])" }
+            let commands = reads.map { "\(verb) \(file($0))" } + ["write \(file(number))"]
             var stage = DrawnStage.run(commands.joined(separator: ";"), on: place.on, begins: begins)
             stage.cache = cache
             return stage

@@ -26,6 +26,7 @@ struct CopyChooser {
         var audience: BlobDigest?
         var work = CopyUser.Work()
         var runsAlone = false
+        var startsEmpty = false
         /// Milliseconds that it waits for a copy which conflicting steps use, before it starts an empty one.
         var patience: Int64 = 0
     }
@@ -77,17 +78,16 @@ struct CopyChooser {
         if !need.writes.isEmpty { flags.insert(.needsWrites) }
         if wish.runsAlone { flags.insert(.runsAlone) }
         let now = NodeRunner.unixMilliseconds
-        var user = CopyUser(id: id, job: need.job, work: wish.work, flags: flags, startedAt: now)
+        let user = CopyUser(id: id, job: need.job, work: wish.work, flags: flags, startedAt: now)
         guard let mounted = try lease(for: user, of: &record) else { return nil }
         record[mounted.place]?.copy.noteAudience(wish.audience, isNew: mounted.isNew, isWritten: wish.write != nil)
         record.noteUse(of: mounted.place, need: need, write: wish.write, step: wish.step, now: now)
-        user.base = need.writes.compactMap { record[mounted.place]?.log.ends[$0.id] }.max() ?? 0
-        record[mounted.place]?.log.begin(user)
+        record[mounted.place]?.log.begin(user, needing: need.writes.map(\.id))
         return mounted
     }
 
     private func lease(for user: CopyUser, of record: inout CacheCopies) throws -> MountedCopy? {
-        let found = record.candidates(for: need, in: request.directory, step: wish.step)
+        let found = wish.startsEmpty ? [] : record.candidates(for: need, in: request.directory, step: wish.step)
         if found.first?.log.isReserved(against: need) == true { throw Reserved() }
         let isPrivate = wish.mount.sharing == .private && need.writes.isEmpty
         let mayLeave =
@@ -117,6 +117,7 @@ struct CopyChooser {
         }
         let (place, lease) = try copies.create(
             in: request.directory, wish.mount, exclusive: wish.mount.sharing != .shared, in: mounts)
+        if wish.startsEmpty { record.unbind(need.job) }
         record.addEmpty(for: need, at: place, head: .random())
         return MountedCopy(lease: lease, place: place, isNew: true, isComplete: need.writes.isEmpty, user: id)
     }

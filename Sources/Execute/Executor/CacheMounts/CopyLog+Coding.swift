@@ -21,13 +21,15 @@ extension CacheCopies.Entry {
         bytes.append(list: log.users) { bytes, user in
             bytes += user.id.rawBytes + user.job.encoded + [user.flags.rawValue]
             for hash in [user.work.command, user.work.recipe, user.work.sources] { bytes.append(varint: hash) }
-            for number in [user.startedAt, user.base] { bytes.append(signed: number) }
+            bytes.append(signed: user.startedAt)
         }
         bytes.append(list: log.commands) { bytes, command in
             for hash in [command.hash, command.version] { bytes.append(varint: hash) }
             bytes.append(signed: command.score)
+            bytes.append(command.isRival ? 1 : 0)
         }
         bytes.append(list: log.images) { $0 += $1.rawBytes }
+        bytes.append(list: log.dependencies) { $0 += $1.image.rawBytes + $1.write.rawBytes }
         bytes.append(list: [log.reservation].compactMap(\.self)) { bytes, reservation in
             bytes += reservation.job.encoded
             bytes.append(signed: reservation.until)
@@ -50,15 +52,17 @@ extension CacheCopies.Entry {
             let (id, job, flags) = (try reader.digest(), try CacheJob(from: &reader), try reader.byte())
             var work = CopyUser.Work()
             (work.command, work.recipe, work.sources) = (try reader.varint(), try reader.varint(), try reader.varint())
-            var user = CopyUser(
+            return CopyUser(
                 id: id, job: job, work: work, flags: CopyUser.Flags(rawValue: flags), startedAt: try reader.signed())
-            user.base = try reader.signed()
-            return user
         }
-        log.commands = try reader.list {
-            CopyLog.Command(hash: try $0.varint(), version: try $0.varint(), score: try $0.signed())
+        log.commands = try reader.list { reader in
+            var command = CopyLog.Command(
+                hash: try reader.varint(), version: try reader.varint(), score: try reader.signed())
+            command.isRival = try reader.byte() == 1
+            return command
         }
         log.images = try reader.list { try $0.digest() }
+        log.dependencies = try reader.list { CopyLog.Dependency(image: try $0.digest(), write: try $0.digest()) }
         log.reservation = try reader.list { CopyLog.Reservation(job: try CacheJob(from: &$0), until: try $0.signed()) }
             .first
     }

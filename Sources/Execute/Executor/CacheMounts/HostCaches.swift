@@ -142,9 +142,8 @@ package final class HostCaches: Sendable {
     /// A step that finds every copy in use by conflicting steps waits no longer than a warm one is expected to save it.
     func mount(_ request: CacheRequest, _ wish: CopyChooser.Wish) async throws -> MountedCopy {
         var wish = wish
-        if let runs = histories.read(request.key.digest)?.steps.last(where: { $0.name == wish.step }),
-            let cold = runs.firstRun
-        {
+        let steps = histories.read(request.key.digest)?.steps ?? []
+        if let runs = steps.last(where: { $0.name == wish.step }) ?? steps.last, let cold = runs.firstRun {
             wish.patience = max(cold - (runs.laterRuns ?? cold / 2), 0)
         }
         while true {

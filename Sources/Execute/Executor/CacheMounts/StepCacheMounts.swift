@@ -1,8 +1,6 @@
 // The cache mounts of one step, from fetching them to the record of its run.
-import BlobStore
 import Digests
 import InputTimes
-import Linux
 import Reports
 import Sandbox
 import Stages
@@ -53,6 +51,7 @@ struct StepCacheMounts {
                 step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step)
             wish.audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
             (wish.work, wish.runsAlone) = (work, order.runsAlone)
+            wish.startsEmpty = order.startsEmpty && isRepeated(cache)
             let copy = try await host.mount(cache.request, wish)
             caches[id]?.copy = copy
             let state = copy.isNew ? "empty" : caches[id]?.arrival ?? "warm"
@@ -78,37 +77,13 @@ struct StepCacheMounts {
 
     /// Decides the times that the step sees, and records them in the copies that it may write to.
     func times(of tree: InputTree, for step: InputStep) throws -> ShownTimes {
-        let copies = caches.sorted { $0.key < $1.key }.compactMap { _, cache in cache.copy.map { (cache, $0) } }
-        return try times(of: tree, for: step, in: copies[...], known: [])
-    }
-
-    /// The notes of all copies stay locked until the times are recorded, so that steps which start at once agree on them.
-    private func times(
-        of tree: InputTree, for step: InputStep, in copies: ArraySlice<(Cache, MountedCopy)>, known: [ShownTimes.Mount]
-    ) throws -> ShownTimes {
-        guard let (cache, copy) = copies.first else { return ShownTimes(tree, for: known, now: .present) }
-        let (folder, name) = (host.copies.store.cacheFolder, CopyStore.name(copy.place))
-        return try host.copies.withNotes(of: copy.place) {
-            let log = try host.copies.update(cache.request.key, directory: nil) { $0[copy.place]?.log }
-            let stored = folder.read(.inputs, of: name).flatMap { try? SeenInputs(encoded: $0) }
-            var seen = stored ?? SeenInputs()
-            let mount = log?.newest.map { newest in
-                ShownTimes.Mount(
-                    seen.compare(tree, of: step, continuesWrites: !cache.request.need.writes.isEmpty),
-                    newest: FileTime(unixNanoseconds: newest))
-            }
-            let shown = try times(
-                of: tree, for: step, in: copies.dropFirst(), known: known + [mount].compactMap(\.self))
-            guard cache.isWritable else { return shown }
-            let own = log?.users.first { $0.id == copy.user }?.work
-            let hasCompany = log?.users.contains { $0.flags.contains(.writes) && own?.agrees(with: $0.work) != true }
-            seen.note(tree, shown: shown.times, to: step, hasCompany: hasCompany ?? false)
-            if seen != stored { try folder.write(.inputs, of: name, seen.encoded) }
-            return shown
+        let mounts = caches.sorted { $0.key < $1.key }.compactMap { _, cache in
+            cache.copy.map { CopyInputs(of: $0, cache.request, isWritable: cache.isWritable, in: host.copies) }
         }
+        return try CopyInputs.times(of: tree, for: step, in: mounts[...])
     }
 
-    /// Throws `SharedMountConflict` when the step must run again.
+    /// Throws a `MountRetry` when the step must run again.
     ///
     /// - Parameter duration: nil for a command that failed.
     func finish(duration: Duration?) throws {
@@ -118,12 +93,22 @@ struct StepCacheMounts {
                     $0.user, on: $0.place, hasSucceeded: duration != nil)
             }
         }
-        guard !valid.contains(false) else { throw SharedMountConflict() }
+        guard !valid.contains(false) else { throw MountRetry.alone }
+        if duration == nil, order.ignoresCache,
+            caches.values.contains(where: { isRepeated($0) && $0.copy?.isNew == false })
+        {
+            throw MountRetry.empty
+        }
         for cache in caches.values {
             guard let copy = cache.copy else { continue }
             if cache.isWritable { host.noteRun(of: cache.mounted.use, cache.request, on: copy, duration: duration) }
             if duration != nil, copy.isComplete { remote?.note(use(of: cache, copy)) }
         }
+    }
+
+    /// The step is the first writer of the cache, in a build that has found its files overwritten.
+    private func isRepeated(_ cache: Cache) -> Bool {
+        cache.isWritable && cache.request.need.writes.isEmpty && cache.request.need.job.protection != .none
     }
 
     private func use(of cache: Cache, _ copy: MountedCopy) -> MountUse {
@@ -134,7 +119,8 @@ struct StepCacheMounts {
         return MountUse(
             copy: copy.place,
             request: CacheRequest(buildClass: buildClass, directory: cache.request.directory, need: left),
-            steps: [cache.mounted.use.step], wasEmptied: copy.isNew && order.ignoresCache && need.generation > 0,
+            steps: [cache.mounted.use.step],
+            wasEmptied: copy.isNew && order.ignoresCache && need.generation > 0 && !isRepeated(cache),
             wasRestored: cache.isRestored, hasDependents: !need.writes.isEmpty)
     }
 }

@@ -19,11 +19,10 @@ struct StepRecipe {
         text = words.joined(separator: "\n")
     }
 
-    /// Its working directory, and those that the command names after `cd` or `-C`.
-    var directories: [String] {
-        let words = text.split { $0.isWhitespace || ";&|()\"'".contains($0) }
-        let named = zip(words, words.dropFirst()).filter { ($0 == "cd" || $0 == "-C") && $1.hasPrefix("/") }
-        return [work.workingDirectory] + named.map { String($1) }
+    /// Its working directory, and the absolute paths in the command and in the variables that count.
+    var paths: [String] {
+        let words = ([text] + variables).joined(separator: " ").split { $0.isWhitespace || ";&|()\"'=".contains($0) }
+        return [work.workingDirectory] + words.filter { $0.hasPrefix("/") }.map(String.init)
     }
 
     /// Other variables, such as the ID of a commit, change with every build and must not make a tool start over.

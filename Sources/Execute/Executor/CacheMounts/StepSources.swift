@@ -31,10 +31,10 @@ struct StepSources {
     /// A Stapel stage has written files to its own layer before its commands run.
     private let ownFiles: Set<[UInt8]>
 
-    /// - Parameter directories: where the step works.
-    init(root lower: [String], in place: StagePlace, of store: Store, directories: [String]) throws {
+    /// - Parameter paths: as `StepRecipe.paths`.
+    init(root lower: [String], in place: StagePlace, of store: Store, paths: [String]) throws {
         (self.place, listings) = (place, LayerDigests(of: store.layers))
-        let kept = LayerInputs.sources(among: directories.map(Self.path))
+        let kept = LayerInputs.projects(around: paths.map(Self.path))
         let own = try LayerInputs(reading: Directory(place.upper), sources: kept, mayBeToolchain: false)
         ownFiles = Set(own.files.map(\.path))
         let below = try layers(lower, keeping: kept)
@@ -45,7 +45,7 @@ struct StepSources {
 
     /// - Parameter path: in the stage, without links.
     mutating func add(stage lower: [String], at path: [UInt8], as target: String, mount: Int) throws {
-        let layers = try layers(lower, keeping: LayerInputs.sources(among: [path]))
+        let layers = try layers(lower, keeping: LayerInputs.isInstalled(path) ? [path] : [])
         tree.add(layers, at: path, as: Self.path(target))
         sources.append(Source(lower: lower, mount: mount))
     }

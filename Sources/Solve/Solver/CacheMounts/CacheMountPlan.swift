@@ -320,6 +320,7 @@ struct CacheMountPlan: Sendable {
     {
         guard let needs = sent.removeValue(forKey: job), let digest = writers[index].state.digest else { return [] }
         readers[index]?.hasRun = true
+        if writers[index].stage.ignoresCache { renewals.noteRun(of: index, writers) }
         var affected = dependents[digest] ?? []
         for need in needs where !result.isCached {
             let lineage = writers.lineage(below: index, need.cache)

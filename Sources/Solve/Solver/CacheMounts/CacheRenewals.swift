@@ -104,6 +104,11 @@ struct CacheRenewals: Sendable {
         for cache in caches where protections[cache] == nil { protections[cache] = .build }
     }
 
+    /// The step's new result is a cache hit in later rounds. A published stage must go on ignoring its older tags.
+    mutating func noteRun(of index: StageIndex, _ writers: CacheWriters) {
+        if !rerun.isEmpty, writers[index].stage.publicity == .step { rerun.remove(step(index, writers)) }
+    }
+
     mutating func runAgain(_ lost: CacheWriters.Rerun, _ writers: CacheWriters) {
         rerun.formUnion(lost.stages.filter { writers[$0].stage.linkedImage == nil }.map { step($0, writers) })
         for image in lost.images { rerunImages[image, default: []].formUnion(lost.caches) }

@@ -60,10 +60,9 @@ struct CacheWriters {
     /// Without `hasReaders` and `protection`.
     func job(of image: Int) -> CacheJob {
         let target = images[image].target
-        let own = "\(build.hex) \(target.platform)"
         return CacheJob(
-            build: images[image].cacheGraph.linkedBuild ?? BlobDigest(of: Array(own.utf8)),
-            image: BlobDigest(of: Array("\(own) \(round) \(target.name)".utf8)),
+            build: images[image].cacheGraph.linkedBuild ?? build,
+            image: BlobDigest(of: Array("\(build.hex) \(target.platform) \(round) \(target.name)".utf8)),
             platform: target.platform.description)
     }
 

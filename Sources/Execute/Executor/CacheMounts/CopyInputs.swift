@@ -1,0 +1,69 @@
+// Reads and writes the record of the inputs that a mounted copy has seen.
+import BlobStore
+import InputTimes
+import Layers
+import Linux
+import Stages
+
+struct CopyInputs {
+    private let copy: MountedCopy
+    private let request: CacheRequest
+    private let isWritable: Bool
+    private let copies: CopyStore
+
+    init(of copy: MountedCopy, _ request: CacheRequest, isWritable: Bool, in copies: CopyStore) {
+        self.copy = copy
+        self.request = request
+        self.isWritable = isWritable
+        self.copies = copies
+    }
+
+    /// The notes of all copies stay locked until the times are recorded, so that steps which start at once agree on them.
+    static func times(
+        of tree: InputTree, for step: InputStep, in mounts: ArraySlice<CopyInputs>, known: [ShownTimes.Mount] = []
+    ) throws -> ShownTimes {
+        guard let first = mounts.first else { return ShownTimes(tree, for: known, now: .present) }
+        return try first.copies.withNotes(of: first.copy.place) {
+            try first.record(tree, of: step) { mount in
+                try times(of: tree, for: step, in: mounts.dropFirst(), known: known + [mount].compactMap(\.self))
+            }
+        }
+    }
+
+    /// - Parameter decide: gets nil for an empty copy.
+    private func record(_ tree: InputTree, of step: InputStep, decide: (ShownTimes.Mount?) throws -> ShownTimes) throws
+        -> ShownTimes
+    {
+        let (folder, name) = (copies.store.cacheFolder, CopyStore.name(copy.place))
+        let log = try copies.update(request.key, directory: nil) { $0[copy.place]?.log } ?? CopyLog()
+        let own = log.users.first { $0.id == copy.user }
+        let others = log.users.filter { $0.id != copy.user && $0.flags.contains(.writes) }
+        let company: SeenInputs.Company =
+            others.isEmpty
+            ? .none : others.allSatisfy { own?.work.agrees(with: $0.work) == true } ? .sameSources : .otherSources
+        var step = step
+        step.continuesWrites = !request.need.writes.isEmpty
+        let stored = folder.read(.inputs, of: name).flatMap { try? SeenInputs(encoded: $0) }
+        var seen = stored ?? SeenInputs()
+        if company == .otherSources, own?.flags.contains(.isChecked) == true,
+            seen.hasOtherFreshFile(than: tree, of: step)
+        {
+            throw MountRetry.alone
+        }
+        let rivals = Set(log.commands.filter(\.isRival).map(\.hash))
+        let shown = try decide(
+            try newest(in: log).map { ShownTimes.Mount(seen.compare(tree, of: step, rivals: rivals), newest: $0) })
+        guard isWritable else { return shown }
+        seen.note(tree, shown: shown.times, to: step, beside: company)
+        if seen != stored { try folder.write(.inputs, of: name, seen.encoded) }
+        return shown
+    }
+
+    /// Files from the future get the present time. Inputs would have to be later still, and tools would never be done.
+    private func newest(in log: CopyLog) throws -> FileTime? {
+        let (newest, now) = (log.newest.map { FileTime(unixNanoseconds: $0) }, FileTime.present)
+        guard isWritable, let newest, newest > now else { return newest }
+        try TimeWriter(at: Directory(copies.path(copy.place))).limit(to: now)
+        return now
+    }
+}
