@@ -27,7 +27,7 @@ import Testing
         "RemoteExecution.NodeHost": 476,
         "Sandbox.Runtime": 392,
         "Scheduling.Scheduler": 1017,
-        "Solver.BuildMachine": 1760,
+        "Solver.BuildMachine": 1755,
         "StapelFrontend.ImageExpansion": 321,
         "Templates.BuiltinFunctions": 1398,
         "Templates.TemplateEvaluator": 401,

@@ -75,8 +75,3 @@ package struct BlobDigest: Hashable, Comparable, Sendable, CustomStringConvertib
 
     package static func < (left: BlobDigest, right: BlobDigest) -> Bool { left.bytes < right.bytes }
 }
-
-extension BlobDigest {
-    /// An ID that no other has.
-    package static func random() -> BlobDigest { BlobDigest(of: (0..<32).map { _ in UInt8.random(in: .min ... .max) }) }
-}

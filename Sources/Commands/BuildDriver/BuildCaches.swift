@@ -28,6 +28,7 @@ struct BuildCaches: Sendable {
     private let imports: CacheImports
     private let exports: [NamedCache]
     private let isRefresh: Bool
+    private let caller: (any BuildCaller)?
     private let inputs: InputTable
     private let mesh: MeshBuild?
     /// Nil on a mesh, and without flags.
@@ -81,6 +82,7 @@ struct BuildCaches: Sendable {
         if mesh == nil { runner.stepSources = sources }
         stepSources = sources
         isRefresh = flags.noCache == .all
+        caller = flags.cacheOwner
         self.fetcher = fetcher
         self.runner = runner
         self.inputs = inputs
@@ -92,6 +94,7 @@ struct BuildCaches: Sendable {
         world.stepSources = stepSources
         if mesh == nil { world.ownSteps = runner.steps }
         world.stepScope = scope
+        world.rerunWriters = { [caller] in caller?.rerunWriters(of: $0, in: $1) }
     }
 
     /// What nodes may ask this client for.

@@ -66,6 +66,7 @@ struct BuildBackend {
 
     /// Adds what the request must know of the mesh.
     func complete(_ request: inout BuildRequest) {
+        request.id = .random()
         request.workerWait = nodes.workerWait
         request.chainsSteps = chainsSteps
         request.meshDurations = meshDurations

@@ -173,7 +173,6 @@ package struct BuildSession {
             runsAhead: backend.nodes.expectsOthers, durations: durations,
             retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: environment.repos.name(of: opened.project),
             beganAt: Clock.milliseconds())
-        request.id = .random()
         backend.complete(&request)
         let start = ContinuousClock.now
         var world = Coordinator.World(

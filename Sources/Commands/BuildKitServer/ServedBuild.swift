@@ -10,8 +10,6 @@ import Images
 import Publishing
 import Reports
 import Sandbox
-import Stages
-import Synchronization
 import Tasks
 
 final class ServedBuild: Sendable {
@@ -51,8 +49,6 @@ final class ServedBuild: Sendable {
     private let aborted = SharedAnswer<GRPCStatus>()
     private let wasStopped = SharedAnswer<Bool>()
     private let label = BuildLabel()
-    /// Those that builds which link to this one have last been given.
-    private let offered = Mutex<[FinishedImage]>([])
 
     init(_ solve: ControlSolve, for caller: Caller) {
         (self.solve, self.caller, progress) = (solve, caller, ProgressStream(ref: solve.ref))
@@ -230,7 +226,11 @@ final class ServedBuild: Sendable {
         let response: [String: String] = try await build.run(pushingTo: outputs.pushRepositories) {
             [self] images, date, export in
             let facts = caller.facts.finished
-            try await offer(images, facts, needsFetch: images.contains(where: export.hasLayersOfRemoteCache), export)
+            try await image.offer(
+                .built(images, facts, needsFetch: images.contains(where: export.hasLayersOfRemoteCache))
+            ) {
+                try await export.fetchBuiltLayers(of: images)
+            }
             // bake returns a failure for this target when another one fails.
             if let failure = try await returned.value() { throw failure }
             if outputs.isEmpty { return [:] }
@@ -260,20 +260,12 @@ final class ServedBuild: Sendable {
         let build = DockerBuild(request, namedBy: outputs, for: caller, facts: caller.facts, environment: environment)
         while try await image.waitForCheckRequest() {
             try await build.run(pushingTo: []) { [self] images, _, export in
-                try LostWrites.check(offered.withLock { $0 })
+                try image.requireWrites()
                 try await export.fetchBuiltLayers(of: images)
-                try await offer(images, caller.facts.finished, needsFetch: false, export)
+                try await image.offer(.built(images, caller.facts.finished)) {
+                    try await export.fetchBuiltLayers(of: images)
+                }
             }
-        }
-    }
-
-    private func offer(_ images: [FinishedImage], _ facts: BuildFacts, needsFetch: Bool, _ export: ImageExport)
-        async throws
-    {
-        offered.withLock { $0 = images }
-        try await image.offer(.built(images, facts, needsFetch: needsFetch)) {
-            try LostWrites.check(images)
-            try await export.fetchBuiltLayers(of: images)
         }
     }
 }

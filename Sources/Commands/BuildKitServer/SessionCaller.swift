@@ -176,6 +176,10 @@ final class SessionCaller: BuildCaller, OutputClient {
         }
     }
 
+    func rerunWriters(of image: FinishedImage, in caches: Set<BlobDigest>) {
+        for link in links.values { link.noteLostWrites(of: image, in: caches) }
+    }
+
     func report(_ findings: [CheckFinding]) { if let excerpt { progress.note(findings, in: excerpt) } }
 
     func secret(_ id: String) async throws -> [UInt8]? { try await session.secret(id) }

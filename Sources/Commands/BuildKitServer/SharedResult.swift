@@ -1,5 +1,6 @@
 // The result of a served build, for its own client and for the builds that link to it.
 import BuildDriver
+import Digests
 import DockerFlags
 import DockerOutputs
 import GRPC
@@ -27,6 +28,9 @@ final class SharedResult: Sendable {
         /// Nobody answers a request for a check any more.
         var isFinal = false
         var dependents = 0
+        /// Those that were last offered, and the cache mounts in which a dependent has missed their writes.
+        var images: [FinishedImage] = []
+        var lostWrites: Set<BlobDigest> = []
     }
 
     private let state = Mutex(State())
@@ -46,6 +50,7 @@ final class SharedResult: Sendable {
     /// Gives the result, and returns after `close`. When `check` throws, the build must offer another result or fail.
     func offer(_ value: Value, check: () async throws -> Void) async throws {
         var value = value
+        if case .built(let images, _, _) = value { state.withLock { ($0.images, $0.lostWrites) = (images, []) } }
         while true {
             let wakeup = state.withLock { state -> SharedAnswer<Void>? in
                 if state.answer.current != nil { state.answer = SharedAnswer() }
@@ -55,9 +60,26 @@ final class SharedResult: Sendable {
             }
             try await wakeup?.value()
             guard state.withLock({ $0.answer.current == nil }) else { return }
+            try requireWrites()
             try await check()
             if case .built(let images, let facts, _) = value { value = .built(images, facts) }
         }
+    }
+
+    /// Does nothing for an image of another build, or one that a later offer has replaced.
+    func noteLostWrites(of image: FinishedImage, in caches: Set<BlobDigest>) {
+        state.withLock { state in
+            if state.images.contains(where: { $0 === image }) { state.lostWrites.formUnion(caches) }
+        }
+    }
+
+    /// Throws `LostWrites` once for what dependents have missed.
+    func requireWrites() throws {
+        let lost = state.withLock { state in
+            defer { state.lostWrites = [] }
+            return state.lostWrites
+        }
+        guard lost.isEmpty else { throw LostWrites(in: lost) }
     }
 
     /// Counts a build that links to this one: 1 at its start, and -1 at its end.

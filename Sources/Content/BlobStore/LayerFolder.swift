@@ -22,8 +22,6 @@ package struct LayerFolder: Sendable {
     static let recordName = "layer"
     /// What a layer's folder calls the directory with its files.
     package static let filesName = "fs"
-    /// In place of `filesName`, for a layer that is stored as a difference. A mount has its base right below it.
-    package static let deltaName = "delta"
     static let impliedName = "implied"
     /// Bytes of all names of directories that a layer does not describe.
     private static let impliedBytesMax = 64 << 20

@@ -102,7 +102,11 @@ package struct NodeRunner: StageRunner {
         let (start, order) = (ContinuousClock.now, order.withCacheWrite)
         let made: Made
         do {
-            made = try await withTaskExecutorPreference(threads) { try await make(order, cache, report: report) }
+            made = try await withTaskExecutorPreference(threads) {
+                try await StepAttempts.run(order, report: report) {
+                    try await make($0, cache, isTraced: $1, report: report)
+                }
+            }
         } catch StoreError.absentLayer(let layer) {
             throw LostLayer(inStore: layer)
         } catch  where !(error is CancellationError) {
@@ -123,24 +127,6 @@ package struct NodeRunner: StageRunner {
 
     /// `keys` are those under which this host saves the record. The key of a cache hit has one already.
     private typealias Made = (record: StepRecord, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
-
-    /// Each reason to repeat a step can occur once.
-    private func make(
-        _ order: StageOrder, _ cache: StepCache, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Made {
-        var (order, isTraced) = (order, false)
-        while true {
-            do { return try await make(order, cache, isTraced: isTraced, report: report) } catch is NeedsTracing
-                where !isTraced
-            {
-                report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
-                isTraced = true
-            } catch let retry as MountRetry where retry == .alone ? !order.runsAlone : !order.startsEmpty {
-                report(.stageOutput(order.title, line: retry.notice, isError: false))
-                if retry == .alone { order.runsAlone = true } else { order.startsEmpty = true }
-            }
-        }
-    }
 
     private func make(
         _ order: StageOrder, _ cache: StepCache, isTraced: Bool, report: @escaping @Sendable (BuildEvent) -> Void

@@ -54,9 +54,9 @@ extension BuildMachine {
             .report(.stageStopped(title(of: index))), .report(.detail("\(title(of: index)): \(message)")),
         ]
         let canStart = carryover.caches.noteSetback(of: job, index, reports, cacheWriters)
-        let overwritten = carryover.caches.overwritten(for: index, cacheWriters)
-        if !overwritten.isEmpty, phase == .building || !lostForGood.isEmpty {
-            return effects + rewrite(overwritten, for: index) + finished(job, .stopped)
+        let writers = cacheWriters
+        if mayRunWritersAgain, let rerun = WriterRerun(before: index, &carryover, writers) {
+            return effects + perform(rerun) + finished(job, .stopped)
         }
         guard canStart || phase != .building else {
             let again = runWritersAgain(after: job, "cannot start")
@@ -66,57 +66,27 @@ extension BuildMachine {
         return effects + finished(job, .stopped)
     }
 
-    /// Nil unless the job lacked what earlier steps wrote, for the first time. Steps that fail while the build waits to be
-    /// planned again share that round.
-    mutating func runWritersAgain(after job: Job, _ outcome: String) -> [Effect]? {
-        guard phase == .building || !lostForGood.isEmpty, request.retries > 0,
-            case .run(let index) = vertices[job.vertex]
-        else { return nil }
-        let lost = carryover.caches.lost(for: job, index, cacheWriters)
-        guard !lost.isEmpty, carryover.caches.renewals.takeRetry(of: index, cacheWriters) else { return nil }
-        let title = title(of: index)
-        return run(lost) { names in
-            "\(title) \(outcome) without the lost files of its cache mount, so \(names) will run again before one retry"
-        }
-    }
+    /// Steps that fail while the build waits to be planned again share that round.
+    private var mayRunWritersAgain: Bool { phase == .building || !lostForGood.isEmpty }
 
-    private mutating func rewrite(_ overwritten: CacheWriters.Rerun, for index: StageIndex) -> [Effect] {
-        let cause = "another build overwrote files that it needs in a cache mount"
-        guard request.retries > 0, carryover.caches.renewals.protect(overwritten.caches, for: index, cacheWriters)
-        else {
-            guard phase == .building else { return [] }
-            return fail(
-                request.failure(of: title(of: index), "\(cause), again and again: give the mount an `id` of its own"))
-        }
-        let title = title(of: index)
-        return run(overwritten) { "\(title) cannot start: \(cause), so \($0) will run again" }
+    mutating func runWritersAgain(after job: Job, _ outcome: String) -> [Effect]? {
+        guard mayRunWritersAgain, case .run(let index) = vertices[job.vertex] else { return nil }
+        let writers = cacheWriters
+        return WriterRerun(after: job, index, which: outcome, &carryover, writers).map { perform($0) }
     }
 
     /// Called while the images are delivered.
-    mutating func runWritersAgain(forLinksOf caches: Set<BlobDigest>) -> [Effect] {
-        let lost = carryover.caches.lostForLinks(in: caches, cacheWriters)
-        let reason =
-            "a linked target needs files in a cache mount that are lost, so \(cacheWriters.names(of: lost)) will run again"
-        (failure, mustPlanAgain) = (reason, true)
+    mutating func runWritersAgain(forLinksIn caches: Set<BlobDigest>) -> [Effect] {
+        let writers = cacheWriters
+        let rerun = WriterRerun(forLinksIn: caches, &carryover, writers)
         carryover.addSpareRound()
-        return [.report(.warning(reason))] + mark(lost)
+        return rerun.effects + closingStep(.layerLost(message: rerun.reason))
     }
 
-    private mutating func run(_ rerun: CacheWriters.Rerun, because reason: (_ names: String) -> String) -> [Effect] {
-        let (text, effects) = (reason(cacheWriters.names(of: rerun)), mark(rerun))
-        guard phase == .building else { return effects + [.report(.warning(text))] }
+    private mutating func perform(_ rerun: WriterRerun) -> [Effect] {
+        guard phase == .building else { return rerun.effects + [.report(.warning(rerun.reason))] }
+        guard !rerun.isHopeless else { return fail(rerun.reason) }
         carryover.addSpareRound()
-        return effects + planAgain(text)
-    }
-
-    private mutating func mark(_ rerun: CacheWriters.Rerun) -> [Effect] {
-        carryover.caches.renewals.runAgain(rerun, cacheWriters)
-        // What an earlier round has published is no cache hit either.
-        for image in Set(rerun.stages.map(\.image)).union(rerun.images) {
-            for digest in images[image].states.compactMap(\.digest) { carryover.superseded[digest] = nil }
-        }
-        return rerun.stages.compactMap { cacheWriters[$0].stage.linkedImage }.map {
-            .rerunWriters(of: $0, rerun.caches)
-        }
+        return rerun.effects + planAgain(rerun.reason)
     }
 }

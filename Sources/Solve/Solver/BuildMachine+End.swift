@@ -51,7 +51,7 @@ extension BuildMachine {
         case .layerLost(let message):
             (failure, mustPlanAgain) = (message, true)
             return [.report(.warning(message))] + endOrRetry()
-        case .writesLost(let caches): return runWritersAgain(forLinksOf: caches) + endOrRetry()
+        case .writesLost(let caches): return runWritersAgain(forLinksIn: caches)
         case .failed(let message):
             failure = message
             return endOrRetry(isAfterDelivery: phase == .delivering)

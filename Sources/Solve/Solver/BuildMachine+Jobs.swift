@@ -24,7 +24,7 @@ extension BuildMachine {
         var orders: [StageOrder] = []
         for job in jobs {
             guard case .run(let index) = vertices[job.vertex],
-                var order = stageOrder(index, after: orders.map(\.stage))
+                var order = StageOrder(index, after: orders.map(\.stage), in: self)
             else { return nil }
             carryover.caches.complete(&order, for: job, cacheWriters)
             noteUser(job.vertex, of: [order.parent] + order.sources.values)
@@ -58,33 +58,6 @@ extension BuildMachine {
             }
         }
         return .report(.assigned(title(of: index), assignment))
-    }
-
-    /// - Parameter shard: the stages that the same node makes before it.
-    private func stageOrder(_ index: StageIndex, after shard: [StageIndex]) -> StageOrder? {
-        let stage = images[index.image].stages[index.number]
-        var (parent, awaited) = (StageContent(root: .scratch), [AwaitedLayer]())
-        if let below = stage.parent {
-            guard let open = openContent(of: below, after: shard) else { return nil }
-            (parent, awaited) = open
-        }
-        var sources: [StageIndex: StageContent] = [:]
-        for source in stage.sources {
-            guard let open = openContent(of: source, after: shard, source: source) else { return nil }
-            sources[source] = open.content
-            awaited += open.awaited
-        }
-        var order = StageOrder(
-            stage: index, title: stage.title, digest: images[index.image].states[index.number].digest,
-            work: stage.work, parent: parent, sources: sources, isRemembered: stage.publicity == .step,
-            origins: stage.origins?.resolved(images[index.image].namer.text)
-                ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
-            holders: places.holders(of: [parent] + sources.values), awaited: awaited)
-        order.ignoresCache = stage.ignoresCache
-        order.refreshedAt = images[index.image].states[index.number].refreshedAt
-        order.isFinal = images[index.image].isFinalStep(index.number)
-        order.existingDirectories = carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
-        return order
     }
 
     private mutating func publishOrder(_ index: StageIndex) -> PublishOrder? {
@@ -215,12 +188,6 @@ extension BuildMachine {
     }
 
     func title(of index: StageIndex) -> StageTitle { images[index.image].stages[index.number].title }
-}
-
-extension ImageState {
-    fileprivate func isFinalStep(_ number: Int) -> Bool {
-        last != nil && dependents.isEmpty && !stages[(number + 1)...].contains { $0.work.changesFiles }
-    }
 }
 
 extension StageAssignment.Kind {

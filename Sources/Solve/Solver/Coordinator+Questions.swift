@@ -48,7 +48,7 @@ extension Coordinator.World {
             case .run, .relocate, .publish, .assemble, .stop, .recall, .rerunWriters, .report, .end:
                 preconditionFailure("only questions are answered")
             }
-        } catch let lost as LostWrites.Request {
+        } catch let lost as LostWrites {
             return .writesLost(lost.caches)
         } catch {
             switch question {

@@ -1,4 +1,5 @@
 // What a coordinator is given: a frontend, a destination, nodes and a clock.
+package import Digests
 package import Reports
 package import Scheduling
 package import Stages
@@ -32,6 +33,8 @@ extension Coordinator {
         /// Takes the place of the own node's worker in lookups. Unlike that, it also lists records whose layers it lacks.
         package var ownSteps: (any StepSource)?
         package var stepScope = StepScope.owner
+        /// Asks the build of a linked image to run its writers of these cache mounts again.
+        package var rerunWriters: @Sendable (FinishedImage, Set<BlobDigest>) -> Void = { _, _ in }
         /// Hears of each stage that goes to a worker or is published.
         package var willBuild: @Sendable (StageIndex) -> Void = { _ in }
 

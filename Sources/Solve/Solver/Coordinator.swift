@@ -121,7 +121,7 @@ package actor Coordinator {
             case .stop(let job): stoppers[job]?.stop()
             case .recall(let job): recall(job, in: &group)
             case .run(let jobs, let orders): run(jobs, orders, in: &group)
-            case .rerunWriters(let image, let caches): image.lostWrites.add(caches)
+            case .rerunWriters(let image, let caches): world.rerunWriters(image, caches)
             case .relocate(let job, let order):
                 let reason = CacheUnavailable("its node does not have what earlier steps wrote to a cache mount")
                 start([job], in: &group) { _ in throw await self.located(reason, order) }

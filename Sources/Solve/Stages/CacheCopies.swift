@@ -83,7 +83,8 @@ package struct CacheCopies: Hashable, Sendable {
     package func candidates(for need: CacheNeed, in directory: BlobDigest, step: BlobDigest?) -> [Entry] {
         let own = entries.filter { $0.place.directory == directory && $0.copy.generation >= need.generation }
         func fitness(_ entry: Entry) -> (Int, Int, Int64) {
-            (entry.copy.isComplete ? 1 : 0, entry.log.isReserved(against: need) ? 0 : 1, entry.usedAt)
+            let reservation = entry.log.isReserved(against: need) ? 0 : entry.log.reservation == nil ? 1 : 2
+            return (entry.copy.isComplete ? 1 : 0, reservation, entry.usedAt)
         }
         guard need.writes.isEmpty else {
             return own.filter { $0.copy.covers(need.writes) && ($0.copy.isComplete || need.fallback != .none) }

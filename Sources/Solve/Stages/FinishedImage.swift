@@ -2,7 +2,7 @@
 package import Digests
 package import Images
 
-/// Immutable, apart from `lostWrites`. It is a class because a `BaseImage` can hold one.
+/// Immutable. It is a class only because a `BaseImage` can hold one.
 package final class FinishedImage: Sendable {
     /// The platform that was asked for. The config may have its base's.
     package let platform: Platform
@@ -20,7 +20,6 @@ package final class FinishedImage: Sendable {
     /// What the SBOM scanner wrote. It is no layer of the image.
     package let scan: LayerName?
     package let cacheMounts: LinkedCaches?
-    package let lostWrites = LostWrites()
 
     package init(
         platform: Platform, config: ImageConfig, key: BlobDigest, base: BaseImage?, baseHistoryCount: Int,

@@ -1,6 +1,5 @@
 // What a target and the targets that link to it tell each other about cache mounts.
 package import Digests
-import Synchronization
 
 package struct LinkedCaches: Sendable {
     /// `CacheJob.build`.
@@ -21,26 +20,9 @@ package struct LinkedCaches: Sendable {
     }
 }
 
-/// The caches in which a linking build has missed the writes of an image. Only that image's build can run them again.
-package final class LostWrites: Sendable {
-    /// Thrown by a delivery, it makes the build run its writers of these caches again.
-    package struct Request: Error {
-        package let caches: Set<BlobDigest>
-    }
+/// Thrown by the delivery of images, it makes their build run its writers of these caches again.
+package struct LostWrites: Error {
+    package let caches: Set<BlobDigest>
 
-    private let caches = Mutex<Set<BlobDigest>>([])
-
-    package func add(_ lost: Set<BlobDigest>) { caches.withLock { $0.formUnion(lost) } }
-
-    /// Throws a `Request` for what was added to any of the images since the last call.
-    package static func check(_ images: [FinishedImage]) throws {
-        var lost: Set<BlobDigest> = []
-        for image in images {
-            image.lostWrites.caches.withLock { caches in
-                lost.formUnion(caches)
-                caches = []
-            }
-        }
-        guard lost.isEmpty else { throw Request(caches: lost) }
-    }
+    package init(in caches: Set<BlobDigest>) { self.caches = caches }
 }

@@ -28,6 +28,8 @@ package protocol BuildCaller: RemoteInputs {
     func check(fetchedContext has: (_ path: String) throws -> Bool) throws
     /// The image of the caller's other build that `name` links to, once it is built.
     func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> FinishedImage
+    /// The next `linkedImage` for that image waits until its build has written to these cache mounts again.
+    func rerunWriters(of image: FinishedImage, in caches: Set<BlobDigest>)
     /// Gives a blob of one of the caller's OCI layouts in pieces, unverified.
     func read(_ blob: BlobDigest, inLayout id: String, _ take: ([UInt8]) throws -> Void) async throws
     func cacheLayout(_ directory: CacheAddress.Directory) -> any CacheLayout

@@ -8,7 +8,7 @@ import SystemPackage
 /// Its folder has `delta` and `base` in place of `fs`, so releases without deltas take it for absent. The base always has
 /// `fs`: there are no chains. Once the layer has `fs` itself it is no delta any more, but `delta` stays, as it may be mounted.
 struct DeltaLayer {
-    static let filesName = LayerFolder.deltaName
+    static let filesName = "delta"
     private static let recordName = "base"
     private static let record = SealedRecord(kind: "delta", version: 1, bytesMax: 256 << 20) { _ in }
 

@@ -21,6 +21,9 @@ package struct MountedLayers: Sendable {
         (self.layers, self.diffIDs, inodes) = (layers, diffIDs, Self.inodes(of: paths))
     }
 
+    /// Whether one of `paths` is a difference from the next, with which it makes one layer.
+    package static func isDelta(_ path: FilePath) -> Bool { path.lastComponent?.string == DeltaLayer.filesName }
+
     private static func inodes(of paths: [FilePath]) -> [UInt64?] {
         paths.map { Disk.status($0).map { UInt64($0.st_ino) } }
     }

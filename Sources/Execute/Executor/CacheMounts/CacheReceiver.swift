@@ -61,6 +61,7 @@ package final class CacheReceiver {
         var header = header
         if origin == .spare || header.entry.log.isReserved(against: request.need) { header.entry.log.reservation = nil }
         let (entry, mounts) = (header.entry, try copies.mounts())
+        try copies.catchUp(request, in: mounts)
         let own = try copies.update(request.key, directory: request.directory) { $0.entries }
             .filter { $0.place.directory == request.directory }.sorted { $0.usedAt > $1.usedAt }
         let target = try Self.target(among: own, for: entry, request.key, copies, mounts)

@@ -78,7 +78,7 @@ struct StepSources {
                 })
             if inputs.isToolchain { toolchains.append(path.removingLastComponent().lastComponent?.string ?? "") }
             if isBase { layers[layers.count - 1].append(inputs) } else { layers.append([inputs]) }
-            isBase = path.lastComponent?.string == LayerFolder.deltaName
+            isBase = MountedLayers.isDelta(path)
         }
         return layers
     }

@@ -1,0 +1,22 @@
+// Repeats a step on its host when the first run shows that it needs other conditions.
+import Reports
+import Stages
+
+enum StepAttempts {
+    /// Each reason can occur once.
+    static func run<Value>(
+        _ order: StageOrder, report: (BuildEvent) -> Void,
+        _ attempt: (StageOrder, _ isTraced: Bool) async throws -> Value
+    ) async throws -> Value {
+        var (order, isTraced) = (order, false)
+        while true {
+            do { return try await attempt(order, isTraced) } catch is NeedsTracing where !isTraced {
+                report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
+                isTraced = true
+            } catch let retry as MountRetry where retry == .alone ? !order.runsAlone : !order.startsEmpty {
+                report(.stageOutput(order.title, line: retry.notice, isError: false))
+                if retry == .alone { order.runsAlone = true } else { order.startsEmpty = true }
+            }
+        }
+    }
+}

@@ -1,0 +1,39 @@
+// The request for one stage of a build.
+import Stages
+
+extension StageOrder {
+    /// Nil when what the stage is built on is not there.
+    ///
+    /// - Parameter shard: the stages that the same node makes before it.
+    init?(_ index: StageIndex, after shard: [StageIndex], in machine: BuildMachine) {
+        let image = machine.images[index.image]
+        let (stage, state) = (image.stages[index.number], image.states[index.number])
+        var (parent, awaited) = (StageContent(root: .scratch), [AwaitedLayer]())
+        if let below = stage.parent {
+            guard let open = machine.openContent(of: below, after: shard) else { return nil }
+            (parent, awaited) = open
+        }
+        var sources: [StageIndex: StageContent] = [:]
+        for source in stage.sources {
+            guard let open = machine.openContent(of: source, after: shard, source: source) else { return nil }
+            sources[source] = open.content
+            awaited += open.awaited
+        }
+        self.init(
+            stage: index, title: stage.title, digest: state.digest, work: stage.work, parent: parent, sources: sources,
+            isRemembered: stage.publicity == .step,
+            origins: stage.origins?.resolved(image.namer.text)
+                ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
+            holders: machine.places.holders(of: [parent] + sources.values), awaited: awaited)
+        ignoresCache = stage.ignoresCache
+        refreshedAt = state.refreshedAt
+        isFinal = image.isFinalStep(index.number)
+        existingDirectories = machine.carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
+    }
+}
+
+extension ImageState {
+    fileprivate func isFinalStep(_ number: Int) -> Bool {
+        last != nil && dependents.isEmpty && !stages[(number + 1)...].contains { $0.work.changesFiles }
+    }
+}
