@@ -96,6 +96,12 @@ def test_a_writer_that_fails_on_its_own_files_gets_an_empty_mount(world):
     assert states(check_commit(builder, 'ours', steps=steps)) == ['warm', 'empty', 'warm']
 
 
+def test_the_next_build_is_warm_after_writers_ran_again(world):
+    builder = Builder(world)
+    check_revert(builder)
+    assert states(check_commit(builder, 'new')) == ['warm', 'warm']
+
+
 def test_a_write_of_this_build_is_overwritten_before_its_reader(world):
     """The step between them waits for a page, which comes when another build has ended."""
     builder = Builder(world)

@@ -323,3 +323,11 @@ def test_a_command_does_not_keep_the_objects_of_another(world):
         pipeline.tool, pipeline.setup = SCRIPT._replace(command=SCRIPT.command.replace('-s', f'-s MODE={mode}')), setup
         found.append(pipeline.job('1 2 3', file_time=OLD_TIME)[0].split()[0])
     assert found == ['1release', '1debug', '1release']
+
+
+def test_a_read_only_step_finds_its_writers_outputs_up_to_date(world):
+    """The second commit gives the same object, so the first one's writer stays a cache hit."""
+    builder = Builder(world)
+    make = '[ /source -nt /kept/object -o ! -e /kept/object ] && head -c 4 /source > /kept/object; [ ! /source -nt /kept/object ]'
+    for source in 'same', 'same # comment', 'same':
+        builder.build(builder.directory(f'COPY source /\n{RUN} {make}\nARG JOB={next(SERIALS)}\n{RUN},ro {make}\n', {'source': source}))

@@ -95,6 +95,11 @@ import Testing
         #expect(try mount.run(("a=1 " + after, 5)).hasPrefix("a "))
     }
 
+    @Test mutating func `keep a generated file as new as its source`() throws {
+        try mount.run(("a/ a/parser.y=1 a/parser.c=1 b=1", 5))
+        #expect(try mount.run(("a/ a/parser.y=2 a/parser.c=1 b=1", 5)) == "a/parser.c a/parser.y")
+    }
+
     @Test mutating func `keep a source later than a new output in a lower layer`() throws {
         try mount.run(("object=1", 10), ("older=1", 5), ("touched=1", 20))
         #expect(try mount.run(("object=2", 1_500), ("older=1", 5), ("touched=1", 1_600)) == "object touched")

@@ -55,6 +55,11 @@ package struct SeenInputs: Equatable, Sendable {
         ["bin", "sbin", "lib", "lib64", "libexec"].map { Array((prefix + $0).utf8) }
     }
 
+    /// Sources of files that projects generate and then check in or ship: autotools, parsers, protobuf, Cython, Texinfo.
+    private static let generators = "ac am gperf l ll m4 proto pyx rl texi y yy".split(separator: " ").map {
+        Array(".\($0)".utf8)
+    }
+
     /// The most recent last. All have one platform.
     private var steps: [InputStep] = []
     private var files: [[UInt8]: File] = [:]
@@ -92,6 +97,7 @@ package struct SeenInputs: Equatable, Sendable {
             isOtherPlatform || !changed.isEmpty
             || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
         result.isOutdated = isOtherPlatform || changed.contains { $0.name == step.name }
+        var regenerated: Set<[UInt8]> = []
         for (index, entry) in tree.entries.enumerated() {
             let known = files[entry.file.path]
             if let known, known.content == entry.file.content {
@@ -102,6 +108,10 @@ package struct SeenInputs: Equatable, Sendable {
             if known != nil || !earlier.isEmpty, Self.programs.contains(where: entry.file.path.isWithin) {
                 isAllNew = true
             }
+            // What is generated from it must not look older than in a clean build, where the generator may be missing.
+            if let ending = Self.generators.first(where: { entry.file.path.suffix($0.count).elementsEqual($0) }) {
+                regenerated.insert(ending.elementsEqual(".m4".utf8) ? [] : entry.file.path.parentPath)
+            }
             guard let known else { continue }
             result.isOutdated = result.isOutdated || known.content != nil
             // Tools follow a link, and its new target may be an old file.
@@ -110,16 +120,22 @@ package struct SeenInputs: Equatable, Sendable {
         // No time shows a removal, so a program would keep the removed source's object.
         let shrunk = isAllNew ? [[]] : directoriesWithRemovals(in: tree, seenBy: versions(of: step))
         if !isAllNew, !shrunk.isEmpty { result.isOutdated = true }
+        let renewed = shrunk.union(regenerated)
         for (index, entry) in tree.entries.enumerated() {
             if files[entry.file.path] == nil, let parent = tree.index(of: entry.file.path.parentPath) {
                 result.times[parent] = nil
             }
-            if !shrunk.isEmpty, Self.ancestry(of: entry.file.path).contains(where: shrunk.contains) {
+            if !renewed.isEmpty, Self.ancestry(of: entry.file.path).contains(where: renewed.contains) {
                 result.times[index] = nil
             }
         }
         Self.keepOrder(of: tree, in: &result.times)
         return result
+    }
+
+    /// For a step that only reads what its writers left. It can't rebuild anything there, so no input is new.
+    package func asRecorded(_ tree: InputTree) -> Comparison {
+        Comparison(times: tree.entries.map { files[$0.file.path]?.time ?? $0.file.modified })
     }
 
     private static func ancestry(of path: [UInt8]) -> some Sequence<[UInt8]> {

@@ -111,7 +111,7 @@ package struct CacheCopies: Hashable, Sendable {
     package mutating func unbind(_ job: CacheJob) {
         for index in entries.indices {
             entries[index].log.images.removeAll { $0 == job.image }
-            if entries[index].log.reservation?.job.image == job.image { entries[index].log.reservation = nil }
+            if entries[index].log.reservation?.job.owner == job.owner { entries[index].log.reservation = nil }
         }
     }
 

@@ -49,9 +49,10 @@ package struct CacheCopy: Hashable, Sendable {
         needed.allSatisfy { contains($0) || missing.contains($0.id) }
     }
 
-    /// Whether one of the writes is no longer as the job would find it in a clean build.
+    /// Whether one of the writes is no longer as the job would find it in a clean build. A client of 0.3.0 would not run
+    /// the writers again, so it gets the copy as it is.
     package func hasOverwritten(_ needed: [CacheWrite], for job: CacheJob) -> Bool {
-        needed.contains { overwritten[$0.id].map { !job.ids.contains($0) } ?? false }
+        job != .unknown && needed.contains { overwritten[$0.id].map { !job.ids.contains($0) } ?? false }
     }
 
     /// - Parameter job: nil where that is not known.

@@ -16,6 +16,8 @@ package struct CacheJob: Hashable, Sendable {
     package let build: BlobDigest
     /// The same for the steps of one image and platform in one round of that build.
     package let image: BlobDigest
+    /// The same in all rounds. Reservations belong to it.
+    package var owner: BlobDigest
     /// The target's, also for a step that runs on the build platform.
     package let platform: String
     /// Later steps of the build need what this one leaves.
@@ -29,6 +31,7 @@ package struct CacheJob: Hashable, Sendable {
     package init(build: BlobDigest, image: BlobDigest, platform: String) {
         self.build = build
         self.image = image
+        owner = image
         self.platform = platform
     }
 

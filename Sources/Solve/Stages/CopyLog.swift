@@ -68,7 +68,7 @@ package struct CopyLog: Hashable, Sendable {
     // MARK: Starting
 
     package func isReserved(against need: CacheNeed) -> Bool {
-        guard let holder = reservation?.job, holder.image != need.job.image else { return false }
+        guard let holder = reservation?.job, holder.owner != need.job.owner else { return false }
         return holder.protection == .image || holder.build != need.job.build || need.writes.isEmpty
     }
 
@@ -114,7 +114,7 @@ package struct CopyLog: Hashable, Sendable {
         guard job.protection != .none else { return }
         if job.hasReaders {
             reservation = Reservation(job: job, until: now + Self.reservationTime)
-        } else if reservation?.job.image == job.image {
+        } else if reservation?.job.owner == job.owner {
             reservation = nil
         }
     }

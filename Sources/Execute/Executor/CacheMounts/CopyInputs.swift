@@ -51,8 +51,9 @@ struct CopyInputs {
             throw MountRetry.alone
         }
         let rivals = Set(log.commands.filter(\.isRival).map(\.hash))
-        let shown = try decide(
-            try newest(in: log).map { ShownTimes.Mount(seen.compare(tree, of: step, rivals: rivals), newest: $0) })
+        let inputs =
+            !isWritable && step.continuesWrites ? seen.asRecorded(tree) : seen.compare(tree, of: step, rivals: rivals)
+        let shown = try decide(try newest(in: log).map { ShownTimes.Mount(inputs, newest: $0) })
         guard isWritable else { return shown }
         seen.note(tree, shown: shown.times, to: step, beside: company)
         if seen != stored { try folder.write(.inputs, of: name, seen.encoded) }

@@ -72,6 +72,7 @@ extension CacheJob {
     fileprivate var encoded: [UInt8] {
         var bytes = build.rawBytes + image.rawBytes
         bytes.append(lengthPrefixed: platform.utf8)
+        bytes += owner.rawBytes
         return bytes + [hasReaders ? 1 : 0, protection.rawValue]
     }
 
@@ -79,6 +80,7 @@ extension CacheJob {
         self.init(
             build: try reader.digest(), image: try reader.digest(),
             platform: String(decoding: try reader.bytes(), as: UTF8.self))
+        owner = try reader.digest()
         (hasReaders, protection) = (try reader.byte() == 1, Protection(rawValue: try reader.byte()) ?? .image)
     }
 }

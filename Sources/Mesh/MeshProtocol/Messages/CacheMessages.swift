@@ -102,12 +102,14 @@ extension CacheJob: Message {
         fields.text(3, platform)
         fields.flag(4, hasReaders)
         fields.count(5, protection.rawValue)
+        fields.digest(6, owner)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             build: try fields.blobDigest(1, "build"), image: try fields.blobDigest(2, "image"),
             platform: try fields.text(3, "platform", max: 256))
+        owner = try fields.blobDigest(6, "owner")
         hasReaders = try fields.flag(4, "hasReaders")
         protection = Protection(rawValue: try fields.count(5, "protection")) ?? .image
     }
@@ -147,10 +149,9 @@ extension CacheReport.Item: Message {
     }
 }
 
-/// Overwritten writes have fields of their own, so a client of 0.3.0 takes them for lost.
 extension CacheCopy: Message {
     package func write(to fields: inout FieldWriter) {
-        fields.digests(1, writes.filter { overwritten[$0] == nil })
+        fields.digests(1, writes)
         fields.digests(2, missing)
         fields.count(3, generation)
         fields.count(4, present: untrackedUntil)
@@ -166,7 +167,6 @@ extension CacheCopy: Message {
         (untrackedUntil, moveTime) = (try fields.optionalCount(4, "untrackedUntil"), try fields.count(5, "moveTime"))
         let (lost, jobs) = (try fields.blobDigests(6, "overwritten"), try fields.blobDigests(7, "overwrittenBy"))
         for (write, job) in zip(lost, jobs) { noteOverwritten(write, by: job) }
-        if !lost.isEmpty { add(Array(lost.prefix(jobs.count))) }
     }
 }
 

@@ -110,16 +110,16 @@ struct CacheMountPlan: Sendable {
         return items.isEmpty ? nil : CacheQuery(items: Array(items.prefix(CacheNeed.countMax)))
     }
 
-    /// Ends the build's reservations, once.
+    /// Ends the reservations of the build and of its links, once.
     mutating func release(_ writers: CacheWriters) -> CacheQuery? {
-        let caches = Set(renewals.protections.keys).subtracting(renewals.awaitedByLinks).sorted()
+        let caches = renewals.reserved.sorted()
         guard !isReleased, !caches.isEmpty else { return nil }
         isReleased = true
-        let jobs = Dictionary(writers.images.indices.map(writers.job).map { ($0.build, $0) }) { first, _ in first }
-        let items = jobs.sorted { $0.key < $1.key }.flatMap { _, job in
+        let linked = writers.images.flatMap(\.stages).compactMap { $0.linkedImage?.cacheMounts?.build }
+        let items = Set(linked + [writers.build]).sorted().flatMap { build in
             caches.map { cache in
                 var item = CacheQuery.Item(cache: cache, writes: [])
-                item.job = job
+                item.job = CacheJob(build: build, image: build, platform: "")
                 return item
             }
         }

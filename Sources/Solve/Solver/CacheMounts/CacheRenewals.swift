@@ -30,10 +30,15 @@ struct CacheRenewals: Sendable {
     /// By reader, how often its writers were overwritten.
     private var overwrites: [Step: Int] = [:]
     private(set) var protections: [BlobDigest: CacheJob.Protection] = [:]
+    /// The caches in which linked builds have run writers again for this one.
+    private var askedOfLinks: Set<BlobDigest> = []
     /// The caches in which a linking build waits for this one's writes. That build ends their reservations.
     private(set) var awaitedByLinks: Set<BlobDigest> = []
 
     func generation(of cache: BlobDigest) -> Int64 { generations[cache] ?? 0 }
+
+    /// The caches whose reservations end with this build.
+    var reserved: Set<BlobDigest> { askedOfLinks.union(protections.keys).subtracting(awaitedByLinks) }
 
     func isEmptied(_ cache: BlobDigest) -> Bool { resets[cache] != nil }
 
@@ -111,6 +116,7 @@ struct CacheRenewals: Sendable {
 
     mutating func runAgain(_ lost: CacheWriters.Rerun, _ writers: CacheWriters) {
         rerun.formUnion(lost.stages.filter { writers[$0].stage.linkedImage == nil }.map { step($0, writers) })
+        if lost.stages.contains(where: { writers[$0].stage.linkedImage != nil }) { askedOfLinks.formUnion(lost.caches) }
         for image in lost.images { rerunImages[image, default: []].formUnion(lost.caches) }
     }
 }

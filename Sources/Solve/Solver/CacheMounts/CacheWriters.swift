@@ -60,10 +60,13 @@ struct CacheWriters {
     /// Without `hasReaders` and `protection`.
     func job(of image: Int) -> CacheJob {
         let target = images[image].target
-        return CacheJob(
+        let owner = BlobDigest(of: Array("\(build.hex) \(target.platform) \(target.name)".utf8))
+        var job = CacheJob(
             build: images[image].cacheGraph.linkedBuild ?? build,
-            image: BlobDigest(of: Array("\(build.hex) \(target.platform) \(round) \(target.name)".utf8)),
+            image: BlobDigest(of: owner.rawBytes + Array(String(round).utf8)),
             platform: target.platform.description)
+        job.owner = owner
+        return job
     }
 
     subscript(index: StageIndex) -> (stage: Stage, state: StageState) {
