@@ -2,7 +2,7 @@
 import functools
 
 from buildx_world import Buildx, Server, served
-from cache_mount_rule import RUN, SERIALS, build, commit_and_build, only, states, werf_project
+from cache_mount_rule import RUN, SERIALS, build, commit_and_build, evict, only, states, werf_project
 from docker_mesh import NEVER, on_nodes
 from docker_world import Builder, WebServer, build_at_once, contents
 from image_contents import ImageReader
@@ -100,6 +100,23 @@ def test_the_next_build_is_warm_after_writers_ran_again(world):
     builder = Builder(world)
     check_revert(builder)
     assert states(check_commit(builder, 'new')) == ['warm', 'warm']
+
+
+def test_a_reused_base_whose_files_are_gone_runs_again(world):
+    """The base is unstaged, so a cache hit does not show its steps. Another project has filled the mount anew."""
+    builder = Builder(world)
+    below = [{'image': 'below', 'imports': [{'type': 'ImageName', 'targetBuildArg': 'BELOW'}]}]
+    project = world.project({
+        'below': builder.dockerfile(WRITE), 'source': 'ours', 'notes': '',
+        'above': f'ARG BELOW\nFROM $BELOW\nCOPY notes /\n{RUN} echo found-$(cat /kept/program) && test -e /kept/program\n',
+        'werf.yaml': werf(image('below', 'below', staged=False), image('above', 'above', dependencies=below))})
+    for notes in '12':
+        project.write({'notes': notes})
+        project.commit()
+        run = world.build(project)
+        assert 'found-ours' in run.all and 'found-theirs' not in run.all, run
+        evict(world.store)
+        in_another_build(builder, 'echo theirs > program')
 
 
 def test_a_write_of_this_build_is_overwritten_before_its_reader(world):

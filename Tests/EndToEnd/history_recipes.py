@@ -19,10 +19,12 @@ SERVICES, BULK_IMAGES, STAPEL_IMAGE = ['a', 'b', 'c'], ['a', 'b'], 'site'
 DOCKERFILE_IMAGES = ['lib', *SERVICES]
 
 # What a step sees of some directories. An image's layers alone do not show a wrong mount, or a wrong unpacked layer.
+# Hard links are listed in pairs. Link counts would also include the names that a store has for a file in merged layers.
 LIST = b'''#!/bin/sh
 busybox find "$@" -exec busybox stat -c '%N %f %u:%g' {} + 2>/dev/null | sort
 busybox find "$@" -type f -exec busybox md5sum {} + 2>/dev/null | sort
-busybox find "$@" -type f -links +1 2>/dev/null | sort
+busybox find "$@" -type f -links +1 -exec busybox stat -c '%n %i' {} + 2>/dev/null | sort |
+    busybox awk '{ inode = $NF; $NF = ""; if (inode in first) print $0 "= " first[inode]; else first[inode] = $0 }'
 '''
 # Version 2 of the attribute, with CAP_NET_BIND_SERVICE.
 CAPABILITY = '\x01\0\0\x02\0\x04' + '\0' * 14

@@ -45,7 +45,7 @@ package struct ImageAssembler: Sendable {
         let draft = ImageDraft(order.content, on: base, root: root, created: Timestamp.text(milliseconds: stamp.time))
         var config = draft.config
         // A base that is a stage of a repo has these labels, and they would be wrong here.
-        for name in [StageLabel.parentName, InputRecord.label] { config.config.labels[name] = nil }
+        for name in [StageLabel.parentName, InputRecord.label, WrittenCaches.label] { config.config.labels[name] = nil }
         config.config.labels.merge(order.labels) { $1 }
         return FinishedImage(
             platform: order.platform, config: config, key: stamp.key,

@@ -66,7 +66,7 @@ extension BuildMachine {
         guard let digest = state.digest, let below = contentBelow(stage) else { return nil }
         let content = below.adding(layer: state.result?.layer, of: stage)
         let selection = selection(of: index)
-        let labels = stage.resolvedLabels(digest: digest, selection)
+        let labels = stage.resolvedLabels(digest: digest, selection).merging(cacheWriters.labels(of: index)) { $1 }
         var order = PublishOrder(
             stage: index, title: stage.title, digest: digest, content: content, labels: labels,
             parent: selection.parent,

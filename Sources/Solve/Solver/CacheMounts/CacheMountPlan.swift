@@ -128,18 +128,14 @@ struct CacheMountPlan: Sendable {
 
     /// For the builds that link to the image whose last stage this is.
     func linked(to index: StageIndex, _ writers: CacheWriters) -> LinkedCaches {
-        let all = writers.images[index.image].cacheGraph.caches.joined().filter(\.isWritable)
-        let written = Dictionary(all.map { ($0.id, $0) }) { $1 }.sorted { $0.key < $1.key }.map(\.value)
-        return renewals.linked(
-            as: writers.job(of: index.image).build,
-            written: written.filter { !writers.lineage(upTo: index, $0.id).latest.isEmpty })
+        renewals.linked(as: writers.job(of: index.image).build, written: writers.written(upTo: index))
     }
 
     // MARK: Needs
 
     /// With either writers or one base.
     private func resolved(_ lineage: CacheWriters.Lineage, _ cache: BlobDigest) -> CacheWriters.Lineage {
-        guard let base = lineage.bases.first(where: { isFound($0.id, in: cache) }) else {
+        guard let base = lineage.bases.first(where: { $0.isWriter || isFound($0.id, in: cache) }) else {
             return CacheWriters.Lineage(latest: lineage.latest, all: lineage.all)
         }
         return CacheWriters.Lineage(bases: [base])

@@ -21,8 +21,8 @@ struct CacheWriters {
         /// Those that no other depends on.
         var latest: [StageIndex] = []
         var all: [StageIndex] = []
-        /// Images between the stage and those writers whose steps are not known, the nearest first. The first whose ID a copy
-        /// has stands for all writers.
+        /// Images between the stage and those writers whose steps are not known, the nearest first. The first that is known to be
+        /// a writer, or whose ID a copy has, stands for all of them.
         var bases: [Base] = []
     }
 
@@ -30,6 +30,8 @@ struct CacheWriters {
         let id: BlobDigest
         /// Nil for an image that this build does not make.
         var image: Int?
+        /// Its label says so.
+        var isWriter = false
     }
 
     /// Writers that must run again.
@@ -97,9 +99,10 @@ struct CacheWriters {
     private func lineage(of image: Int, _ cache: BlobDigest) -> Lineage {
         var (open, seen, bases) = ([image][...], Set([image]), [Base]())
         while let next = open.popFirst() {
-            guard let last = images[next].last, let id = images[next].published?.facts.imageID else { continue }
+            guard let last = images[next].last, let published = images[next].published else { continue }
             if self[last].stage.isDeferred, self[last].stage.parent == nil {
-                bases.append(Base(id: id, image: next))
+                let isWriter = WrittenCaches.contains(cache, in: published.labels, of: published.id.digest)
+                bases.append(Base(id: published.facts.imageID, image: next, isWriter: isWriter))
                 open += images[next].target.needs.filter { seen.insert($0).inserted }
                 continue
             }
@@ -108,6 +111,24 @@ struct CacheWriters {
             if !below.latest.isEmpty { return Lineage(latest: below.latest, all: below.all, bases: bases) }
         }
         return Lineage(bases: bases)
+    }
+
+    /// The caches that the stage or a stage below it in its image writes to.
+    func written(upTo index: StageIndex) -> [MountedCache] {
+        let graph = images[index.image].cacheGraph
+        let all = Dictionary(graph.caches.joined().filter(\.isWritable).map { ($0.id, $0) }) { $1 }
+        return all.sorted { $0.key < $1.key }.map(\.value).filter {
+            graph.writes(index.number, to: $0.id) || !graph.writers(below: index.number, $0.id).isEmpty
+        }
+    }
+
+    /// What a stage that is published says about cache mounts.
+    func labels(of index: StageIndex) -> [String: String] {
+        let (stage, state) = self[index]
+        guard stage.collectsSteps, images[index.image].target.isPublished, let digest = state.digest,
+            let text = WrittenCaches.text(of: written(upTo: index).map(\.id), by: digest)
+        else { return [:] }
+        return [WrittenCaches.label: text]
     }
 
     /// The stage itself included.
