@@ -34,6 +34,8 @@ struct CopyChooser {
     /// Only a copy that is reserved for another image has the writes.
     struct Reserved: Error {}
 
+    /// Milliseconds. A further copy also costs downloads and disk, which the times of steps do not show.
+    private static let warmPatienceMin: Int64 = 10_000
     /// With so many copies a step waits for one of them, however long.
     private static let copiesMax = CacheFolder.copiesMax / 2
 
@@ -42,13 +44,12 @@ struct CopyChooser {
     private let request: CacheRequest
     private let wish: Wish
     private let id: BlobDigest
-    private let deadline: ContinuousClock.Instant
+    private let start = ContinuousClock.now
 
     init(_ request: CacheRequest, _ wish: Wish, in copies: CopyStore) throws {
         (self.copies, self.request, self.wish) = (copies, request, wish)
         mounts = try copies.mounts()
         id = wish.write ?? .random()
-        deadline = .now + .milliseconds(wish.patience)
     }
 
     private var need: CacheNeed { request.need }
@@ -71,6 +72,11 @@ struct CopyChooser {
             try CopyCheckpoints(copies, request.key).catchUp(record.entries, in: mounts)
             try await Task.sleep(for: HostCaches.lockInterval)
         }
+    }
+
+    private func hasWaited(for busy: [CacheCopies.Entry]) -> Bool {
+        let isWarm = busy.contains { $0.log.newest != nil }
+        return start.duration(to: .now) >= .milliseconds(max(wish.patience, isWarm ? Self.warmPatienceMin : 0))
     }
 
     private func choose(from record: inout CacheCopies) throws -> MountedCopy? {
@@ -106,7 +112,7 @@ struct CopyChooser {
             // A transfer or a checkpoint ends soon.
             if record[entry.place]?.log.isBehind == true || isAdmitted && !isPrivate { return nil }
         }
-        guard found.isEmpty || isPrivate || mayLeave && deadline <= .now && found.count < Self.copiesMax else {
+        guard found.isEmpty || isPrivate || mayLeave && hasWaited(for: found) && found.count < Self.copiesMax else {
             return nil
         }
         if need.onOverwrite == .stop, record.hasOverwritten(need) {
