@@ -66,7 +66,7 @@ def without_applets(rows):
     return [row for row in rows if not (row['path'].startswith('/bin/') and row.get('target') == 'busybox')]
 
 
-def describe(registry, repository, reference, ignored_labels=('werf', 'weft.input-record')):
+def describe(registry, repository, reference, ignored_labels=('werf', 'weft.input-record', 'weft.cache-mounts')):
     """Platform → `image.flatten` with the config's platform, for each entry of an index; a plain image is under `image`."""
     document, digest = registry.manifest(repository, reference)
     entries = multiarch.index_entries(registry, repository, digest) if 'manifests' in document else {'image': digest}

@@ -330,4 +330,5 @@ def test_a_read_only_step_finds_its_writers_outputs_up_to_date(world):
     builder = Builder(world)
     make = '[ /source -nt /kept/object -o ! -e /kept/object ] && head -c 4 /source > /kept/object; [ ! /source -nt /kept/object ]'
     for source in 'same', 'same # comment', 'same':
-        builder.build(builder.directory(f'COPY source /\n{RUN} {make}\nARG JOB={next(SERIALS)}\n{RUN},ro {make}\n', {'source': source}))
+        steps = f'COPY source /\n{RUN} {make}\nARG JOB={next(SERIALS)}\n{RUN},ro {make}\n'
+        builder.build(builder.directory(steps, {'source': source}))

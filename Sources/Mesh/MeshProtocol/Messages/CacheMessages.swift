@@ -109,9 +109,9 @@ extension CacheJob: Message {
         self.init(
             build: try fields.blobDigest(1, "build"), image: try fields.blobDigest(2, "image"),
             platform: try fields.text(3, "platform", max: 256))
-        owner = try fields.blobDigest(6, "owner")
         hasReaders = try fields.flag(4, "hasReaders")
         protection = Protection(rawValue: try fields.count(5, "protection")) ?? .image
+        owner = try fields.blobDigest(6, "owner")
     }
 }
 
