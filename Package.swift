@@ -33,7 +33,7 @@ let modules: [Target] = [
     module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
     module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("Mirroring", in: .content, uses: ["Digests", "Layers", "Linux", "Wire", .system]),
-    module("InputTimes", in: .content, uses: ["Digests", "Layers", "Linux", "Mirroring", "Wire"]),
+    module("InputTimes", in: .content, uses: ["Digests", "GoCompat", "Layers", "Linux", "Mirroring", "Wire"]),
     module("BlobStore", in: .content, uses: ["CLinux", "Digests", "GoCompat", "Layers", "Linux", "Wire", .system]),
 
     // Network: TLS, HTTP, RPC and the registry client.

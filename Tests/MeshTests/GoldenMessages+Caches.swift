@@ -46,7 +46,7 @@ extension GoldenMessages {
         var transfer = CacheTransfer(buildClass: "ci", directory: blob, need: need)
         transfer.wantsState = true
         var item = CacheQuery.Item(cache: blob, writes: [])
-        item.job = need.job
+        (item.job, item.endsReservations) = (need.job, true)
         var copy = CacheCopy(writes: [blob, other])
         copy.noteOverwritten(other, by: blob)
         return [("job.transfer", transfer), ("job.query", item), ("job.copy", copy)]

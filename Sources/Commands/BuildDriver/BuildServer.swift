@@ -14,6 +14,8 @@ package struct BuildServer: Sendable {
     package struct Attribution: Sendable {
         /// False for `--call`, and for the reading of a bake file.
         package var isBuild = true
+        /// As in `BuildRequest`.
+        package var commonGeneration: Int64?
         /// As `ShippedOrder.groups`.
         let slotGroups: [String]
         /// Asked when the record begins, since a remote context has been fetched by then.

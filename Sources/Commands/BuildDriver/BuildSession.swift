@@ -180,6 +180,7 @@ package struct BuildSession {
             destination: deliver.destination(on: backend, store: environment.store), nodes: backend.nodes,
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) })
         (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
+        request.commonGeneration = environment.attribution?.commonGeneration
         world.terminal = terminal
         backend.complete(&world)
         return Coordinator(request, world: world, isVerified: backend.isVerified)

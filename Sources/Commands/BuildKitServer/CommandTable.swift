@@ -6,7 +6,16 @@ struct CommandTable: Sendable {
         let nonce: String
         /// Unix milliseconds.
         let startedAt: Int64
+
+        /// `BuildRequest.commonGeneration` of a build that arrives at `now`. bake sends all its targets at once. A client that
+        /// keeps its connection busy is one command for as long, and must still be able to empty a mount again.
+        func commonGeneration(at now: Int64) -> Int64? {
+            now - startedAt <= CommandTable.bakeStartMax ? startedAt : nil
+        }
     }
+
+    /// Milliseconds from the first target of a bake to its last.
+    private static let bakeStartMax: Int64 = 10_000
 
     /// After so many milliseconds without a build, a connection's next build begins a new command, as in `compose watch`.
     private static let pauseMax: Int64 = 3_000

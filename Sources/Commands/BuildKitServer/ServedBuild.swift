@@ -49,6 +49,7 @@ final class ServedBuild: Sendable {
     private let aborted = SharedAnswer<GRPCStatus>()
     private let wasStopped = SharedAnswer<Bool>()
     private let label = BuildLabel()
+    private let arrivedAt = Clock.milliseconds()
 
     init(_ solve: ControlSolve, for caller: Caller) {
         (self.solve, self.caller, progress) = (solve, caller, ProgressStream(ref: solve.ref))
@@ -184,6 +185,7 @@ final class ServedBuild: Sendable {
             for warning in plan.request.warnings + outputs.warnings { progress.note(.warning(warning)) }
             var attribution = label.attribution(
                 of: plan.request, outputs, caller.facts, for: host.rights, in: host.command)
+            attribution.commonGeneration = host.command.commonGeneration(at: arrivedAt)
             attribution.isBuild = !plan.onlyReads && plan.request.call == nil
             let access = BuildServer.Caller(
                 credentials: session.credentials, isConfined: caller.isConfined,

@@ -1,4 +1,5 @@
 // One entry of a layer or a build context, as far as its time is concerned.
+import GoCompat
 package import Linux
 
 package struct InputFile: Equatable, Sendable {
@@ -31,14 +32,6 @@ package struct InputFile: Equatable, Sendable {
 }
 
 extension [UInt8] {
-    static let slash = UInt8(ascii: "/")
-
-    /// Of a relative path; empty at the top.
-    var parentPath: [UInt8] { Array(self[..<(lastIndex(of: Self.slash) ?? 0)]) }
-
-    /// True also for the directory itself. Every path is within the empty one.
-    func isWithin(_ directory: [UInt8]) -> Bool {
-        starts(with: directory)
-            && (directory.isEmpty || count == directory.count || self[directory.count] == Self.slash)
-    }
+    /// True also for the directory itself.
+    func isWithin(_ directory: [UInt8]) -> Bool { self == directory || GoPath.isStrictlyInside(self, base: directory) }
 }

@@ -1,5 +1,6 @@
 // The files that a step sees: those of its layers, and those of its bind mounts.
 import Digests
+import GoCompat
 import Mirroring
 
 package struct InputTree: Sendable {
@@ -46,7 +47,7 @@ package struct InputTree: Sendable {
         var hidden: Set<[UInt8]> = []
         return layer.files.filter { file in
             let above = isOpen[file.path]
-            guard above != false, hidden.isEmpty || !hidden.contains(file.path.parentPath) else {
+            guard above != false, hidden.isEmpty || !hidden.contains(GoPath.parent(of: file.path)) else {
                 if file.isDirectory { hidden.insert(file.path) }
                 return false
             }
@@ -57,8 +58,8 @@ package struct InputTree: Sendable {
 
     private mutating func add(_ file: InputFile, level: Int, moving path: [UInt8], to target: [UInt8]) {
         var seen = file
-        let rest = file.path.dropFirst(path.count).drop { $0 == [UInt8].slash }
-        seen.path = target + (target.isEmpty || rest.isEmpty ? [] : [[UInt8].slash]) + rest
+        let rest = file.path.dropFirst(path.count).drop { $0 == GoPath.slash }
+        seen.path = target + (target.isEmpty || rest.isEmpty ? [] : [GoPath.slash]) + rest
         guard !seen.path.isEmpty else { return }
         let entry = Entry(file: seen, source: sourceCount, pathInSource: file.path, level: level)
         if let covered = indices[seen.path] {

@@ -1,4 +1,5 @@
 // The files of one unpacked layer that a step with a cache mount gets times for.
+import GoCompat
 package import Layers
 import Linux
 import Mirroring
@@ -59,13 +60,13 @@ package struct LayerInputs: Equatable, Sendable {
     package static func projects(around paths: [[UInt8]]) -> [[UInt8]] {
         let projects = paths.compactMap { path -> [UInt8]? in
             guard let parent = projectParents.first(where: path.isWithin) else { return nil }
-            let names = path.dropFirst(parent.count).split(separator: [UInt8].slash).map(Array.init)
+            let names = path.dropFirst(parent.count).split(separator: GoPath.slash).map(Array.init)
             guard let name = names.first else {
                 return path == paths.first && parent == projectParents[0] ? parent : nil
             }
             let isProgram = path != paths.first && names.dropLast().last == Array("bin".utf8)
             let isSoftware = isProgram || softwareNames.contains(name)
-            return isSoftware ? nil : parent + [[UInt8].slash] + name
+            return isSoftware ? nil : parent + [GoPath.slash] + name
         }
         return Set(projects + paths.prefix(1).filter(isInstalled)).sorted { $0.lexicographicallyPrecedes($1) }
     }
@@ -82,7 +83,7 @@ package struct LayerInputs: Equatable, Sendable {
             // A home directory has tools in its hidden directories only.
             if !top.elementsEqual("root".utf8) || path[top.count + 1] == UInt8(ascii: ".") { return true }
         }
-        return path.dropFirst(source ?? 0).split(separator: [UInt8].slash).dropLast().contains { name in
+        return path.dropFirst(source ?? 0).split(separator: GoPath.slash).dropLast().contains { name in
             installedNames.contains { $0.elementsEqual(name) }
         }
     }

@@ -51,15 +51,6 @@ package struct SeenInputs: Equatable, Sendable {
         var steps: UInt64
     }
 
-    private static let programs = ["", "usr/", "usr/local/"].flatMap { prefix in
-        ["bin", "sbin", "lib", "lib64", "libexec"].map { Array((prefix + $0).utf8) }
-    }
-
-    /// Sources of files that projects generate and then check in or ship: autotools, parsers, protobuf, Cython, Texinfo.
-    private static let generators = "ac am gperf l ll m4 proto pyx rl texi y yy".split(separator: " ").map {
-        Array(".\($0)".utf8)
-    }
-
     /// The most recent last. All have one platform.
     private var steps: [InputStep] = []
     private var files: [[UInt8]: File] = [:]
@@ -89,80 +80,42 @@ package struct SeenInputs: Equatable, Sendable {
 
     /// - Parameter rivals: the commands that have overwritten the outputs of others.
     package func compare(_ tree: InputTree, of step: InputStep, rivals: Set<UInt64>) -> Comparison {
-        var result = Comparison(times: Array(repeating: nil, count: tree.entries.count))
         let earlier = steps.filter(step.isVersion)
         let changed = earlier.filter { $0.recipe != step.recipe }
         let isOtherPlatform = steps.last?.platform != step.platform
-        var isAllNew =
-            isOtherPlatform || !changed.isEmpty
-            || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
+        var result = Comparison(times: tree.entries.map { recordedTime(of: $0.file) })
         result.isOutdated = isOtherPlatform || changed.contains { $0.name == step.name }
-        var regenerated: Set<[UInt8]> = []
-        for (index, entry) in tree.entries.enumerated() {
-            let known = files[entry.file.path]
-            if let known, known.content == entry.file.content {
-                result.times[index] = known.time
+        var renewal = InputRenewal()
+        if isOtherPlatform || !changed.isEmpty
+            || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
+        {
+            renewal.renewAll()
+        }
+        for (entry, time) in zip(tree.entries, result.times) where time == nil {
+            guard let known = files[entry.file.path] else {
+                renewal.noteAdded(entry.file, isFirstRun: earlier.isEmpty)
                 continue
             }
-            // No tool compares the time of the compiler.
-            if known != nil || !earlier.isEmpty, Self.programs.contains(where: entry.file.path.isWithin) {
-                isAllNew = true
-            }
-            // What is generated from it must not look older than in a clean build, where the generator may be missing.
-            if let ending = Self.generators.first(where: { entry.file.path.suffix($0.count).elementsEqual($0) }) {
-                regenerated.insert(ending.elementsEqual(".m4".utf8) ? [] : entry.file.path.parentPath)
-            }
-            guard let known else { continue }
+            renewal.noteChanged(entry.file, wasLink: known.isLink)
             result.isOutdated = result.isOutdated || known.content != nil
-            // Tools follow a link, and its new target may be an old file.
-            isAllNew = isAllNew || known.isLink || entry.file.kind == .symbolicLink
         }
-        // No time shows a removal, so a program would keep the removed source's object.
-        let shrunk = isAllNew ? [[]] : directoriesWithRemovals(in: tree, seenBy: versions(of: step))
-        if !isAllNew, !shrunk.isEmpty { result.isOutdated = true }
-        let renewed = shrunk.union(regenerated)
-        for (index, entry) in tree.entries.enumerated() {
-            if files[entry.file.path] == nil, let parent = tree.index(of: entry.file.path.parentPath) {
-                result.times[parent] = nil
-            }
-            if !renewed.isEmpty, Self.ancestry(of: entry.file.path).contains(where: renewed.contains) {
-                result.times[index] = nil
-            }
+        // Files that only other steps saw are not missed.
+        let own = renewal.isAllNew ? 0 : versions(of: step)
+        for (path, file) in files where file.steps & own != 0 && tree.index(of: path) == nil {
+            renewal.noteRemoved(path, from: tree)
+            result.isOutdated = true
         }
-        Self.keepOrder(of: tree, in: &result.times)
+        renewal.apply(to: &result.times, of: tree)
         return result
+    }
+
+    private func recordedTime(of file: InputFile) -> FileTime? {
+        files[file.path].flatMap { $0.content == file.content ? $0.time : nil }
     }
 
     /// For a step that only reads what its writers left. It can't rebuild anything there, so no input is new.
     package func asRecorded(_ tree: InputTree) -> Comparison {
         Comparison(times: tree.entries.map { files[$0.file.path]?.time ?? $0.file.modified })
-    }
-
-    private static func ancestry(of path: [UInt8]) -> some Sequence<[UInt8]> {
-        sequence(first: path) { $0.isEmpty ? nil : $0.parentPath }
-    }
-
-    /// For each file that is gone, the nearest directory that remains. Files that only other steps saw are not missed.
-    private func directoriesWithRemovals(in tree: InputTree, seenBy bits: UInt64) -> Set<[UInt8]> {
-        var directories: Set<[UInt8]> = []
-        for (path, file) in files where file.steps & bits != 0 && tree.index(of: path) == nil {
-            directories.insert(Self.ancestry(of: path).first { tree.index(of: $0) != nil } ?? [])
-        }
-        return directories
-    }
-
-    /// A lower layer may hold outputs. A file that is later than a new one there must stay later, so it is new too.
-    private static func keepOrder(of tree: InputTree, in times: inout [FileTime?]) {
-        var earliest: [Int: FileTime] = [:]
-        for (entry, time) in zip(tree.entries, times) where time == nil && entry.file.kind == .file {
-            earliest[entry.level] = min(earliest[entry.level] ?? entry.file.modified, entry.file.modified)
-        }
-        var floors: [Int: FileTime?] = [:]
-        for (index, entry) in tree.entries.enumerated() where times[index] != nil {
-            let floor = floors[entry.level] ?? earliest.filter { $0.key < entry.level }.values.min()
-            floors[entry.level] = .some(floor)
-            if let floor, entry.file.modified > floor { times[index] = nil }
-        }
     }
 
     /// Called before the step runs: one that is killed may have written outputs too.

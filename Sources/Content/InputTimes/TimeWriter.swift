@@ -1,4 +1,5 @@
 // Sets the times of entries below a directory, without following any link.
+import GoCompat
 package import Layers
 package import Linux
 import Mirroring
@@ -43,7 +44,7 @@ package final class TimeWriter {
     }
 
     private func find(_ path: [UInt8]) throws -> (parent: Directory, name: [UInt8], status: FileStatus)? {
-        let names = path.split(separator: [UInt8].slash)
+        let names = path.split(separator: GoPath.slash)
         let shared = Array(zip(open, names.dropLast())).prefix { $0.name == $1 }.count
         open.removeLast(open.count - shared)
         for name in names.dropLast().dropFirst(shared) {

@@ -15,7 +15,7 @@ extension BuildMachine {
     mutating func askCaches(_ image: Int, withSteps: Bool) -> [Effect] {
         if withSteps, images[image].cachedSteps == nil { return askStepCaches(image) }
         guard !images[image].caches.unasked.isEmpty, !request.mode.isPlan else { return [] }
-        let query = carryover.caches.query(images[image].caches.unasked, of: image, cacheWriters)
+        let query = carryover.caches.resolver(cacheWriters).query(images[image].caches.unasked, of: image)
         (images[image].caches.unasked, images[image].pending) = ([], images[image].pending + 1)
         return [.findCaches(image: image, query)]
     }
@@ -37,7 +37,7 @@ extension BuildMachine {
 
     /// The build stays open until the nodes have heard it.
     mutating func announceWrites(of index: StageIndex, as imageID: BlobDigest) -> [Effect] {
-        guard phase == .building, let query = carryover.caches.alias(index, as: imageID, cacheWriters)
+        guard phase == .building, let query = carryover.caches.resolver(cacheWriters).alias(index, as: imageID)
         else { return [] }
         openCount += 1
         return [.findCaches(image: nil, query)]

@@ -43,6 +43,8 @@ package struct BuildRequest: Sendable {
     package var id: BlobDigest
     /// Docker's rule: the steps that ignore the cache start with empty cache mounts.
     package var emptiesCacheMounts = false
+    /// The generation that emptied mounts begin, unless they are past it. Builds with the same one empty a mount only once.
+    package var commonGeneration: Int64?
     /// For steps that fail.
     package var introspection: Introspection?
 

@@ -23,12 +23,13 @@ struct Carryover: Sendable {
     var measured: [String: Int64] = [:]
     var temporaries = TemporaryHosts()
     /// A new round keeps only its `renewals`.
-    var caches = CacheMountPlan()
+    var caches: CacheMountPlan
 
     init(_ request: BuildRequest, nodes: [NodeArrival], hasFixedNodes: Bool, startedAt: Scheduler.Moment) {
         self.request = request
         self.hasFixedNodes = hasFixedNodes
         self.startedAt = startedAt
+        caches = CacheMountPlan(renewals: CacheRenewals(commonGeneration: request.commonGeneration))
         for node in nodes { arrivals[node.id] = node }
     }
 

@@ -159,7 +159,7 @@ package struct CacheCopies: Hashable, Sendable {
     package mutating func answer(_ query: CacheQuery.Item) -> CacheReport.Item {
         generation = max(generation, query.generation)
         for index in entries.indices {
-            if query.alias == nil, entries[index].log.reservation?.job.build == query.job.build {
+            if query.endsReservations, entries[index].log.reservation?.job.build == query.job.build {
                 entries[index].log.reservation = nil
             }
             if let alias = query.alias, query.writes.allSatisfy(entries[index].copy.writes.contains) {

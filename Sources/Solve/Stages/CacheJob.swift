@@ -66,8 +66,6 @@ package struct CopyUser: Hashable, Sendable {
         package static let needsWrites = Flags(rawValue: 2)
         /// It shares the copy with no other image.
         package static let runsAlone = Flags(rawValue: 4)
-        /// Another step has run beside it.
-        package static let hadCompany = Flags(rawValue: 8)
         /// Its result counts only if nothing is overwritten while it runs.
         package static let isChecked = Flags(rawValue: 16)
         /// That check has failed.

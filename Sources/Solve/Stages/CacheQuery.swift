@@ -11,8 +11,10 @@ package struct CacheQuery: Hashable, Sendable {
         package var generation: Int64
         /// Becomes one more write of each copy that has all of `writes`.
         package var alias: BlobDigest?
-        /// Whose alias it is. Without an alias, a build that has ended and needs its reservations no more.
+        /// Whose alias or reservations these are.
         package var job = CacheJob.unknown
+        /// The job's build has ended.
+        package var endsReservations = false
 
         package init(cache: BlobDigest, writes: [BlobDigest], generation: Int64 = 0, alias: BlobDigest? = nil) {
             (self.cache, self.writes, self.generation, self.alias) = (cache, writes, generation, alias)

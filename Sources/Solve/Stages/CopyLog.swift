@@ -96,7 +96,7 @@ package struct CopyLog: Hashable, Sendable {
         dependencies = (dependencies + writes.map { Dependency(image: user.job.image, write: $0) }).suffix(
             Self.dependenciesMax)
         for index in users.indices {
-            var flags = CopyUser.Flags.hadCompany
+            var flags: CopyUser.Flags = []
             switch overlap(user, users[index]) {
             case .checked, .refused: flags.insert(.isChecked)
             case .mixed: if user.flags.intersection(users[index].flags).contains(.writes) { flags.insert(.isMixed) }

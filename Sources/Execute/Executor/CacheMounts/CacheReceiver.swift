@@ -61,7 +61,7 @@ package final class CacheReceiver {
         var header = header
         if origin == .spare || header.entry.log.isReserved(against: request.need) { header.entry.log.reservation = nil }
         let (entry, mounts) = (header.entry, try copies.mounts())
-        try copies.catchUp(request, in: mounts)
+        try CopyCheckpoints(copies, request.key).catchUp(directory: request.directory, in: mounts)
         let own = try copies.update(request.key, directory: request.directory) { $0.entries }
             .filter { $0.place.directory == request.directory }.sorted { $0.usedAt > $1.usedAt }
         let target = try Self.target(among: own, for: entry, request.key, copies, mounts)
@@ -90,7 +90,9 @@ package final class CacheReceiver {
                     record[place].map { ($0, lease) }
                 }
             }
-            guard let (entry, lease) = taken, let (listing, index) = try? copies.scan(place, lease) else { continue }
+            guard let (entry, lease) = taken, let (listing, index) = try? CopyScanner(copies).scan(place, lease) else {
+                continue
+            }
             let isUnchanged = entry.origin.map { source.copy.writes.contains($0.head) && $0.files == listing.digest }
             if source.copy.writes.contains(entry.head) || isUnchanged == true {
                 let use = try CopyUse(of: place, lease, key: key, writes: true, in: copies, mounts)

@@ -72,7 +72,7 @@ package final class CacheSender: Sendable {
             $0.candidates(for: request.need, in: request.directory, step: nil)
         }
         guard let warmest = found.max(by: { $0.usedAt < $1.usedAt }) else { return }
-        guard try copies.moveTime(of: warmest, in: request.key) < request.need.saving else {
+        guard try CopyScanner(copies).moveTime(of: warmest, in: request.key) < request.need.saving else {
             throw CacheUnavailable("moving it would take longer than it saves")
         }
     }
@@ -80,7 +80,7 @@ package final class CacheSender: Sendable {
     private func freezeIdle(
         _ request: CacheRequest, _ mounts: CacheMounts
     ) throws -> (copy: FrozenCopy?, busy: CacheCopies.Place) {
-        try copies.catchUp(request, in: mounts)
+        try CopyCheckpoints(copies, request.key).catchUp(directory: request.directory, in: mounts)
         var (shared, taken) = (FrozenCopy?.none, (entry: CacheCopies.Entry, lease: CacheMounts.Lease)?.none)
         let place = try copies.update(request.key, directory: request.directory) { record in
             var found = record.candidates(for: request.need, in: request.directory, step: nil)
@@ -97,47 +97,9 @@ package final class CacheSender: Sendable {
             return first.place
         }
         guard let (entry, lease) = taken else { return (shared, place) }
-        let copy = FrozenCopy(entry, try copies.scan(entry.place, lease).listing, lease, in: copies.store.cacheFolder)
+        let listing = try CopyScanner(copies).scan(entry.place, lease).listing
+        let copy = FrozenCopy(entry, listing, lease, in: copies.store.cacheFolder)
         frozen.withLock { $0 = $0.filter { $0.value.copy != nil }.merging([entry.place: Shared(copy: copy)]) { $1 } }
         return (copy, place)
-    }
-}
-
-extension CopyStore {
-    /// What a move is expected to take: `benchmarks/peers/cache_mounts.py move` measures it.
-    private static let bytesPerMillisecond: Int64 = 100_000
-    private static let filesPerMillisecond: Int64 = 10
-    /// A copy is measured again after so many times the duration of the last walk.
-    private static let pausesPerWalk: Int64 = 50
-
-    /// Milliseconds.
-    func moveTime(of entry: CacheCopies.Entry, in key: CacheKey) throws -> Int64 {
-        let start = NodeRunner.unixMilliseconds
-        guard entry.measureAt <= start else { return entry.copy.moveTime }
-        let usage = store.cacheFolder.usage(of: Self.name(entry.place))
-        let time = usage.bytes / Self.bytesPerMillisecond + usage.files / Self.filesPerMillisecond
-        try update(key, directory: nil) { record in
-            record[entry.place]?.copy.moveTime = time
-            record[entry.place]?.measureAt = start + (NodeRunner.unixMilliseconds - start) * Self.pausesPerWalk
-        }
-        return time
-    }
-
-    /// As `CopyCheckpoints.catchUp`, for the copies that could serve the request.
-    func catchUp(_ request: CacheRequest, in mounts: CacheMounts) throws {
-        let entries = try update(request.key, directory: request.directory) { record in
-            for entry in record.entries { try noteDeadUsers(of: entry.place, in: &record, mounts) }
-            return record.entries.filter { $0.place.directory == request.directory }
-        }
-        try CopyCheckpoints(self, request.key).catchUp(entries, in: mounts)
-    }
-
-    /// - Parameter lease: an exclusive one.
-    func scan(_ place: Place, _ lease: CacheMounts.Lease) throws -> (listing: TreeListing, index: ContentIndex) {
-        let (listing, index) = try TreeScan.run(
-            Directory(duplicating: lease.descriptor), known: ContentIndex(at: self.index(place)))
-        // Without it the next scan reads all files again.
-        try? index.write(to: self.index(place))
-        return (listing, index)
     }
 }

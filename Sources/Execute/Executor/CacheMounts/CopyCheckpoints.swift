@@ -35,6 +35,15 @@ struct CopyCheckpoints {
         }
     }
 
+    /// The same for the copies in `directory`, after a look for steps that were killed.
+    func catchUp(directory: BlobDigest, in mounts: CacheMounts) throws {
+        let entries = try copies.update(key, directory: directory) { record in
+            for entry in record.entries { try copies.noteDeadUsers(of: entry.place, in: &record, mounts) }
+            return record.entries.filter { $0.place.directory == directory }
+        }
+        try catchUp(entries, in: mounts)
+    }
+
     /// - Parameter ending: nil for the users that have ended without a checkpoint.
     private func checkpoint(_ place: CopyStore.Place, ending: [BlobDigest]?, hasSucceeded: Bool) throws -> Bool {
         guard let log = try copies.update(key, directory: nil, { $0[place]?.log }) else { return true }

@@ -27,8 +27,6 @@ struct CopyChooser {
         var work = CopyUser.Work()
         var runsAlone = false
         var startsEmpty = false
-        /// Milliseconds that it waits for a copy which conflicting steps use, before it starts an empty one.
-        var patience: Int64 = 0
     }
 
     /// Only a copy that is reserved for another image has the writes.
@@ -43,11 +41,14 @@ struct CopyChooser {
     private let mounts: CacheMounts
     private let request: CacheRequest
     private let wish: Wish
+    private let saving: Int64
     private let id: BlobDigest
     private let start = ContinuousClock.now
 
-    init(_ request: CacheRequest, _ wish: Wish, in copies: CopyStore) throws {
+    /// - Parameter saving: milliseconds that a warm copy is expected to save the step.
+    init(_ request: CacheRequest, _ wish: Wish, saving: Int64, in copies: CopyStore) throws {
         (self.copies, self.request, self.wish) = (copies, request, wish)
+        self.saving = saving
         mounts = try copies.mounts()
         id = wish.write ?? .random()
     }
@@ -74,9 +75,10 @@ struct CopyChooser {
         }
     }
 
+    /// Whether the step should start an empty copy instead of waiting for one that conflicting steps use.
     private func hasWaited(for busy: [CacheCopies.Entry]) -> Bool {
         let isWarm = busy.contains { $0.log.newest != nil }
-        return start.duration(to: .now) >= .milliseconds(max(wish.patience, isWarm ? Self.warmPatienceMin : 0))
+        return start.duration(to: .now) >= .milliseconds(max(saving, isWarm ? Self.warmPatienceMin : 0))
     }
 
     private func choose(from record: inout CacheCopies) throws -> MountedCopy? {
@@ -100,8 +102,9 @@ struct CopyChooser {
             wish.mount.sharing == .shared && need.writes.isEmpty && need.job != .unknown
             && found.first?.log.images.contains(need.job.image) != true
         for entry in found.prefix(isPrivate || mayLeave ? found.count : 1) {
-            try copies.noteDeadUsers(of: entry.place, in: &record, mounts)
             let isAdmitted = entry.log.admits(user)
+            // `lease` looks for dead users itself.
+            if !isAdmitted { try copies.noteDeadUsers(of: entry.place, in: &record, mounts) }
             if isAdmitted, !copies.isGated(entry.place),
                 let lease = try copies.lease(
                     entry.place, exclusive: wish.mount.sharing != .shared, of: &record, in: mounts)

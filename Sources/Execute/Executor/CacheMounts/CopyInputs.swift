@@ -50,10 +50,12 @@ struct CopyInputs {
         {
             throw MountRetry.alone
         }
-        let rivals = Set(log.commands.filter(\.isRival).map(\.hash))
-        let inputs =
-            !isWritable && step.continuesWrites ? seen.asRecorded(tree) : seen.compare(tree, of: step, rivals: rivals)
-        let shown = try decide(try newest(in: log).map { ShownTimes.Mount(inputs, newest: $0) })
+        let shown = try decide(
+            try newest(in: log).map { newest in
+                guard isWritable || !step.continuesWrites else { return .init(seen.asRecorded(tree), newest: newest) }
+                let rivals = Set(log.commands.filter(\.isRival).map(\.hash))
+                return ShownTimes.Mount(seen.compare(tree, of: step, rivals: rivals), newest: newest)
+            })
         guard isWritable else { return shown }
         seen.note(tree, shown: shown.times, to: step, beside: company)
         if seen != stored { try folder.write(.inputs, of: name, seen.encoded) }

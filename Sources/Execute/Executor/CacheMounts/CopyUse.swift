@@ -33,16 +33,20 @@ final class CopyUse: Sendable {
     func end() {
         guard let lease = lease.withLock({ $0.take() }) else { return }
         defer { lease.end() }
-        try? copies.update(key, directory: nil) { record in
-            // A step that was cancelled has had no checkpoint.
-            guard let index = record[place]?.log.users.firstIndex(where: { $0.id == user }) else { return }
-            record[place]?.log.users[index].flags.insert(.hasEnded)
-        }
+        if let user { try? noteEnd(of: user) }
         try? copies.store.cacheFolder.withLock(key.digest) {
             lease.end()
             guard let alone = try mounts.lease(CopyStore.name(place), exclusive: true) else { return }
             defer { alone.end() }
             try copies.marks(place).endWrites(key: key.digest)
+        }
+    }
+
+    /// A step that was cancelled has had no checkpoint, and is still in the log.
+    private func noteEnd(of user: BlobDigest) throws {
+        try copies.update(key, directory: nil) { record in
+            guard let index = record[place]?.log.users.firstIndex(where: { $0.id == user }) else { return }
+            record[place]?.log.users[index].flags.insert(.hasEnded)
         }
     }
 }

@@ -139,15 +139,14 @@ package final class HostCaches: Sendable {
         withExtendedLifetime(frozen) {}
     }
 
-    /// A step that finds every copy in use by conflicting steps waits no longer than a warm one is expected to save it.
     func mount(_ request: CacheRequest, _ wish: CopyChooser.Wish) async throws -> MountedCopy {
-        var wish = wish
         let steps = histories.read(request.key.digest)?.steps ?? []
-        if let runs = steps.last(where: { $0.name == wish.step }) ?? steps.last, let cold = runs.firstRun {
-            wish.patience = max(cold - (runs.laterRuns ?? cold / 2), 0)
-        }
+        let runs = steps.last { $0.name == wish.step } ?? steps.last
+        let saving = runs?.firstRun.map { cold in max(cold - (runs?.laterRuns ?? cold / 2), 0) } ?? 0
         while true {
-            do { return try await CopyChooser(request, wish, in: copies).mount() } catch is CopyChooser.Reserved {
+            do {
+                return try await CopyChooser(request, wish, saving: saving, in: copies).mount()
+            } catch is CopyChooser.Reserved {
                 try await duplicate(request, patience: .max, isSpare: false)
             }
         }
@@ -180,7 +179,7 @@ package final class HostCaches: Sendable {
 
     private func moveTime(of write: BlobDigest, in key: CacheKey) throws -> Int64 {
         let written = try copies.update(key, directory: nil) { $0.entries.first { $0.copy.writes.contains(write) } }
-        return try written.map { try copies.moveTime(of: $0, in: key) } ?? 0
+        return try written.map { try CopyScanner(copies).moveTime(of: $0, in: key) } ?? 0
     }
 
     // MARK: Handover

@@ -204,7 +204,7 @@ package struct FileCopier {
             throw SandboxError.request("\"\(file.name)\" is not a valid file name")
         }
         // The file bears the time of its writing, and so do its folders.
-        let place = try place(for: name, modified: .now)
+        let place = try place(for: name, modified: FileTime(seconds: FileTime.present.seconds))
         try writer.write(file.content, to: place.name, in: place.parent, at: place.path)
     }
 

@@ -1,5 +1,4 @@
 // The time of a folder that something is put into: the moment at which a step ran is no part of its result.
-import Glibc
 import Linux
 
 struct FolderTime {
@@ -21,6 +20,4 @@ struct FolderTime {
 extension FileTime {
     /// Of what nothing gives a time: equal steps give equal layers, whenever they run.
     static let fixed = FileTime(seconds: 0)
-
-    static var now: FileTime { FileTime(seconds: Int64(time(nil))) }
 }

@@ -122,6 +122,7 @@ extension CacheQuery.Item: Message {
         fields.count(3, generation)
         fields.digest(4, alias)
         fields.message(5, job == .unknown ? nil : job)
+        fields.flag(6, endsReservations)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -129,6 +130,7 @@ extension CacheQuery.Item: Message {
             cache: try fields.blobDigest(1, "cache"), writes: try fields.blobDigests(2, "writes"),
             generation: try fields.count(3, "generation"), alias: try fields.optionalBlobDigest(4, "alias"))
         job = try fields.optionalMessage(5, "job") ?? .unknown
+        endsReservations = try fields.flag(6, "endsReservations")
     }
 }
 

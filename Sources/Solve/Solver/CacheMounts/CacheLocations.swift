@@ -15,6 +15,21 @@ struct NeededWrite: Sendable {
 }
 
 struct CacheLocations: Sendable {
+    /// Why no copy has a step's writes, although none of them was lost.
+    enum Conflict: Sendable {
+        case overwritten
+        /// Independent writers are cache hits from different builds, and copies are never merged.
+        case split
+    }
+
+    /// The best that any node has reported of a write.
+    enum Sighting: Comparable, Sendable {
+        case none
+        /// It was overwritten, or a stand-in has taken its place.
+        case damaged
+        case intact
+    }
+
     struct Holders: Sendable {
         /// Ascending. Empty when the data is lost.
         var nodes: [Scheduler.NodeID] = []
@@ -22,8 +37,7 @@ struct CacheLocations: Sendable {
         var senders: [Scheduler.NodeID] = []
         /// False when they only have stand-ins.
         var isComplete = false
-        /// No complete copy is left, and another job has overwritten the writes in one.
-        var isOverwritten = false
+        var conflict: Conflict?
         /// Milliseconds.
         var moveTime: Int64 = 0
     }
@@ -42,6 +56,8 @@ struct CacheLocations: Sendable {
     private var asked: [BlobDigest: [Set<BlobDigest>]] = [:]
     /// By cache and write, the newest generation in which a node ever reported it.
     private var reported: [BlobDigest: [BlobDigest: Int64]] = [:]
+    /// The same for reports in which its files were intact.
+    private var reportedIntact: [BlobDigest: [BlobDigest: Int64]] = [:]
 
     mutating func note(_ reports: [Scheduler.NodeID: CacheReport], for query: CacheQuery, _ writers: CacheWriters) {
         for item in query.items {
@@ -60,6 +76,9 @@ struct CacheLocations: Sendable {
     private mutating func add(_ copy: CacheCopy, at node: Scheduler.NodeID, in cache: BlobDigest) {
         for id in copy.writes + copy.missing {
             reported[cache, default: [:]][id] = max(reported[cache]?[id] ?? 0, copy.generation)
+        }
+        for id in copy.writes where copy.overwritten[id] == nil {
+            reportedIntact[cache, default: [:]][id] = max(reportedIntact[cache]?[id] ?? 0, copy.generation)
         }
         guard known[cache]?.contains(where: { $0.node == node && $0.copy == copy }) != true else { return }
         known[cache, default: []].append(Known(node: node, copy: copy))
@@ -101,9 +120,8 @@ struct CacheLocations: Sendable {
     func holders(
         of writes: [NeededWrite], in cache: BlobDigest, generation: Int64, for job: CacheJob, _ writers: CacheWriters
     ) -> Holders? {
-        var covering = (known[cache] ?? []).filter { known in
-            known.copy.generation >= generation && known.copy.covers(writes.map { $0.write(for: known.node) })
-        }
+        let current = (known[cache] ?? []).filter { $0.copy.generation >= generation }
+        var covering = current.filter { known in known.copy.covers(writes.map { $0.write(for: known.node) }) }
         let exact = writes.map { CacheWrite(id: $0.id) }
         let spoiled = covering.count { $0.copy.hasOverwritten(exact, for: job) }
         covering.removeAll { $0.copy.hasOverwritten(exact, for: job) }
@@ -114,15 +132,23 @@ struct CacheLocations: Sendable {
         let isAsked = asked[cache]?.contains { $0.isSuperset(of: exact.map(\.id)) } ?? false
         guard !usable.isEmpty || isAsked && present.count == covering.count else { return nil }
         func nodes(_ copies: [Known]) -> [Scheduler.NodeID] { Set(copies.map(\.node)).sorted { $0.raw < $1.raw } }
+        let isComplete = usable.first?.copy.isComplete ?? false
         return Holders(
-            nodes: nodes(usable), senders: nodes(usable.filter(sends)),
-            isComplete: usable.first?.copy.isComplete ?? false,
-            isOverwritten: spoiled > 0 && usable.first?.copy.isComplete != true,
+            nodes: nodes(usable), senders: nodes(usable.filter(sends)), isComplete: isComplete,
+            conflict: isComplete ? nil : spoiled > 0 ? .overwritten : Self.areSplit(writes, in: current) ? .split : nil,
             moveTime: min(max(usable.map(\.copy.moveTime).max() ?? 0, 0), Self.moveTimeMax))
     }
 
-    /// Whether some copy was ever said to have the write, or to stand in for it.
-    func wasFound(_ write: BlobDigest, in cache: BlobDigest, generation: Int64) -> Bool {
-        reported[cache]?[write].map { $0 >= generation } ?? false
+    /// Whether each write is in some copy, and no copy has them all.
+    private static func areSplit(_ writes: [NeededWrite], in copies: [Known]) -> Bool {
+        func has(_ known: Known, _ write: NeededWrite) -> Bool { known.copy.contains(write.write(for: known.node)) }
+        return writes.count > 1 && writes.allSatisfy { write in copies.contains { has($0, write) } }
+            && !copies.contains { known in writes.allSatisfy { has(known, $0) } }
+    }
+
+    /// It never gets worse during a round, so a choice that follows it does not go back and forth.
+    func sighting(of write: BlobDigest, in cache: BlobDigest, generation: Int64) -> Sighting {
+        if let newest = reportedIntact[cache]?[write], newest >= generation { return .intact }
+        return reported[cache]?[write].map { $0 >= generation } == true ? .damaged : .none
     }
 }

@@ -13,33 +13,12 @@ struct CacheMountPlan: Sendable {
         var hasRun = false
     }
 
-    /// One cache of one stage, as things stand.
-    private struct Need {
-        let cache: MountedCache
-        let lineage: CacheWriters.Lineage
-        let writes: [NeededWrite]
-        /// Nil while a writer has yet to run, and when the nodes must be asked.
-        let holders: CacheLocations.Holders?
-
-        /// False where the writers are those of an image that this build does not make.
-        var canRerun: Bool { !lineage.all.isEmpty || lineage.bases.contains { $0.image != nil } }
-        var mustRerun: Bool { canRerun && holders?.isOverwritten == true }
-    }
-
-    /// From so many setbacks on a step waits for a node that has its data, and from `setbacksMax` on the data is lost.
-    private static let setbacksBeforeWaiting = 6
+    /// From so many setbacks on a step's data counts as lost.
     private static let setbacksMax = 12
     /// A setback that waiting does not cure.
     private static let hardSetback = 4
-    /// Milliseconds: what a move costs beside its files, and how long a holder first and at most waits for its steps.
-    private static let moveTimeMin: Int64 = 200
-    private static let patienceMin: Int64 = 1_000
-    private static let patienceMax: Int64 = 60_000
-    /// A spare copy delays the holder's own steps by about this at most.
+    /// Milliseconds. A spare copy delays the holder's own steps by about this at most.
     private static let spareTimeMax: Int64 = 30_000
-    /// Each may keep a step that only wants a warm start waiting for an eighth of its saving.
-    private static let warmHoldersMax = 2
-    private static let hour: Int64 = 3_600_000
 
     private var table = CacheWriteTable()
     private var locations = CacheLocations()
@@ -53,34 +32,13 @@ struct CacheMountPlan: Sendable {
     private var isReleased = false
     var renewals: CacheRenewals
 
-    init(renewals: CacheRenewals = CacheRenewals()) { self.renewals = renewals }
+    init(renewals: CacheRenewals) { self.renewals = renewals }
 
     // MARK: Questions
 
     mutating func note(_ candidates: [StepCandidate], of image: ImageState) { table.note(candidates, of: image) }
 
-    /// For `uses` of the image's steps, and all writes that these may need.
-    func query(_ uses: [CacheUse], of image: Int, _ writers: CacheWriters) -> CacheQuery {
-        var (uses, ids) = (Set(uses), [BlobDigest: Set<BlobDigest>]())
-        for number in writers.images[image].cacheGraph.caches.indices {
-            let index = StageIndex(image: image, number: number)
-            for cache in writers.caches(of: index) {
-                let lineage = writers.lineage(below: index, cache.id)
-                ids[cache.id, default: []].formUnion(lineage.bases.map(\.id))
-                for writer in lineage.latest + [index] {
-                    ids[cache.id]?.formUnion(table.candidates(writer, writers))
-                    uses.formUnion(writers.caches(of: writer).map(\.use))
-                }
-            }
-        }
-        let items = ids.sorted { $0.key < $1.key }.prefix(CacheNeed.countMax).map { cache, ids in
-            CacheQuery.Item(
-                cache: cache, writes: Array(ids.sorted().prefix(CacheCopy.writesMax)),
-                generation: renewals.generation(of: cache))
-        }
-        let sorted = uses.sorted { ($0.cache, $0.step) < ($1.cache, $1.step) }
-        return CacheQuery(uses: Array(sorted.prefix(CacheUse.countMax)), items: items)
-    }
+    func resolver(_ writers: CacheWriters) -> NeedResolver { NeedResolver(table, locations, renewals, writers) }
 
     /// Gives the query that tells the nodes of a reset, if there is one.
     mutating func note(_ reports: [Scheduler.NodeID: CacheReport], for query: CacheQuery, _ writers: CacheWriters)
@@ -96,20 +54,6 @@ struct CacheMountPlan: Sendable {
         return next
     }
 
-    /// Tells the nodes which of their copies have the writes of a published stage: later builds know only its image ID.
-    func alias(_ index: StageIndex, as id: BlobDigest, _ writers: CacheWriters) -> CacheQuery? {
-        let graph = writers.images[index.image].cacheGraph
-        let mounted = writers[index].stage.collectsSteps ? Array(graph.caches.joined()) : graph.caches(of: index.number)
-        let items = Set(mounted.filter(\.isWritable).map(\.id)).sorted().compactMap { cache -> CacheQuery.Item? in
-            let lineage = resolved(writers.lineage(upTo: index, cache), cache)
-            let writes = lineage.latest.compactMap { write(of: $0, in: cache, writers)?.id }
-            var item = CacheQuery.Item(cache: cache, writes: writes, alias: id)
-            item.job = writers.job(of: index.image)
-            return writes.isEmpty ? nil : item
-        }
-        return items.isEmpty ? nil : CacheQuery(items: Array(items.prefix(CacheNeed.countMax)))
-    }
-
     /// Ends the reservations of the build and of its links, once.
     mutating func release(_ writers: CacheWriters) -> CacheQuery? {
         let caches = renewals.reserved.sorted()
@@ -120,6 +64,7 @@ struct CacheMountPlan: Sendable {
             caches.map { cache in
                 var item = CacheQuery.Item(cache: cache, writes: [])
                 item.job = CacheJob(build: build, image: build, platform: "")
+                item.endsReservations = true
                 return item
             }
         }
@@ -133,37 +78,8 @@ struct CacheMountPlan: Sendable {
 
     // MARK: Needs
 
-    /// With either writers or one base.
-    private func resolved(_ lineage: CacheWriters.Lineage, _ cache: BlobDigest) -> CacheWriters.Lineage {
-        guard let base = lineage.bases.first(where: { $0.isWriter || isFound($0.id, in: cache) }) else {
-            return CacheWriters.Lineage(latest: lineage.latest, all: lineage.all)
-        }
-        return CacheWriters.Lineage(bases: [base])
-    }
-
-    private func write(of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters) -> NeededWrite? {
-        table.write(of: index, in: cache, writers) { isFound($0, in: cache) }
-    }
-
-    private func isFound(_ id: BlobDigest, in cache: BlobDigest) -> Bool {
-        locations.wasFound(id, in: cache, generation: renewals.generation(of: cache))
-    }
-
-    private func needs(of index: StageIndex, _ writers: CacheWriters) -> [Need] {
-        writers.caches(of: index).map { cache in
-            let partners = writers.images[index.image].cacheGraph.partners(of: index.number, cache.id).filter {
-                write(of: StageIndex(image: index.image, number: $0), in: cache.id, writers) != nil
-            }
-            let lineage = resolved(writers.lineage(below: index, cache.id, with: partners), cache.id)
-            var writes = lineage.latest.compactMap { write(of: $0, in: cache.id, writers) }
-            let isKnown = writes.count == lineage.latest.count
-            writes += lineage.bases.map { NeededWrite(id: $0.id) }
-            var holders = locations.holders(
-                of: writes, in: cache.id, generation: renewals.generation(of: cache.id),
-                for: writers.job(of: index.image), writers)
-            if readers[index]?.setbacks ?? 0 >= Self.setbacksMax { holders = CacheLocations.Holders() }
-            return Need(cache: cache, lineage: lineage, writes: writes, holders: isKnown ? holders : nil)
-        }
+    private func needs(of index: StageIndex, _ writers: CacheWriters) -> [MountNeed] {
+        resolver(writers).needs(of: index, isLost: readers[index]?.setbacks ?? 0 >= Self.setbacksMax)
     }
 
     /// Whether it must begin a shard of its own: its request names writes that are known only when it is ready.
@@ -188,68 +104,34 @@ struct CacheMountPlan: Sendable {
     // MARK: Placement
 
     func benefit(of index: StageIndex, _ writers: CacheWriters) -> Scheduler.CacheBenefit? {
-        let all = needs(of: index, writers)
-        guard writers.nodes.count > 1, !all.isEmpty else { return nil }
-        let warm = writers.images[index.image].caches.benefit(of: all.filter(\.writes.isEmpty).map(\.cache.use))
-        let (workers, setbacks) = (writers.workers, readers[index]?.setbacks ?? 0)
-        var (allowed, savings) = (workers, [Scheduler.NodeID: Int64]())
-        for need in all where need.writes.isEmpty ? renewals.generation(of: need.cache.id) > 0 : true {
-            var able = workers.filter(writers.tracksWrites)
-            if !need.writes.isEmpty, let holders = need.holders, !holders.nodes.isEmpty {
-                let own = workers.intersection(holders.nodes)
-                let mustWait = !own.isEmpty && (holders.senders.isEmpty || setbacks >= Self.setbacksBeforeWaiting)
-                able = mustWait ? own : own.union(workers.filter(writers.movesCopies))
-                let time = Self.moveTimeMin + holders.moveTime + (setbacks > 1 ? patience(setbacks) : 0)
-                let warmth = writers.images[index.image].caches.benefit(of: [need.cache.use])?.savings ?? [:]
-                let least = own.map { warmth[$0] ?? 0 }.min() ?? 0
-                for node in own {
-                    savings[node, default: 0] += (mustWait ? Self.hour : time) * 1_000_000 + (warmth[node] ?? 0) - least
-                }
-            }
-            if !allowed.isDisjoint(with: able) { allowed.formIntersection(able) }
-        }
-        guard allowed != workers || all.contains(where: { !$0.writes.isEmpty }) else { return warm }
-        var benefit = Scheduler.CacheBenefit(
-            savings: (savings.isEmpty ? warm?.savings ?? [:] : savings).filter { allowed.contains($0.key) })
-        (benefit.needsData, benefit.allowed) = (true, allowed == workers ? nil : allowed)
-        return benefit
+        placement(of: index, writers).benefit(of: needs(of: index, writers))
     }
 
-    private func patience(_ setbacks: Int) -> Int64 { min(Self.patienceMin << min(setbacks, 16), Self.patienceMax) }
+    private func placement(of index: StageIndex, _ writers: CacheWriters) -> CachePlacement {
+        CachePlacement(of: index, setbacks: readers[index]?.setbacks ?? 0, renewals, writers)
+    }
 
     // MARK: Jobs
 
-    /// Adds to the request what the step needs on the job's node. One whose writes were overwritten gets no fallback, so it ends
+    /// Adds to the request what the step needs on the job's node. One whose writers must run again gets no fallback, so it ends
     /// there unless it is a cache hit.
     mutating func complete(_ order: inout StageOrder, for job: BuildMachine.Job, _ writers: CacheWriters) {
-        var salt: [String] = []
+        let placement = placement(of: order.stage, writers)
         for need in needs(of: order.stage, writers) {
-            let holders = need.holders ?? CacheLocations.Holders()
             var stated = CacheNeed(
                 cache: need.cache.id, writes: need.writes.prefix(CacheNeed.countMax).map { $0.write(for: job.node) },
                 generation: renewals.generation(of: need.cache.id))
             stated.job = self.job(of: order.stage, in: need.cache.id, writers)
             stated.onOverwrite = need.canRerun ? .stop : .fallBack
             if need.writes.isEmpty {
-                offerWarmCopies(to: &stated, of: need, order.stage, on: job.node, writers)
+                placement.offerWarmCopies(to: &stated, of: need, on: job.node)
             } else if !need.mustRerun {
-                let senders = holders.senders.filter { $0 != job.node }.prefix(CacheNeed.holdersMax)
-                stated.fallback = holders.isComplete ? .none : holders.nodes.isEmpty ? .empty : .standIn
-                stated.holders = senders.compactMap { writers.nodes[$0]?.name }
-                stated.patience =
-                    senders.contains(where: writers.hasSlots)
-                    ? patience(readers[order.stage]?.setbacks ?? 0) : Self.patienceMax
-                stated.keepsSpare = holders.senders == [job.node] && wantsSpare(need, on: job.node, writers)
-                let canStart =
-                    holders.nodes.isEmpty
-                    ? writers.tracksWrites(job.node) : writers.movesCopies(job.node) && !senders.isEmpty
-                if need.holders == nil || !(canStart || holders.nodes.contains(job.node)) { misplaced.insert(job) }
+                if !placement.offerWrites(to: &stated, of: need, on: job.node) { misplaced.insert(job) }
+                stated.keepsSpare = need.holders?.senders == [job.node] && wantsSpare(need, on: job.node, writers)
             }
             order.cacheNeeds.append(stated)
-            let below = resolved(writers.lineage(below: order.stage, need.cache.id), need.cache.id)
-            salt += below.latest.map { name(of: $0, in: need.cache.id, writers) } + below.bases.map(\.id.hex)
         }
-        if !salt.isEmpty { order.cacheSalt = BlobDigest(of: Array(salt.joined(separator: " ").utf8)) }
+        if let salt = resolver(writers).salt(of: order.stage) { order.cacheSalt = salt }
         if !order.cacheNeeds.isEmpty { sent[job] = order.cacheNeeds }
     }
 
@@ -273,32 +155,8 @@ struct CacheMountPlan: Sendable {
         return job
     }
 
-    /// A node without the cache fetches it if the holder finds that faster than what it saves.
-    private func offerWarmCopies(
-        to stated: inout CacheNeed, of need: Need, _ index: StageIndex, on node: Scheduler.NodeID,
-        _ writers: CacheWriters
-    ) {
-        guard writers.movesCopies(node), !renewals.isEmptied(need.cache.id) else { return }
-        let savings = writers.images[index.image].caches.benefit(of: [need.cache.use])?.savings ?? [:]
-        let warm = savings.filter { $0.key != node && writers.movesCopies($0.key) }.sorted {
-            ($0.value, $1.key.raw) > ($1.value, $0.key.raw)
-        }
-        stated.holders = warm.prefix(Self.warmHoldersMax).compactMap { writers.nodes[$0.key]?.name }
-        stated.saving = (warm.first?.value ?? 0) / 1_000_000
-        stated.patience = min(stated.saving / 8, Self.patienceMax)
-    }
-
-    /// A published writer by what all builds know of it, whether they ran it or reuse it: equal steps above it run once.
-    private func name(of writer: StageIndex, in cache: BlobDigest, _ writers: CacheWriters) -> String {
-        let (stage, state) = writers[writer]
-        guard stage.publicity == .published, stage.linkedImage == nil else {
-            return write(of: writer, in: cache, writers)?.id.hex ?? ""
-        }
-        return (state.digest?.hex ?? "") + (stage.selection.inputs?.hex ?? "")
-    }
-
     /// More steps wait for the write than its only holder has slots.
-    private func wantsSpare(_ need: Need, on node: Scheduler.NodeID, _ writers: CacheWriters) -> Bool {
+    private func wantsSpare(_ need: MountNeed, on node: Scheduler.NodeID, _ writers: CacheWriters) -> Bool {
         let waiting = need.lineage.latest.compactMap { writers[$0].state.digest }.flatMap { dependents[$0] ?? [] }
         return Set(waiting).count { readers[$0]?.hasRun == false } > writers.nodes[node]?.capacity.run ?? 0
             && need.holders?.moveTime ?? 0 <= Self.spareTimeMax
@@ -358,15 +216,17 @@ struct CacheMountPlan: Sendable {
     func lost(for job: BuildMachine.Job, _ index: StageIndex, _ writers: CacheWriters) -> CacheWriters.Rerun {
         var rerun = CacheWriters.Rerun()
         for need in sent[job] ?? [] where need.fallback != .none {
-            rerun.add(resolved(writers.lineage(below: index, need.cache), need.cache), of: need.cache)
+            rerun.add(resolver(writers).lineage(below: index, need.cache), of: need.cache)
         }
         return rerun
     }
 
-    func overwritten(for index: StageIndex, _ writers: CacheWriters) -> CacheWriters.Rerun {
+    /// Nil unless the stage's writers must run again before it can start.
+    func conflict(for index: StageIndex, _ writers: CacheWriters) -> (CacheLocations.Conflict, CacheWriters.Rerun)? {
+        let affected = needs(of: index, writers).filter(\.mustRerun)
         var rerun = CacheWriters.Rerun()
-        for need in needs(of: index, writers) where need.mustRerun { rerun.add(need.lineage, of: need.cache.id) }
-        return rerun
+        for need in affected { rerun.add(need.lineage, of: need.cache.id) }
+        return affected.first?.holders?.conflict.map { ($0, rerun) }
     }
 
     /// All writers of the caches, whose copies are then kept for the build that asked.

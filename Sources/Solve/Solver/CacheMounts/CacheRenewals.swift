@@ -20,6 +20,8 @@ struct CacheRenewals: Sendable {
     /// The first retry keeps other builds from the copy, and the second all other images, so a third is seldom needed.
     private static let overwritesMax = 4
 
+    /// As in `BuildRequest`.
+    private let commonGeneration: Int64?
     private var generations: [BlobDigest: Int64] = [:]
     /// Caches to empty, and whether that has begun.
     private var resets: [BlobDigest: Bool] = [:]
@@ -34,6 +36,8 @@ struct CacheRenewals: Sendable {
     private var askedOfLinks: Set<BlobDigest> = []
     /// The caches in which a linking build waits for this one's writes. That build ends their reservations.
     private(set) var awaitedByLinks: Set<BlobDigest> = []
+
+    init(commonGeneration: Int64?) { self.commonGeneration = commonGeneration }
 
     func generation(of cache: BlobDigest) -> Int64 { generations[cache] ?? 0 }
 
@@ -80,7 +84,9 @@ struct CacheRenewals: Sendable {
             let reported = reports.values.flatMap(\.items).filter { $0.cache == cache }.map(\.generation)
             let newest = min(max(reported.max() ?? 0, generation(of: cache)), Self.generationMax)
             generations[cache] = newest
-            if resets[cache] == false { (generations[cache], resets[cache], isRenewed) = (newest + 1, true, true) }
+            guard resets[cache] == false else { continue }
+            generations[cache] = commonGeneration.flatMap { $0 >= newest ? $0 : nil } ?? newest + 1
+            (resets[cache], isRenewed) = (true, true)
         }
         return isRenewed
     }

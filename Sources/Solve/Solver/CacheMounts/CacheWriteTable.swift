@@ -45,9 +45,10 @@ struct CacheWriteTable: Sendable {
 
     /// Nil while the writer has yet to run or to be looked up.
     ///
-    /// - Parameter isFound: whether a node has that write. Of several runs of one step it is preferred.
+    /// - Parameter sighting: of several runs of one step, the one with the best is chosen.
     func write(
-        of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters, isFound: (BlobDigest) -> Bool
+        of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters,
+        sighting: (BlobDigest) -> CacheLocations.Sighting
     ) -> NeededWrite? {
         let (stage, state) = writers[index]
         if let linked = stage.linkedImage { return NeededWrite(id: linked.key) }
@@ -61,13 +62,14 @@ struct CacheWriteTable: Sendable {
         guard stage.publicity == .step else {
             guard let published = state.published else { return nil }
             let (id, time) = (published.facts.imageID, published.id.timestamp)
-            guard !isFound(id) else { return NeededWrite(id: id) }
+            guard sighting(id) == .none else { return NeededWrite(id: id) }
             return untracked(id, use, at: time, writers) { _, usedAt in usedAt >= time - Self.publishTimeMax }
         }
         var found = hits[digest] ?? []
         if case .remembered(let layer) = state.fate { found.removeAll { $0.record.layer != layer } }
         let ids = StepChoice(found).ranked.compactMap(\.record.cacheWrite)
-        if let id = ids.first(where: isFound) ?? ids.first { return NeededWrite(id: id) }
+        let best = ids.map(sighting).max()
+        if let id = ids.first(where: { sighting($0) == best }) { return NeededWrite(id: id) }
         return untracked(Self.placeholder(digest), use, at: 0, writers) { node, _ in found.contains { $0.node == node }
         }
     }

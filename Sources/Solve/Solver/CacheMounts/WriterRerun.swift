@@ -26,13 +26,15 @@ struct WriterRerun {
         mark(lost, &carryover, writers)
     }
 
-    /// Nil unless another build has overwritten what the stage needs.
+    /// Nil unless other builds have left no copy with all that the stage needs.
     init?(before index: StageIndex, _ carryover: inout Carryover, _ writers: CacheWriters) {
-        let lost = carryover.caches.overwritten(for: index, writers)
-        guard !lost.isEmpty else { return nil }
-        let (title, cause) = (
-            writers[index].stage.title, "another build overwrote files that it needs in a cache mount"
-        )
+        guard let (conflict, lost) = carryover.caches.conflict(for: index, writers) else { return nil }
+        let title = writers[index].stage.title
+        let cause =
+            switch conflict {
+            case .overwritten: "another build overwrote files that it needs in a cache mount"
+            case .split: "the files that it needs are in different copies of a cache mount"
+            }
         guard carryover.request.retries > 0, carryover.caches.renewals.protect(lost.caches, for: index, writers) else {
             reason = carryover.request.failure(
                 of: title, "\(cause), again and again: give the mount an `id` of its own")

@@ -1,0 +1,82 @@
+// Where a step should run for its cache mounts, and from which nodes it fetches them.
+import Reports
+import Scheduling
+import Stages
+
+struct CachePlacement {
+    /// From so many setbacks on a step waits for a node that has its data.
+    private static let setbacksBeforeWaiting = 6
+    /// Milliseconds: what a move costs beside its files, and how long a holder first and at most waits for its steps.
+    private static let moveTimeMin: Int64 = 200
+    private static let patienceMin: Int64 = 1_000
+    private static let patienceMax: Int64 = 60_000
+    /// Each may keep a step that only wants a warm start waiting for an eighth of its saving.
+    private static let warmHoldersMax = 2
+    private static let hour: Int64 = 3_600_000
+
+    private let warmCaches: WarmCaches
+    private let setbacks: Int
+    private let renewals: CacheRenewals
+    private let writers: CacheWriters
+
+    /// - Parameter setbacks: grows each time that a node could not get the step's data.
+    init(of index: StageIndex, setbacks: Int, _ renewals: CacheRenewals, _ writers: CacheWriters) {
+        warmCaches = writers.images[index.image].caches
+        self.setbacks = setbacks
+        self.renewals = renewals
+        self.writers = writers
+    }
+
+    private var patience: Int64 { min(Self.patienceMin << min(setbacks, 16), Self.patienceMax) }
+
+    func benefit(of all: [MountNeed]) -> Scheduler.CacheBenefit? {
+        guard writers.nodes.count > 1, !all.isEmpty else { return nil }
+        let warm = warmCaches.benefit(of: all.filter(\.writes.isEmpty).map(\.cache.use))
+        let workers = writers.workers
+        var (allowed, savings) = (workers, [Scheduler.NodeID: Int64]())
+        for need in all where need.writes.isEmpty ? renewals.generation(of: need.cache.id) > 0 : true {
+            var able = workers.filter(writers.tracksWrites)
+            if !need.writes.isEmpty, let holders = need.holders, !holders.nodes.isEmpty {
+                let own = workers.intersection(holders.nodes)
+                let mustWait = !own.isEmpty && (holders.senders.isEmpty || setbacks >= Self.setbacksBeforeWaiting)
+                able = mustWait ? own : own.union(workers.filter(writers.movesCopies))
+                let time = Self.moveTimeMin + holders.moveTime + (setbacks > 1 ? patience : 0)
+                let warmth = warmCaches.benefit(of: [need.cache.use])?.savings ?? [:]
+                let least = own.map { warmth[$0] ?? 0 }.min() ?? 0
+                for node in own {
+                    savings[node, default: 0] += (mustWait ? Self.hour : time) * 1_000_000 + (warmth[node] ?? 0) - least
+                }
+            }
+            if !allowed.isDisjoint(with: able) { allowed.formIntersection(able) }
+        }
+        guard allowed != workers || all.contains(where: { !$0.writes.isEmpty }) else { return warm }
+        var benefit = Scheduler.CacheBenefit(
+            savings: (savings.isEmpty ? warm?.savings ?? [:] : savings).filter { allowed.contains($0.key) })
+        (benefit.needsData, benefit.allowed) = (true, allowed == workers ? nil : allowed)
+        return benefit
+    }
+
+    /// Names the nodes that have the writes. False when `node` can't get them, or the nodes must first be asked.
+    func offerWrites(to stated: inout CacheNeed, of need: MountNeed, on node: Scheduler.NodeID) -> Bool {
+        let holders = need.holders ?? CacheLocations.Holders()
+        let senders = holders.senders.filter { $0 != node }.prefix(CacheNeed.holdersMax)
+        stated.fallback = holders.isComplete ? .none : holders.nodes.isEmpty ? .empty : .standIn
+        stated.holders = senders.compactMap { writers.nodes[$0]?.name }
+        stated.patience = senders.contains(where: writers.hasSlots) ? patience : Self.patienceMax
+        let canStart =
+            holders.nodes.isEmpty ? writers.tracksWrites(node) : writers.movesCopies(node) && !senders.isEmpty
+        return need.holders != nil && (canStart || holders.nodes.contains(node))
+    }
+
+    /// A node without the cache fetches it if the holder finds that faster than what it saves.
+    func offerWarmCopies(to stated: inout CacheNeed, of need: MountNeed, on node: Scheduler.NodeID) {
+        guard writers.movesCopies(node), !renewals.isEmptied(need.cache.id) else { return }
+        let savings = warmCaches.benefit(of: [need.cache.use])?.savings ?? [:]
+        let warm = savings.filter { $0.key != node && writers.movesCopies($0.key) }.sorted {
+            ($0.value, $1.key.raw) > ($1.value, $0.key.raw)
+        }
+        stated.holders = warm.prefix(Self.warmHoldersMax).compactMap { writers.nodes[$0.key]?.name }
+        stated.saving = (warm.first?.value ?? 0) / 1_000_000
+        stated.patience = min(stated.saving / 8, Self.patienceMax)
+    }
+}

@@ -1,0 +1,128 @@
+// Finds the writes that a stage needs in its cache mounts, and builds the queries that ask nodes for them.
+import Digests
+import Reports
+import Scheduling
+import Stages
+
+/// One cache of one stage, as things stand.
+struct MountNeed {
+    let cache: MountedCache
+    let lineage: CacheWriters.Lineage
+    let writes: [NeededWrite]
+    /// Nil while a writer has yet to run, and when the nodes must be asked.
+    let holders: CacheLocations.Holders?
+
+    /// False where the writers are those of an image that this build does not make.
+    var canRerun: Bool { !lineage.all.isEmpty || lineage.bases.contains { $0.image != nil } }
+    var mustRerun: Bool { canRerun && holders?.conflict != nil }
+}
+
+/// A view of what the build knows at one moment.
+struct NeedResolver {
+    private let table: CacheWriteTable
+    private let locations: CacheLocations
+    private let renewals: CacheRenewals
+    private let writers: CacheWriters
+
+    init(_ table: CacheWriteTable, _ locations: CacheLocations, _ renewals: CacheRenewals, _ writers: CacheWriters) {
+        self.table = table
+        self.locations = locations
+        self.renewals = renewals
+        self.writers = writers
+    }
+
+    /// - Parameter isLost: no node could get the data, whatever they report.
+    func needs(of index: StageIndex, isLost: Bool) -> [MountNeed] {
+        writers.caches(of: index).map { cache in
+            let partners = writers.images[index.image].cacheGraph.partners(of: index.number, cache.id).filter {
+                write(of: StageIndex(image: index.image, number: $0), in: cache.id) != nil
+            }
+            let lineage = resolved(writers.lineage(below: index, cache.id, with: partners), cache.id)
+            var writes = lineage.latest.compactMap { write(of: $0, in: cache.id) }
+            let isKnown = writes.count == lineage.latest.count
+            writes += lineage.bases.map { NeededWrite(id: $0.id) }
+            let holders =
+                isLost
+                ? CacheLocations.Holders()
+                : locations.holders(
+                    of: writes, in: cache.id, generation: renewals.generation(of: cache.id),
+                    for: writers.job(of: index.image), writers)
+            return MountNeed(cache: cache, lineage: lineage, writes: writes, holders: isKnown ? holders : nil)
+        }
+    }
+
+    /// With either writers or one base.
+    func lineage(below index: StageIndex, _ cache: BlobDigest) -> CacheWriters.Lineage {
+        resolved(writers.lineage(below: index, cache), cache)
+    }
+
+    /// What the stage's cache key gets for the writes below it.
+    func salt(of index: StageIndex) -> BlobDigest? {
+        let names = writers.caches(of: index).flatMap { cache in
+            let below = lineage(below: index, cache.id)
+            return below.latest.map { name(of: $0, in: cache.id) } + below.bases.map(\.id.hex)
+        }
+        return names.isEmpty ? nil : BlobDigest(of: Array(names.joined(separator: " ").utf8))
+    }
+
+    /// For `uses` of the image's steps, and all writes that these may need.
+    func query(_ uses: [CacheUse], of image: Int) -> CacheQuery {
+        var (uses, ids) = (Set(uses), [BlobDigest: Set<BlobDigest>]())
+        for number in writers.images[image].cacheGraph.caches.indices {
+            let index = StageIndex(image: image, number: number)
+            for cache in writers.caches(of: index) {
+                let lineage = writers.lineage(below: index, cache.id)
+                ids[cache.id, default: []].formUnion(lineage.bases.map(\.id))
+                for writer in lineage.latest + [index] {
+                    ids[cache.id]?.formUnion(table.candidates(writer, writers))
+                    uses.formUnion(writers.caches(of: writer).map(\.use))
+                }
+            }
+        }
+        let items = ids.sorted { $0.key < $1.key }.prefix(CacheNeed.countMax).map { cache, ids in
+            CacheQuery.Item(
+                cache: cache, writes: Array(ids.sorted().prefix(CacheCopy.writesMax)),
+                generation: renewals.generation(of: cache))
+        }
+        let sorted = uses.sorted { ($0.cache, $0.step) < ($1.cache, $1.step) }
+        return CacheQuery(uses: Array(sorted.prefix(CacheUse.countMax)), items: items)
+    }
+
+    /// Tells the nodes which of their copies have the writes of a published stage: later builds know only its image ID.
+    func alias(_ index: StageIndex, as id: BlobDigest) -> CacheQuery? {
+        let graph = writers.images[index.image].cacheGraph
+        let mounted = writers[index].stage.collectsSteps ? Array(graph.caches.joined()) : graph.caches(of: index.number)
+        let items = Set(mounted.filter(\.isWritable).map(\.id)).sorted().compactMap { cache -> CacheQuery.Item? in
+            let lineage = resolved(writers.lineage(upTo: index, cache), cache)
+            let writes = lineage.latest.compactMap { write(of: $0, in: cache)?.id }
+            var item = CacheQuery.Item(cache: cache, writes: writes, alias: id)
+            item.job = writers.job(of: index.image)
+            return writes.isEmpty ? nil : item
+        }
+        return items.isEmpty ? nil : CacheQuery(items: Array(items.prefix(CacheNeed.countMax)))
+    }
+
+    private func resolved(_ lineage: CacheWriters.Lineage, _ cache: BlobDigest) -> CacheWriters.Lineage {
+        guard let base = lineage.bases.first(where: { $0.isWriter || sighting(of: $0.id, in: cache) != .none }) else {
+            return CacheWriters.Lineage(latest: lineage.latest, all: lineage.all)
+        }
+        return CacheWriters.Lineage(bases: [base])
+    }
+
+    private func write(of index: StageIndex, in cache: BlobDigest) -> NeededWrite? {
+        table.write(of: index, in: cache, writers) { sighting(of: $0, in: cache) }
+    }
+
+    private func sighting(of id: BlobDigest, in cache: BlobDigest) -> CacheLocations.Sighting {
+        locations.sighting(of: id, in: cache, generation: renewals.generation(of: cache))
+    }
+
+    /// A published writer by what all builds know of it, whether they ran it or reuse it: equal steps above it run once.
+    private func name(of writer: StageIndex, in cache: BlobDigest) -> String {
+        let (stage, state) = writers[writer]
+        guard stage.publicity == .published, stage.linkedImage == nil else {
+            return write(of: writer, in: cache)?.id.hex ?? ""
+        }
+        return (state.digest?.hex ?? "") + (stage.selection.inputs?.hex ?? "")
+    }
+}
