@@ -174,6 +174,54 @@ def test_another_platform_command_or_variable_makes_all_inputs_new(world):
     assert found == wanted, found
 
 
+def check_scripts(pipeline):
+    """Each job changes one thing that no rule lists, and the program shows it. The last changes what nothing reads."""
+    files = {
+        'Makefile': ('include flags.mk\n/kept/program: /kept/a.o /kept/b.o /kept/c.o\n\tcat $^ > $@\n'
+                     '/kept/%.o: %.in\n\techo $* >> /compiled\n\techo echo r1 $(FLAG) $$(cat text.h) $(ARGUMENT) $(level) > $@\n'),
+        'flags.mk': 'FLAG = f1\n', 'text.h': 'h1', 'README': '1',
+        'build': '#!/bin/sh\nmake -s ARGUMENT=s1 && busybox chmod +x /kept/program\n'}
+    pipeline.tool = SCRIPT._replace(sources=lambda texts: script_sources(texts) | {'b.in': '', 'c.in': ''} | files, command='sh build')
+    pipeline.setup, words = 'ARG level\n', ['r1', 'f1', 'h1', 's1', 'v1']
+
+    def check(compiled=ALL):
+        found = pipeline.job('1', f'--build-arg=level={words[-1]}', file_time=OLD_TIME)
+        assert found == (' '.join(words * 3), compiled), (words, found)
+
+    check()
+    for index, name in enumerate(['Makefile', 'flags.mk', 'text.h', 'build', 'README']):
+        old, words[index] = words[index], words[index].replace('1', '2')
+        files[name] = files[name].replace(old, words[index])
+        check()
+    files['README'] = '2'
+    check(compiled='')
+
+
+def test_a_changed_makefile_script_header_or_variable_makes_all_inputs_new(world):
+    check_scripts(Pipeline(Builder(world)))
+
+
+@slow
+def test_scripts_in_bind_mounts_count_too(world):
+    builder = Builder(world)
+    for way in 'bind', 'stage':
+        check_scripts(Pipeline(builder, way=way))
+
+
+@slow
+def test_a_header_with_dependency_files_makes_only_its_sources_compile(world):
+    def sources(texts):
+        makefile = ('/kept/program: /kept/main.o /kept/a.o /kept/b.o /kept/c.o\n\t$(CC) -o $@ $^\n-include $(wildcard /kept/*.d)\n'
+                    '/kept/%.o: %.c\n\techo $* >> /compiled\n\t$(CC) -MMD -c -o $@ $<\n')
+        files = c_sources(texts) | {'Makefile': makefile}
+        for part, text in texts.items():
+            files[f'{part}.h'] = f'#define TEXT "{text}"\n'
+            files[f'{part}.c'] = f'#include "parts.h"\n#include "{part}.h"\nvoid {part}(void) {{ puts(TEXT); }}\n'
+        return files
+
+    check_edit_and_revert(Pipeline(Builder(world), GCC._replace(sources=sources)).job)
+
+
 def test_another_toolchain_makes_all_inputs_new(world):
     pipeline, found = Pipeline(Builder(world)), []
     for version in 'x', 'y':

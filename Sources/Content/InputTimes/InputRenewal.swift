@@ -12,34 +12,38 @@ struct InputRenewal {
         Array(".\($0)".utf8)
     }
 
+    private let tree: InputTree
     private(set) var isAllNew = false
     /// Directories that are new with everything below them.
     private var trees: Set<[UInt8]> = []
     /// Directories that have a further entry.
     private var parents: Set<[UInt8]> = []
 
+    init(in tree: InputTree) { self.tree = tree }
+
     mutating func renewAll() { isAllNew = true }
 
-    /// - Parameter isFirstRun: the record has no earlier version of the step, so its programs are not new ones.
+    /// - Parameter isFirstRun: the record has no earlier version of the step, so its tools are not new ones.
     mutating func noteAdded(_ file: InputFile, isFirstRun: Bool) {
         parents.insert(GoPath.parent(of: file.path))
-        if !isFirstRun, Self.isProgram(file) { renewAll() }
+        if !isFirstRun, affectsAll(file.path) { renewAll() }
         noteGenerator(file)
     }
 
     mutating func noteChanged(_ file: InputFile, wasLink: Bool) {
         // Tools follow a link, and its new target may be an old file.
-        if wasLink || file.kind == .symbolicLink || Self.isProgram(file) { renewAll() }
+        if wasLink || file.kind == .symbolicLink || affectsAll(file.path) { renewAll() }
         noteGenerator(file)
     }
 
     /// A program would keep the removed source's object, so the nearest directory that remains is renewed.
-    mutating func noteRemoved(_ path: [UInt8], from tree: InputTree) {
+    mutating func noteRemoved(_ path: [UInt8]) {
+        if tree.scripts.hidesChange(of: path) { renewAll() }
         trees.insert(Self.ancestry(of: path).first { tree.index(of: $0) != nil } ?? [])
     }
 
     /// - Parameter times: by entry of the tree; nil for a new input.
-    func apply(to times: inout [FileTime?], of tree: InputTree) {
+    func apply(to times: inout [FileTime?]) {
         for (index, entry) in tree.entries.enumerated() where isNew(entry.file.path) { times[index] = nil }
         for index in parents.compactMap(tree.index(of:)) { times[index] = nil }
         Self.keepOrder(of: tree, in: &times)
@@ -50,7 +54,9 @@ struct InputRenewal {
     }
 
     /// No tool compares the time of the compiler.
-    private static func isProgram(_ file: InputFile) -> Bool { programs.contains(where: file.path.isWithin) }
+    private func affectsAll(_ path: [UInt8]) -> Bool {
+        Self.programs.contains(where: path.isWithin) || tree.scripts.hidesChange(of: path)
+    }
 
     /// What is generated from the file must not look older than in a clean build, where the generator may be missing.
     private mutating func noteGenerator(_ file: InputFile) {

@@ -15,6 +15,8 @@ package struct InputTree: Sendable {
     }
 
     package private(set) var entries: [Entry] = []
+    /// Set when all sources have been added.
+    package var scripts = BuildScripts()
     private var indices: [[UInt8]: Int] = [:]
     private var (sourceCount, levelCount) = (0, 0)
 

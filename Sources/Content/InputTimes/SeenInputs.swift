@@ -85,7 +85,7 @@ package struct SeenInputs: Equatable, Sendable {
         let isOtherPlatform = steps.last?.platform != step.platform
         var result = Comparison(times: tree.entries.map { recordedTime(of: $0.file) })
         result.isOutdated = isOtherPlatform || changed.contains { $0.name == step.name }
-        var renewal = InputRenewal()
+        var renewal = InputRenewal(in: tree)
         if isOtherPlatform || !changed.isEmpty
             || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
         {
@@ -102,10 +102,10 @@ package struct SeenInputs: Equatable, Sendable {
         // Files that only other steps saw are not missed.
         let own = renewal.isAllNew ? 0 : versions(of: step)
         for (path, file) in files where file.steps & own != 0 && tree.index(of: path) == nil {
-            renewal.noteRemoved(path, from: tree)
+            renewal.noteRemoved(path)
             result.isOutdated = true
         }
-        renewal.apply(to: &result.times, of: tree)
+        renewal.apply(to: &result.times)
         return result
     }
 

@@ -1,12 +1,14 @@
 // One buffer and one hasher for reading many files.
 import Digests
-import Layers
+package import Layers
 
 // Safety: the buffer belongs to one object, which frees it once.
 
-@safe final class FileBuffer {
+@safe package final class FileBuffer {
     private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 4096)
     private var hasher = Hasher(.sha256)
+
+    package init() {}
 
     deinit { unsafe buffer.deallocate() }
 
@@ -25,7 +27,7 @@ import Layers
     }
 
     /// Appends at most `limit` bytes of the file, and gives their count: 0 at its end.
-    func read(_ file: OpenFile, atMost limit: Int64, into bytes: inout [UInt8]) throws -> Int {
+    package func read(_ file: OpenFile, atMost limit: Int64, into bytes: inout [UInt8]) throws -> Int {
         let room = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[..<Int(min(limit, Int64(buffer.count)))])
         let count = try unsafe file.read(into: room)
         unsafe bytes += UnsafeRawBufferPointer(rebasing: buffer[..<count])

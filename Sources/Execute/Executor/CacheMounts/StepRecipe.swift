@@ -20,28 +20,35 @@ struct StepRecipe {
     }
 
     /// Its working directory, and the absolute paths in the command and in the variables that count.
-    var paths: [String] {
-        let words = ([text] + variables).joined(separator: " ").split { $0.isWhitespace || ";&|()\"'=".contains($0) }
-        return [work.workingDirectory] + words.filter { $0.hasPrefix("/") }.map(String.init)
+    var paths: [String] { [work.workingDirectory] + words.filter { $0.hasPrefix("/") }.map(String.init) }
+
+    /// The last components of all words that may be paths.
+    var fileNames: Set<String> { Set(words.compactMap { $0.split(separator: "/").last.map(String.init) }) }
+
+    var variableNames: Set<String> { Set(work.environment.map { String($0.prefix { $0 != "=" }) }) }
+
+    private var words: [Substring] {
+        ([text] + variables(inScripts: [])).joined(separator: " ").split { $0.isWhitespace || ";&|()\"'=".contains($0) }
     }
 
     /// Other variables, such as the ID of a commit, change with every build and must not make a tool start over.
-    private var variables: [String] {
+    private func variables(inScripts: Set<String>) -> [String] {
         let named = Set(text.split { !$0.isLetter && !$0.isNumber && $0 != "_" })
         return work.environment.filter { variable in
             let name = variable.prefix { $0 != "=" }
-            return named.contains(name) || name.hasSuffix("FLAGS") || name.hasPrefix("TARGET")
-                || Self.toolVariables.contains(name)
+            return named.contains(name) || inScripts.contains(String(name)) || name.hasSuffix("FLAGS")
+                || name.hasPrefix("TARGET") || Self.toolVariables.contains(name)
         }.sorted()
     }
 
-    /// - Parameter layerCount: a step that was put in below this one may be there only to touch files.
-    func step(toolchains: [String], layerCount: Int) -> InputStep {
+    func step(on sources: StepSources) -> InputStep {
         let command = [text, work.workingDirectory]
-        let host = [order.programPlatform?.description ?? "", String(layerCount)]
+        // A step that was put in below this one may be there only to touch files.
+        let host = [order.programPlatform?.description ?? "", String(sources.layerCount)]
+        let variables = variables(inScripts: sources.tree.scripts.variables)
         return InputStep(
             name: ShortHash.of(words: [order.title.description]), command: ShortHash.of(words: command),
-            recipe: ShortHash.of(words: command + host + variables + toolchains),
+            recipe: ShortHash.of(words: command + host + variables + sources.toolchains),
             platform: ShortHash.of(words: [order.cacheNeeds.first?.job.platform ?? ""]))
     }
 }

@@ -62,6 +62,15 @@ struct StepSources {
         sources.append(Source(lower: [directory], mount: mount))
     }
 
+    /// Called when all sources have been added.
+    mutating func readScripts(of recipe: StepRecipe) throws {
+        let own = try Directory(place.upper)
+        let roots = try sources.map { try $0.lower.map { try Directory(FilePath($0)) } }
+        tree.scripts = try BuildScripts(in: tree, files: recipe.fileNames, variables: recipe.variableNames) { entry in
+            entry.source == 0 ? [own] + roots[0] : roots[entry.source]
+        }
+    }
+
     private static func path(_ text: String) -> [UInt8] {
         let relative = PathText.relative(text)
         return relative == "." ? [] : Array(relative.utf8)
