@@ -56,6 +56,18 @@ def test_linked_targets(world):
     assert 'broke-42' in run.errors and buildx.registry.digests('app') == after, run
 
 
+def test_the_error_of_a_linked_target_quotes_its_own_dockerfile(world):
+    """The dependent's failure may reach buildx first, and both files have one name."""
+    _, buildx = served(world)
+    targets = {'base': {'context': 'base'}, 'app': {'context': 'app', 'contexts': {'parent': 'target:base'}}}
+    directory = buildx.directory('', {
+        'base/Dockerfile': buildx.dockerfile('RUN exit 3\n'), 'docker-bake.json': json.dumps({'target': targets}),
+        'app/Dockerfile': buildx.dockerfile('FROM BASE AS parent\nRUN false\nFROM parent\n')})
+    for _ in range(5):
+        run = buildx.docker('buildx', 'bake', 'app', directory=directory)
+        assert run.code != 0 and '>>> RUN exit 3' in run.errors and 'RUN false' not in run.errors, run
+
+
 def report_package_version(buildx):
     """Compose refuses a buildx that says v0.0.0, as conda-forge's does. A wrapper gives the version of that package instead."""
     packages = list(Path(buildx_program()).parent.glob('../conda-meta/docker-buildx-*.json'))

@@ -319,6 +319,24 @@ def test_bake_without_cache_empties_a_mount_once_on_a_mesh(world):
     check_bake_without_cache(Buildx(world, server.create, mesh.registry()))
 
 
+def test_bake_without_cache_empties_a_mount_once_for_unlinked_targets(world):
+    """`late` is planned when its base is done, and that waits until `early` has been pushed."""
+    buildx = served(world)[1]
+    buildx.build(buildx.directory(f'{RUN} touch /kept/broken\n'))
+
+    def page():
+        wait_until(lambda: 'early' in buildx.registry.tags('app'), 'the first image')
+        return b''
+
+    server = WebServer(world, {'page': page})
+    directory = buildx.bake_directory({
+        'early': (f'{RUN} touch /kept/early\n', None),
+        'waiting': (f'RUN --network=host busybox wget -qO- {server.url}/page\n', None),
+        'late': (f'FROM parent\n{RUN} cp -r /kept /found\n', 'waiting')})
+    run = bake(buildx, directory, '--no-cache', '--push', '--allow=network.host')
+    assert (found := set(contents(buildx.read('late'), '/found'))) == {'early'}, (found, run)
+
+
 @slow
 def test_a_new_node_copies_the_idle_mount_of_a_busy_peer(world):
     """The peer's only slot is taken by a step without the mount."""

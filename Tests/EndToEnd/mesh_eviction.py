@@ -56,8 +56,8 @@ def test_layers_contexts_and_cache_mounts_are_evicted(world):
     for kind in ('layer', 'blob', 'cache'):
         wait_until(lambda kind=kind: f'weft_evicted_bytes_total{{kind="{kind}"}}' in fetched(small.mesh, 'a', '/metrics')[1],
                    f'an evicted {kind}')
-    wait_until(lambda: len(small.stored('caches/*')) == 5 * len(small.stored('caches/*/')),
-               'no lock, mark, record or history without its cache')
+    # Each cache has its directory, a lock, a mark, a record, a history, an inventory and a list of inputs.
+    wait_until(lambda: len(small.stored('caches/*')) == 7 * len(small.stored('caches/*/')), 'no file without its cache')
     assert not small.is_full()
 
 

@@ -35,6 +35,10 @@ import Testing
         Self.check(.cacheRule)
     }
 
+    @Test func `a step does not go without its writers' files when they are cache hits in different copies`() {
+        #expect(SeededStory.cacheRule.trouble(seed: 670_162) == nil)
+    }
+
     @Test(.tags(.slow)) func `those stories move copies and rerun writers, and catch nodes that ignore needs`() throws {
         for words in ["moves from", "will run again", "evicts", "drains", "dies", "leaves its queue"] {
             #expect(

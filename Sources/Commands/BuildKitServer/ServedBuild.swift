@@ -203,7 +203,7 @@ final class ServedBuild: Sendable {
         } catch {
             if let failure = aborted.current ?? returned.current ?? nil { throw failure }
             var status = GRPCStatus(.unknown, "\(error)")
-            status.details = caller.excerpt?.detail(at: progress.failedPlace ?? status.message).map { [$0] } ?? []
+            status.details = caller.sourceDetails(of: status.message)
             throw status
         }
     }

@@ -8,6 +8,7 @@ import DockerFlags
 import DockerOutputs
 import DockerfileStages
 import Dockerfiles
+import GRPC
 import Git
 import GoCompat
 import Images
@@ -39,6 +40,7 @@ final class SessionCaller: BuildCaller, OutputClient {
     private let links: [String: SharedResult]
     /// The name, platform and target of each link that was asked for.
     private let askedLinks = Mutex<Set<[String]>>([])
+    private let failedLink = Mutex<GRPCStatus?>(nil)
     private let progress: ProgressStream
     let facts: FactCollector
     private let source = Mutex<DockerfileSource?>(nil)
@@ -62,7 +64,7 @@ final class SessionCaller: BuildCaller, OutputClient {
     var name: String { rights.name }
     var isConfined: Bool { rights.isConfined }
     /// Nil until the Dockerfile is known.
-    var excerpt: DockerfileSource? { source.withLock { $0 } }
+    private var excerpt: DockerfileSource? { source.withLock { $0 } }
 
     /// bake serves a directory that several targets use in a session of its own.
     private func session(of directory: String) async throws -> ClientSession {
@@ -147,6 +149,12 @@ final class SessionCaller: BuildCaller, OutputClient {
         }
     }
 
+    /// The lines of a Dockerfile that the client shows with the build's error. A linked target's error names a line of its own.
+    func sourceDetails(of message: String) -> [GRPCStatus.Detail] {
+        if progress.failedPlace == nil, let link = failedLink.withLock({ $0 }) { return link.details }
+        return excerpt?.detail(at: progress.failedPlace ?? message).map { [$0] } ?? []
+    }
+
     /// As in BuildKit, an image of one platform stands for any.
     func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> FinishedImage {
         guard let link = links[name] else { throw UsageError("there is no linked target \"\(name)\"") }
@@ -161,7 +169,9 @@ final class SessionCaller: BuildCaller, OutputClient {
             return image
         }
         switch value {
-        case .failed(let status): throw UsageError("a linked target failed: \(status)")
+        case .failed(let status):
+            failedLink.withLock { $0 = status }
+            throw UsageError("a linked target failed: \(status)")
         case .answered(let call, let answer):
             guard request.call == call else {
                 throw UsageError(
