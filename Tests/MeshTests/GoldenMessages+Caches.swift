@@ -43,6 +43,7 @@ extension GoldenMessages {
         var need = CacheNeed(cache: blob)
         need.job = CacheJob(build: blob, image: other, platform: "linux/amd64")
         (need.job.hasReaders, need.job.protection, need.onOverwrite, need.saving) = (true, .image, .stop, 4)
+        need.hasPartners = true
         var transfer = CacheTransfer(buildClass: "ci", directory: blob, need: need)
         transfer.wantsState = true
         var item = CacheQuery.Item(cache: blob, writes: [])

@@ -35,8 +35,10 @@ import Testing
         Self.check(.cacheRule)
     }
 
-    @Test func `a step does not go without its writers' files when they are cache hits in different copies`() {
-        #expect(SeededStory.cacheRule.trouble(seed: 670_162) == nil)
+    /// Their writes were in different copies; one of them was overwritten; another version of a lost one had used the stand-in.
+    @Test(arguments: [670_162, 670_960, 671_186, 670_377, 700_371] as [UInt64])
+    func `a step gets the files of independent writers that are cache hits`(seed: UInt64) {
+        #expect(SeededStory.cacheRule.trouble(seed: seed) == nil)
     }
 
     @Test(.tags(.slow)) func `those stories move copies and rerun writers, and catch nodes that ignore needs`() throws {

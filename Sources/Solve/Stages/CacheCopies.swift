@@ -142,6 +142,7 @@ package struct CacheCopies: Hashable, Sendable {
             entry.log.ends[id] = entry.log.checkpoint
         }
         if let write {
+            entry.copy.noteWriter(with: need)
             // A step that is repeated keeps its ID.
             entry.add(write, standingFor: [], of: entry)
             entry.head = write

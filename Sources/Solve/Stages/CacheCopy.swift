@@ -17,7 +17,8 @@ package struct CacheCopy: Hashable, Sendable {
     package private(set) var writes: [BlobDigest] = []
     /// The writes that were lost when this copy was started empty in their place.
     package private(set) var missing: [BlobDigest] = []
-    /// Those of `writes` whose files a later step has changed or removed, each with one of that step's `CacheJob.ids`.
+    /// Those of `writes` and `missing` whose files a later step may have changed or removed, each with one of that step's
+    /// `CacheJob.ids`.
     package private(set) var overwritten: [BlobDigest: BlobDigest] = [:]
     /// `--no-cache` in a Docker build begins the next one. Negative for a copy that was damaged.
     package var generation: Int64
@@ -58,6 +59,18 @@ package struct CacheCopy: Hashable, Sendable {
     /// - Parameter job: nil where that is not known.
     package mutating func noteOverwritten(_ write: BlobDigest, by job: BlobDigest?) {
         overwritten[write] = overwritten[write] ?? job == job ? job ?? Self.severalJobs : Self.severalJobs
+    }
+
+    /// Called before a step writes to the copy. No checkpoint shows that a missing file was overwritten: it looks like an added
+    /// one. So a step that may be another version of a lost writer counts as overwriting all that it does not need.
+    package mutating func noteWriter(with need: CacheNeed) {
+        guard !isComplete else { return }
+        let needed = Set(need.writes.map(\.id))
+        // A step that depends on a write of this copy depends on the lost ones too, as that write's step did.
+        let followsLostWrites =
+            needed.isSuperset(of: missing) || !need.hasPartners && writes.contains(where: needed.contains)
+        guard !followsLostWrites else { return }
+        for id in writes + missing where !needed.contains(id) { noteOverwritten(id, by: need.job.image) }
     }
 
     package mutating func acceptOverwrites(by job: CacheJob) {
@@ -141,6 +154,8 @@ package struct CacheNeed: Hashable, Sendable {
     package var onOverwrite = OnOverwrite.fallBack
     /// Without `writes`: milliseconds that a copy of one of the `holders` is expected to save the step.
     package var saving: Int64 = 0
+    /// Some of `writes` are of steps that this one does not depend on: a later step needs them in one copy.
+    package var hasPartners = false
 
     /// Caches of a step, and writes of a need.
     package static let countMax = 1_024

@@ -5,14 +5,14 @@ import Stages
 import Wire
 
 extension CacheCopies.Entry {
-    /// It begins with the jobs that have overwritten writes. Then come two numbers for each of the entry's writes: the
-    /// checkpoint after it, and the position of such a job from 1. Both are 0 for none.
+    /// It begins with the jobs that have overwritten writes. Then come two numbers for each of the entry's writes and
+    /// missing writes: the checkpoint after it, and the position of such a job from 1. Both are 0 for none.
     var encodedLog: [UInt8] {
         var bytes: [UInt8] = []
         let jobs = Set(copy.overwritten.values).sorted()
         let positions = Dictionary(uniqueKeysWithValues: zip(jobs, UInt64(1)...))
         bytes.append(list: jobs) { $0 += $1.rawBytes }
-        for write in copy.writes {
+        for write in copy.writes + copy.missing {
             bytes.append(signed: log.ends[write] ?? 0)
             bytes.append(varint: copy.overwritten[write].flatMap { positions[$0] } ?? 0)
         }
@@ -40,7 +40,7 @@ extension CacheCopies.Entry {
     mutating func readLog(_ bytes: [UInt8]) throws {
         var reader = ByteReader(bytes[...], varints: .canonical)
         let jobs = try reader.list { try $0.digest() }
-        for write in copy.writes {
+        for write in copy.writes + copy.missing {
             if case let end = try reader.signed(), end > 0 { log.ends[write] = end }
             if case let position = try reader.number() as Int, position > 0 {
                 copy.noteOverwritten(write, by: jobs.dropFirst(position - 1).first)

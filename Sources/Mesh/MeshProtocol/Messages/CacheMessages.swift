@@ -80,6 +80,7 @@ extension CacheNeed: Message {
         fields.message(8, job == .unknown ? nil : job)
         fields.count(9, onOverwrite.rawValue)
         fields.count(10, saving)
+        fields.flag(11, hasPartners)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -91,7 +92,7 @@ extension CacheNeed: Message {
         (patience, keepsSpare) = (try fields.count(6, "patience"), try fields.flag(7, "keepsSpare"))
         job = try fields.optionalMessage(8, "job") ?? .unknown
         onOverwrite = OnOverwrite(rawValue: try fields.count(9, "onOverwrite")) ?? .fallBack
-        saving = try fields.count(10, "saving")
+        (saving, hasPartners) = (try fields.count(10, "saving"), try fields.flag(11, "hasPartners"))
     }
 }
 
@@ -158,8 +159,8 @@ extension CacheCopy: Message {
         fields.count(3, generation)
         fields.count(4, present: untrackedUntil)
         fields.count(5, moveTime)
-        fields.digests(6, writes.filter { overwritten[$0] != nil })
-        fields.digests(7, writes.compactMap { overwritten[$0] })
+        fields.digests(6, (writes + missing).filter { overwritten[$0] != nil })
+        fields.digests(7, (writes + missing).compactMap { overwritten[$0] })
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {

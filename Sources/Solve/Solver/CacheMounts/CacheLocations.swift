@@ -123,7 +123,8 @@ struct CacheLocations: Sendable {
         let current = (known[cache] ?? []).filter { $0.copy.generation >= generation }
         var covering = current.filter { known in known.copy.covers(writes.map { $0.write(for: known.node) }) }
         let exact = writes.map { CacheWrite(id: $0.id) }
-        let spoiled = covering.count { $0.copy.hasOverwritten(exact, for: job) }
+        // One overwritten write is enough for a node to refuse the step, as in `CacheCopies.hasOverwritten`.
+        let isOverwritten = current.contains { $0.copy.hasOverwritten(exact, for: job) }
         covering.removeAll { $0.copy.hasOverwritten(exact, for: job) }
         func sends(_ known: Known) -> Bool { writers.movesCopies(known.node) && known.copy.covers(exact) }
         let present = covering.filter { writers.nodes[$0.node] != nil }
@@ -135,7 +136,8 @@ struct CacheLocations: Sendable {
         let isComplete = usable.first?.copy.isComplete ?? false
         return Holders(
             nodes: nodes(usable), senders: nodes(usable.filter(sends)), isComplete: isComplete,
-            conflict: isComplete ? nil : spoiled > 0 ? .overwritten : Self.areSplit(writes, in: current) ? .split : nil,
+            conflict: isComplete
+                ? nil : isOverwritten ? .overwritten : Self.areSplit(writes, in: current) ? .split : nil,
             moveTime: min(max(usable.map(\.copy.moveTime).max() ?? 0, 0), Self.moveTimeMax))
     }
 

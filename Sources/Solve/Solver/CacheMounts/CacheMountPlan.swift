@@ -123,6 +123,7 @@ struct CacheMountPlan: Sendable {
                 generation: renewals.generation(of: need.cache.id))
             stated.job = self.job(of: order.stage, in: need.cache.id, writers)
             stated.onOverwrite = need.canRerun ? .stop : .fallBack
+            stated.hasPartners = need.hasPartners
             if need.writes.isEmpty {
                 placement.offerWarmCopies(to: &stated, of: need, on: job.node)
             } else if !need.mustRerun {

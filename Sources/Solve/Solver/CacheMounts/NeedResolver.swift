@@ -11,6 +11,8 @@ struct MountNeed {
     let writes: [NeededWrite]
     /// Nil while a writer has yet to run, and when the nodes must be asked.
     let holders: CacheLocations.Holders?
+    /// As in `CacheNeed`.
+    let hasPartners: Bool
 
     /// False where the writers are those of an image that this build does not make.
     var canRerun: Bool { !lineage.all.isEmpty || lineage.bases.contains { $0.image != nil } }
@@ -47,7 +49,9 @@ struct NeedResolver {
                 : locations.holders(
                     of: writes, in: cache.id, generation: renewals.generation(of: cache.id),
                     for: writers.job(of: index.image), writers)
-            return MountNeed(cache: cache, lineage: lineage, writes: writes, holders: isKnown ? holders : nil)
+            return MountNeed(
+                cache: cache, lineage: lineage, writes: writes, holders: isKnown ? holders : nil,
+                hasPartners: !partners.isEmpty)
         }
     }
 
