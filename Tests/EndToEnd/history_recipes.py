@@ -31,9 +31,11 @@ CAPABILITY = '\x01\0\0\x02\0\x04' + '\0' * 14
 # The cache's file is named by its content and appears at once, so a mount of any build may serve.
 DOWNLOAD = ('key=/cache/$(sha256sum < {0} | head -c 64); [ -e $key ] || '
             '{{ part=$(busybox mktemp -p /cache) && cat {0} > $part && mv $part $key; }}; cat $key > /out/download')
-# As make does, it keeps an object that is newer than its source. Objects appear at once, for steps that overlap.
-MAKE = ('cd {0} && for f in $(find . -type f ! -path "*/bulk/*" | sort); do o=/objects/$(echo $f | busybox tr / +); '
-        '[ $o -nt $f ] || {{ part=$(busybox mktemp -p /objects) && sha256sum $f > $part && mv $part $o; }}; cat $o; done > {1}')
+# As make does, it keeps an object that is newer than its source, although the makefile's text goes into each.
+# Objects appear at once, for steps that overlap.
+MAKE = ('cd {0} && rules=$(find . -path ./src/rules.mk -type f -exec sha256sum {{}} +) && '
+        'for f in $(find . -type f ! -path "*/bulk/*" | sort); do o=/objects/$(echo $f | busybox tr / +); [ $o -nt $f ] || '
+        '{{ part=$(busybox mktemp -p /objects) && echo $(sha256sum $f) $rules > $part && mv $part $o; }}; cat $o; done > {1}')
 PASSED, LINKED = '--mount=type=cache,target=/passed', '--mount=type=cache,target=/linked'
 # The step `inherit` reads what `lib` has written. That is in a mount only where one build makes both images, and there
 # LINKED_ARGUMENTS are set. Other builds, the clean ones of bake among them, read the same bytes from a layer.
