@@ -1,5 +1,6 @@
 """Writers run again before a reader could take a file that another build overwrote in a cache mount, and only then."""
 import functools
+import json
 
 from buildx_world import Buildx, Server, served
 from cache_mount_rule import RUN, SERIALS, build, commit_and_build, evict, only, states, werf_project
@@ -291,6 +292,27 @@ def test_the_last_of_linked_targets_gets_no_older_copy_of_another_node(world):
     check_chain(buildx, directory, 'second')
     only(mesh, 'ab')
     check_chain(buildx, directory, 'first')
+
+
+def test_steps_above_two_linked_targets_get_the_files_of_their_own_base(world):
+    """The two targets have different sources and start at once, so they write to different copies."""
+    buildx = served(world)[1]
+    steps = {name: f'COPY {name}.Dockerfile /\n{RUN} sleep 1 && touch /kept/{name}\n' for name in ('one', 'two')}
+    steps['app'] = ('FROM BASE AS one\nRUN false\nFROM BASE AS two\nRUN false\n'
+                    f'FROM one AS side\n{RUN} cp /kept/one /\nFROM two\nCOPY --from=side /one /\n{RUN} cp /kept/two /\n')
+    targets = {name: {'dockerfile': f'{name}.Dockerfile'} for name in steps}
+    targets['app'] |= {'tags': [buildx.name('app')], 'contexts': {name: f'target:{name}' for name in ('one', 'two')}}
+    files = {f'{name}.Dockerfile': buildx.dockerfile(text) for name, text in steps.items()}
+    run = bake(buildx, buildx.directory('', files | {'docker-bake.json': json.dumps({'target': targets})}), '--push', 'app')
+    assert {'/one', '/two'} <= set(buildx.read('app')) and 'run again' not in run.all, run
+
+
+def test_writers_of_a_private_mount_meet_in_one_copy_for_their_reader(world):
+    builder, private = Builder(world), f'{RUN},sharing=private'
+    run, found = build(builder, builder.directory(
+        f'FROM BASE AS side\n{private} sleep 1 && touch /kept/side /side\nFROM BASE\n{private} sleep 1 && touch /kept/main\n'
+        f'COPY --from=side /side /\n{private} cp -r /kept /found\n'))
+    assert set(contents(found, '/found')) == {'side', 'main'} and 'run again' not in run.all, run
 
 
 def check_bake_without_cache(buildx):

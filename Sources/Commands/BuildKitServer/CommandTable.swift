@@ -7,8 +7,8 @@ struct CommandTable: Sendable {
         /// Unix milliseconds.
         let startedAt: Int64
 
-        /// `BuildRequest.commonGeneration` of a build that arrives at `now`. bake sends all its targets at once. A client that
-        /// keeps its connection busy is one command for as long, and must still be able to empty a mount again.
+        /// `BuildRequest.commonGeneration` of a build that arrives at `now`. It is nil after a bake's start, so that a long-lived
+        /// connection can empty a mount again.
         func commonGeneration(at now: Int64) -> Int64? {
             now - startedAt <= CommandTable.bakeStartMax ? startedAt : nil
         }

@@ -108,7 +108,10 @@ extension BuildMachine {
     ) -> Scheduler.StageIndex {
         var work = runWork(index)
         if carryover.caches.dependsOnWrites(index, cacheWriters) { work.chainable = false }
-        let partners = hasOtherNodes ? cacheWriters.partnerRuns(of: index).filter { !parents.contains($0) } : []
+        // On one host steps that run at once meet in one copy, unless the mount is private.
+        let mustWait =
+            hasOtherNodes || images[index.image].stages[index.number].work.mounts.contains(where: \.isPrivateCache)
+        let partners = mustWait ? cacheWriters.partnerRuns(of: index).filter { !parents.contains($0) } : []
         let vertex = batch.append(work, parents: parents + partners, held: ground(below: index).held)
         carryover.caches.add(index, vertex: vertex, cacheWriters)
         if let benefit = carryover.caches.benefit(of: index, cacheWriters) { batch.setBenefit(benefit, of: vertex) }

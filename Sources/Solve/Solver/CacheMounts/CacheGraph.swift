@@ -26,12 +26,22 @@ struct CacheGraph: Sendable {
             for input in stage.inputs.map(\.number) {
                 var writers = ancestors[input]
                 for cache in caches[input] where cache.isWritable { writers[cache.id, default: []].insert(input) }
-                // Two linked images have run apart, so no copy need have the writes of both. The parent comes first.
-                below.merge(writers) { $0.union($0.isDisjoint(with: links) ? $1 : $1.subtracting(links)) }
+                for (cache, added) in writers {
+                    let known = below[cache] ?? []
+                    below[cache] = known.union(joinable(added, to: known, cache, links: links))
+                }
             }
             ancestors.append(below)
             for cache in caches[number] { group(below[cache.id] ?? [], cache.id) }
         }
+    }
+
+    /// Two linked images have run apart, so no copy need have the writes of both, nor of the steps that continue them. The first
+    /// input's link stays, which is the parent's if that has one.
+    private func joinable(_ added: Set<Int>, to known: Set<Int>, _ cache: BlobDigest, links: Set<Int>) -> Set<Int> {
+        guard !known.isDisjoint(with: links) else { return added }
+        let others = links.subtracting(known)
+        return added.filter { !others.contains($0) && writers(below: $0, cache).isDisjoint(with: others) }
     }
 
     /// Writers that all the others depend on stay out: a stage that many build on must not chain those together.

@@ -15,7 +15,7 @@ struct NeededWrite: Sendable {
 }
 
 struct CacheLocations: Sendable {
-    /// Why no copy has a step's writes, although none of them was lost.
+    /// Why no copy has a step's writes, where the cause is another build and no loss.
     enum Conflict: Sendable {
         case overwritten
         /// Independent writers are cache hits from different builds, and copies are never merged.

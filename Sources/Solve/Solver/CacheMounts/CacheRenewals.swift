@@ -110,6 +110,9 @@ struct CacheRenewals: Sendable {
         return count <= Self.overwritesMax
     }
 
+    /// Whether the reader's writers have already run again because of a conflict.
+    func hadConflict(_ reader: StageIndex, _ writers: CacheWriters) -> Bool { overwrites[step(reader, writers)] != nil }
+
     mutating func protect(forLinks caches: Set<BlobDigest>) {
         awaitedByLinks.formUnion(caches)
         for cache in caches where protections[cache] == nil { protections[cache] = .build }

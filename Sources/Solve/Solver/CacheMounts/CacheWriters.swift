@@ -155,7 +155,7 @@ struct CacheWriters {
         }
     }
 
-    /// The vertices of the stage's partners: on a mesh it waits for them, so that it can continue their copy.
+    /// The vertices of the stage's partners: it may have to wait for them, so that it can continue their copy.
     func partnerRuns(of index: StageIndex) -> [Scheduler.StageIndex] {
         let partners = caches(of: index).flatMap { images[index.image].cacheGraph.partners(of: index.number, $0.id) }
         let runs = partners.compactMap { number -> Scheduler.StageIndex? in
@@ -195,4 +195,8 @@ struct CacheWriters {
     func hasSlots(_ node: Scheduler.NodeID) -> Bool { nodes[node]?.capacity.run ?? 0 > 0 }
 
     var workers: Set<Scheduler.NodeID> { Set(nodes.keys.filter(hasSlots)) }
+}
+
+extension RunMount {
+    var isPrivateCache: Bool { if case .cache(_, _, _, _, .private, _, _, _, _) = self { true } else { false } }
 }

@@ -43,12 +43,14 @@ struct NeedResolver {
             var writes = lineage.latest.compactMap { write(of: $0, in: cache.id) }
             let isKnown = writes.count == lineage.latest.count
             writes += lineage.bases.map { NeededWrite(id: $0.id) }
-            let holders =
+            var holders =
                 isLost
                 ? CacheLocations.Holders()
                 : locations.holders(
                     of: writes, in: cache.id, generation: renewals.generation(of: cache.id),
                     for: writers.job(of: index.image), writers)
+            // Writers that are apart after running again would stay so. Their files count as lost, which need not fail the build.
+            if holders?.conflict == .split, renewals.hadConflict(index, writers) { holders?.conflict = nil }
             return MountNeed(
                 cache: cache, lineage: lineage, writes: writes, holders: isKnown ? holders : nil,
                 hasPartners: !partners.isEmpty)
