@@ -179,7 +179,8 @@ def check_scripts(pipeline):
     files = {
         'Makefile': ('include flags.mk\n/kept/program: /kept/a.o /kept/b.o /kept/c.o\n\tcat $^ > $@\n'
                      '/kept/%.o: %.in\n\techo $* >> /compiled\n\techo echo r1 $(FLAG) $$(cat text.h) $(ARGUMENT) $(level) > $@\n'),
-        'flags.mk': 'FLAG = f1\n', 'text.h': 'h1', 'README': '1',
+        'flags.mk': '# YYYY-MM-DD\nFLAG = f1\n', 'text.h': 'h1', 'README': '1', 'deploy.sh': 'echo $JOB',
+        'vendor/Makefile': 'CFLAGS = -MMD',
         'build': '#!/bin/sh\nmake -s ARGUMENT=s1 && busybox chmod +x /kept/program\n'}
     pipeline.tool = SCRIPT._replace(sources=lambda texts: script_sources(texts) | {'b.in': '', 'c.in': ''} | files, command='sh build')
     pipeline.setup, words = 'ARG level\n', ['r1', 'f1', 'h1', 's1', 'v1']
@@ -193,12 +194,23 @@ def check_scripts(pipeline):
         old, words[index] = words[index], words[index].replace('1', '2')
         files[name] = files[name].replace(old, words[index])
         check()
-    files['README'] = '2'
+    files.update({'README': '2', 'deploy.sh': 'echo $JOB again', 'vendor/new.h': ''})
     check(compiled='')
 
 
 def test_a_changed_makefile_script_header_or_variable_makes_all_inputs_new(world):
     check_scripts(Pipeline(Builder(world)))
+
+
+def test_a_makefiles_change_counts_for_each_step_that_sees_it(world):
+    pipeline = Pipeline(Builder(world))
+    pipeline.setup = f'COPY src/Makefile /src/\n{RUN},id=copy make -v -f /src/Makefile\n'
+    for mode in 'x', 'y':
+        def sources(texts, mode=mode):
+            return script_sources(texts) | {'Makefile': f'MODE = {mode}\n' + script_sources(texts)['Makefile']}
+
+        pipeline.tool = SCRIPT._replace(sources=sources)
+        assert (found := pipeline.job('1 2 3', file_time=OLD_TIME)) == (f'1{mode} 2{mode} 3{mode}', ALL), found
 
 
 @slow

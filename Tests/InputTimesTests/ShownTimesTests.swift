@@ -22,7 +22,7 @@ import Testing
         ) throws -> String {
             var tree = InputTree()
             tree.add(layers.reversed().map { [LayerInputs(files: Self.files($0, at: $1))] })
-            var step = InputStep(name: name, command: command, recipe: recipe, platform: platform)
+            var step = InputStep(name: name, command: command, recipe: recipe ^ tree.toolsHash, platform: platform)
             step.continuesWrites = continuesWrites
             let inputs = seen.compare(tree, of: step, rivals: rivals)
             let shown = ShownTimes(tree, for: newest.map { [ShownTimes.Mount(inputs, newest: $0)] } ?? [], now: now)

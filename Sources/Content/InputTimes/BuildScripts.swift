@@ -1,117 +1,120 @@
-// What the makefiles and scripts among a step's inputs say about how its outputs are made (Dockerfiles.md#file-times).
+// The makefiles and scripts among a step's inputs that its command may run (Dockerfiles.md#file-times).
 import GoCompat
 package import Layers
-import Linux
 import Mirroring
 
 /// make compares the times of the files that a rule lists. It sees no change of the rule's text, of a variable in it, or of a
 /// header that nobody listed.
-package struct BuildScripts: Sendable {
-    private enum Kind {
-        case makefile
-        /// Its tool finds the headers that each source includes.
-        case project
-        case script
+///
+/// A script counts if the command or another script that counts has its file name. All makefiles count if one of those says `make`.
+package struct BuildScripts {
+    private typealias Word = ArraySlice<UInt8>
+
+    private struct Makefile {
+        let directory: [UInt8]
+        var tracksHeaders = false
+
+        var depth: Int { directory.split(separator: GoPath.slash).count }
     }
 
     /// The rest of a larger file is data, such as the archive in an installer.
     private static let bytesMax: Int64 = 8 << 20
-    private static let makefiles = words("Makefile makefile GNUmakefile Kbuild")
+    private static let makePrograms = words("make gmake MAKE")
+    private static let makefileStems = words("Makefile makefile GNUmakefile Kbuild")
     private static let makefileEndings = words("mk mak make")
-    private static let projects = words("CMakeLists.txt meson.build Makefile.am build.ninja")
-    private static let shellEndings = words("sh bash")
-    private static let programEndings = words("py pl rb js")
+    private static let scriptEndings = words("sh bash py pl rb js")
     private static let headerEndings = words("h hh hpp hxx h++ inc inl ipp tcc cuh")
-    /// A compiler's options that write dependency files, without their dash.
-    private static let dependencyOptions = words("MD MMD MM")
+    /// A compiler's options that write dependency files.
+    private static let dependencyOptions = words("-MD -MMD -MM")
 
     /// Those of the step's variables whose names a script has.
     package private(set) var variables: Set<String> = []
-    /// Paths of the scripts that only the command tells from other files.
-    private var named: Set<[UInt8]> = []
-    private var hasMakefile = false
-    private var tracksHeaders = false
+    /// Of the scripts, and of the headers that make may not know.
+    package private(set) var hash: UInt64 = 0
+    private let wanted: Set<Word>
+    /// Files that may be scripts and that nothing has named yet, by name. Makefiles have the empty name.
+    private var unnamed: [Word: [InputTree.Entry]] = [:]
+    private var unread: [InputTree.Entry] = []
+    private var makefiles: [Makefile] = []
 
-    package init() {}
-
-    /// - Parameters:
-    ///   - files: the last components of the paths in the command.
-    ///   - roots: the directories that may hold an entry's file, the topmost first.
+    /// - Parameter open: gives nil unless the entry is a regular file.
     package init(
-        in tree: InputTree, files: Set<String>, variables: Set<String>, roots: (InputTree.Entry) throws -> [Directory]
+        in tree: InputTree, command: String, variables: Set<String>, open: (InputTree.Entry) throws -> OpenFile?
     ) throws {
-        let (files, buffer) = (Set(files.map { Array($0.utf8)[...] }), FileBuffer())
-        let wanted = Self.dependencyOptions.union(variables.map { Array($0.utf8)[...] })
+        wanted = Set(variables.map { Array($0.utf8)[...] })
         for entry in tree.entries where entry.file.kind == .file {
             let name = Self.name(of: entry.file.path)
-            let kind = Self.kind(of: name)
-            if kind == .project { tracksHeaders = true }
-            if kind == .makefile { hasMakefile = true }
-            guard kind != nil || files.contains(name), let file = try Self.open(entry, in: roots(entry)) else {
-                continue
+            if Self.isMakefile(name) {
+                unnamed[[], default: []].append(entry)
+            } else if case let ending = Self.ending(of: name), ending.isEmpty || Self.scriptEndings.contains(ending) {
+                unnamed[name, default: []].append(entry)
             }
-            var text: [UInt8] = []
-            _ = try buffer.read(file, atMost: 2, into: &text)
-            if kind == nil {
-                guard text.elementsEqual("#!".utf8) || Self.programEndings.contains(Self.ending(of: name)) else {
-                    continue
-                }
-                named.insert(entry.file.path)
-            }
-            while try buffer.read(file, atMost: Self.bytesMax - Int64(text.count), into: &text) > 0 {}
-            for word in text.split(whereSeparator: Self.endsWord) where wanted.contains(word) {
-                if Self.dependencyOptions.contains(word),
-                    text.dropFirst(max(word.startIndex - 1, 0)).first == UInt8(ascii: "-")
-                {
-                    tracksHeaders = true
-                } else {
-                    self.variables.insert(String(decoding: word, as: UTF8.self))
-                }
-            }
+        }
+        let tracksAllHeaders = scan(Array(command.utf8))
+        let buffer = FileBuffer()
+        while let entry = unread.popLast() {
+            if let file = try open(entry) { try read(file, of: entry, with: buffer) }
+        }
+        if !tracksAllHeaders { addUntrackedHeaders(of: tree) }
+    }
+
+    private mutating func read(_ file: OpenFile, of entry: InputTree.Entry, with buffer: FileBuffer) throws {
+        let name = Self.name(of: entry.file.path)
+        var text: [UInt8] = []
+        _ = try buffer.read(file, atMost: 2, into: &text)
+        guard Self.isMakefile(name) || !Self.ending(of: name).isEmpty || text.elementsEqual("#!".utf8) else { return }
+        while try buffer.read(file, atMost: Self.bytesMax - Int64(text.count), into: &text) > 0 {}
+        hash &+= entry.hash
+        let tracksHeaders = scan(text)
+        if Self.isMakefile(name) {
+            makefiles.append(Makefile(directory: GoPath.parent(of: entry.file.path), tracksHeaders: tracksHeaders))
         }
     }
 
-    /// Whether the tool may keep outputs that depend on the file at `path`, although that file has changed.
-    func hidesChange(of path: [UInt8]) -> Bool {
-        let name = Self.name(of: path)
-        let kind = Self.kind(of: name)
-        return kind == .makefile || kind == .script || named.contains(path)
-            || hasMakefile && !tracksHeaders && Self.headerEndings.contains(Self.ending(of: name))
-    }
-
-    private static func kind(of name: ArraySlice<UInt8>) -> Kind? {
-        if projects.contains(name) { return .project }
-        let ending = ending(of: name)
-        if makefiles.contains(name.prefix { $0 != UInt8(ascii: ".") }) || makefileEndings.contains(ending) {
-            return .makefile
+    /// Notes the scripts and variables that the text names. True if it has an option for dependency files.
+    private mutating func scan(_ text: [UInt8]) -> Bool {
+        var tracksHeaders = false
+        for word in text.split(whereSeparator: { !Self.isInName($0) && !Self.isInFileName($0) }) {
+            unread += unnamed.removeValue(forKey: Self.makePrograms.contains(word) ? [] : word) ?? []
+            tracksHeaders = tracksHeaders || Self.dependencyOptions.contains(word)
+            for name in word.split(whereSeparator: Self.isInFileName) where wanted.contains(name) {
+                variables.insert(String(decoding: name, as: UTF8.self))
+            }
         }
-        return shellEndings.contains(ending) ? .script : nil
+        return tracksHeaders
     }
 
-    private static func open(_ entry: InputTree.Entry, in roots: [Directory]) throws -> OpenFile? {
-        for root in roots {
-            guard let (parent, name, status) = try EntryFinder(in: root).find(entry.pathInSource) else { continue }
-            return status.kind == .regular ? try parent.openFile(name) : nil
+    /// The topmost makefiles speak for the project. Any other, such as a vendored one, speaks for its own directory.
+    private mutating func addUntrackedHeaders(of tree: InputTree) {
+        let top = makefiles.map(\.depth).min()
+        let tracked = Set(makefiles.filter(\.tracksHeaders).map(\.directory))
+        guard makefiles.contains(where: { $0.depth == top && !tracked.contains($0.directory) }) else { return }
+        for entry in tree.entries where Self.headerEndings.contains(Self.ending(of: Self.name(of: entry.file.path))) {
+            if !entry.file.path.ancestry.contains(where: tracked.contains) { hash &+= entry.hash }
         }
-        return nil
     }
 
-    private static func name(of path: [UInt8]) -> ArraySlice<UInt8> {
-        path[((path.lastIndex(of: GoPath.slash) ?? -1) + 1)...]
+    private static func isMakefile(_ name: Word) -> Bool {
+        makefileStems.contains(name.prefix { $0 != UInt8(ascii: ".") }) || makefileEndings.contains(ending(of: name))
     }
 
-    private static func ending(of name: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    private static func name(of path: [UInt8]) -> Word { path[((path.lastIndex(of: GoPath.slash) ?? -1) + 1)...] }
+
+    private static func ending(of name: Word) -> Word {
         name.lastIndex(of: UInt8(ascii: ".")).map { name[($0 + 1)...] } ?? []
     }
 
-    private static func endsWord(_ byte: UInt8) -> Bool {
+    private static func isInName(_ byte: UInt8) -> Bool {
         switch Unicode.Scalar(byte) {
-        case "a"..."z", "A"..."Z", "0"..."9", "_": false
-        default: true
+        case "a"..."z", "A"..."Z", "0"..."9", "_": true
+        default: false
         }
     }
 
-    private static func words(_ text: String) -> Set<ArraySlice<UInt8>> {
-        Set(Array(text.utf8).split(separator: UInt8(ascii: " ")))
+    /// The bytes that a file's name may have, and a variable's may not.
+    private static func isInFileName(_ byte: UInt8) -> Bool {
+        byte == UInt8(ascii: ".") || byte == UInt8(ascii: "-") || byte >= 0x80
     }
+
+    private static func words(_ text: String) -> Set<Word> { Set(Array(text.utf8).split(separator: UInt8(ascii: " "))) }
 }

@@ -1,14 +1,19 @@
 // Finds entries below a directory by their relative paths, without following any link.
 import GoCompat
-import Layers
+package import Layers
 import Linux
 
-final class EntryFinder {
+package final class EntryFinder {
     private let root: Directory
     /// The directories on the way to the last path, whose neighbours usually come next.
     private var open: [(name: ArraySlice<UInt8>, directory: Directory)] = []
 
-    init(in root: Directory) { self.root = root }
+    package init(in root: Directory) { self.root = root }
+
+    /// Nil unless the path is that of a regular file.
+    package func openFile(_ path: [UInt8]) throws -> OpenFile? {
+        try find(path).flatMap { $0.status.kind == .regular ? try $0.parent.openFile($0.name) : nil }
+    }
 
     /// Nil also where the path leads through something else than directories.
     func find(_ path: [UInt8]) throws -> (parent: Directory, name: [UInt8], status: FileStatus)? {

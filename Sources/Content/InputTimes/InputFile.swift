@@ -34,4 +34,7 @@ package struct InputFile: Equatable, Sendable {
 extension [UInt8] {
     /// True also for the directory itself.
     func isWithin(_ directory: [UInt8]) -> Bool { self == directory || GoPath.isStrictlyInside(self, base: directory) }
+
+    /// The path itself, then each directory above it, ending with the empty path.
+    var ancestry: some Sequence<[UInt8]> { sequence(first: self) { $0.isEmpty ? nil : GoPath.parent(of: $0) } }
 }

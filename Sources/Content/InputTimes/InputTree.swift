@@ -12,19 +12,30 @@ package struct InputTree: Sendable {
         package let pathInSource: [UInt8]
         /// Higher for a later layer, and for a later source.
         package let level: Int
+
+        /// Of its path and content. The hash of several entries is the sum of theirs.
+        var hash: UInt64 { Mixing.spread(ShortHash.of(file.path) ^ file.content) }
+    }
+
+    private static let programs = ["", "usr/", "usr/local/"].flatMap { prefix in
+        ["bin", "sbin", "lib", "lib64", "libexec"].map { Array((prefix + $0).utf8) }
     }
 
     package private(set) var entries: [Entry] = []
-    /// Set when all sources have been added.
-    package var scripts = BuildScripts()
     private var indices: [[UInt8]: Int] = [:]
     private var (sourceCount, levelCount) = (0, 0)
 
     package init() {}
 
     /// Of all paths and contents.
-    package var hash: UInt64 {
-        entries.reduce(0) { $0 &+ Mixing.spread(ShortHash.of($1.file.path) ^ $1.file.content) }
+    package var hash: UInt64 { entries.reduce(0) { $0 &+ $1.hash } }
+
+    /// Of the entries whose changes no tool sees: none compares the time of the compiler, and a link's new target may be old.
+    package var toolsHash: UInt64 {
+        entries.reduce(0) { hash, entry in
+            let isTool = entry.file.kind == .symbolicLink || Self.programs.contains(where: entry.file.path.isWithin)
+            return isTool ? hash &+ entry.hash : hash
+        }
     }
 
     func index(of path: [UInt8]) -> Int? { indices[path] }

@@ -7,7 +7,7 @@ import Wire
 package struct InputStep: Equatable, Sendable {
     package let name: UInt64
     package let command: UInt64
-    /// Of all that can change its outputs without changing an input: the command, variables, toolchains.
+    /// Of all that can change its outputs without changing an input: the command, variables, tools, scripts.
     package let recipe: UInt64
     package let platform: UInt64
     /// It depends on earlier steps of the mount, so its outputs may be theirs.
@@ -43,7 +43,6 @@ package struct SeenInputs: Equatable, Sendable {
     private struct File: Equatable, Sendable {
         /// Nil when steps with different contents ran at once.
         let content: UInt64?
-        let isLink: Bool
         /// It was new to the record, and its step or others have been running ever since.
         let isFresh: Bool
         let time: FileTime
@@ -83,24 +82,26 @@ package struct SeenInputs: Equatable, Sendable {
         let earlier = steps.filter(step.isVersion)
         let changed = earlier.filter { $0.recipe != step.recipe }
         let isOtherPlatform = steps.last?.platform != step.platform
+        let isAllNew =
+            isOtherPlatform || !changed.isEmpty
+            || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
         var result = Comparison(times: tree.entries.map { recordedTime(of: $0.file) })
         result.isOutdated = isOtherPlatform || changed.contains { $0.name == step.name }
         var renewal = InputRenewal(in: tree)
-        if isOtherPlatform || !changed.isEmpty
-            || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
-        {
-            renewal.renewAll()
-        }
         for (entry, time) in zip(tree.entries, result.times) where time == nil {
             guard let known = files[entry.file.path] else {
-                renewal.noteAdded(entry.file, isFirstRun: earlier.isEmpty)
+                renewal.noteAdded(entry.file)
                 continue
             }
-            renewal.noteChanged(entry.file, wasLink: known.isLink)
+            renewal.noteChanged(entry.file)
             result.isOutdated = result.isOutdated || known.content != nil
         }
+        guard !isAllNew else {
+            result.times = Array(repeating: nil, count: tree.entries.count)
+            return result
+        }
         // Files that only other steps saw are not missed.
-        let own = renewal.isAllNew ? 0 : versions(of: step)
+        let own = versions(of: step)
         for (path, file) in files where file.steps & own != 0 && tree.index(of: path) == nil {
             renewal.noteRemoved(path)
             result.isOutdated = true
@@ -136,7 +137,7 @@ package struct SeenInputs: Equatable, Sendable {
             let isCertain =
                 company != .otherSources || known == nil || known?.content == entry.file.content && known?.time == time
             files[entry.file.path] = File(
-                content: isCertain ? entry.file.content : nil, isLink: entry.file.kind == .symbolicLink,
+                content: isCertain ? entry.file.content : nil,
                 isFresh: known == nil || company != .none && known?.isFresh == true, time: time,
                 steps: (known?.steps ?? 0) | 1 << kept.count)
         }
@@ -157,7 +158,7 @@ extension SeenInputs {
         for (path, file) in files {
             bytes.append(lengthPrefixed: path)
             bytes.append(varint: file.content ?? 0)
-            bytes += [file.isLink ? 1 : 0, file.isFresh ? 1 : 0]
+            bytes.append(file.isFresh ? 1 : 0)
             bytes.append(time: file.time)
             bytes.append(varint: file.steps)
         }
@@ -176,7 +177,7 @@ extension SeenInputs {
         while !reader.isAtEnd {
             let (path, content) = (try reader.bytes(), try reader.varint())
             files[path] = File(
-                content: content == 0 ? nil : content, isLink: try reader.byte() == 1, isFresh: try reader.byte() == 1,
+                content: content == 0 ? nil : content, isFresh: try reader.byte() == 1,
                 time: try reader.time(),
                 steps: try reader.varint())
         }

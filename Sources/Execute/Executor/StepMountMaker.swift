@@ -79,8 +79,7 @@ struct StepMountMaker {
         let recipe = StepRecipe(work, of: order)
         var sources = try StepSources(root: set.lower, in: place, of: runner.store, paths: recipe.paths)
         for (index, bind) in binds.sorted(by: { $0.key < $1.key }) { try bind.add(to: &sources, as: index) }
-        try sources.readScripts(of: recipe)
-        let step = recipe.step(on: sources)
+        let step = try recipe.step(on: sources)
         var facts = CopyUser.Work()
         (facts.command, facts.recipe, facts.sources) = (step.command, step.recipe, sources.tree.hash ^ step.platform)
         var caches = StepCacheMounts(

@@ -20,16 +20,12 @@ struct StepRecipe {
     }
 
     /// Its working directory, and the absolute paths in the command and in the variables that count.
-    var paths: [String] { [work.workingDirectory] + words.filter { $0.hasPrefix("/") }.map(String.init) }
-
-    /// The last components of all words that may be paths.
-    var fileNames: Set<String> { Set(words.compactMap { $0.split(separator: "/").last.map(String.init) }) }
-
-    var variableNames: Set<String> { Set(work.environment.map { String($0.prefix { $0 != "=" }) }) }
-
-    private var words: [Substring] {
-        ([text] + variables(inScripts: [])).joined(separator: " ").split { $0.isWhitespace || ";&|()\"'=".contains($0) }
+    var paths: [String] {
+        let words = expandedText.split { $0.isWhitespace || ";&|()\"'=".contains($0) }
+        return [work.workingDirectory] + words.filter { $0.hasPrefix("/") }.map(String.init)
     }
+
+    private var expandedText: String { ([text] + variables(inScripts: [])).joined(separator: " ") }
 
     /// Other variables, such as the ID of a commit, change with every build and must not make a tool start over.
     private func variables(inScripts: Set<String>) -> [String] {
@@ -41,14 +37,17 @@ struct StepRecipe {
         }.sorted()
     }
 
-    func step(on sources: StepSources) -> InputStep {
+    func step(on sources: StepSources) throws -> InputStep {
+        let names = Set(work.environment.map { String($0.prefix { $0 != "=" }) })
+        let scripts = try BuildScripts(in: sources.tree, command: expandedText, variables: names, open: sources.open)
+        let tools = sources.toolchains + [String(sources.tree.toolsHash), String(scripts.hash)]
         let command = [text, work.workingDirectory]
         // A step that was put in below this one may be there only to touch files.
         let host = [order.programPlatform?.description ?? "", String(sources.layerCount)]
-        let variables = variables(inScripts: sources.tree.scripts.variables)
+        let variables = variables(inScripts: scripts.variables)
         return InputStep(
             name: ShortHash.of(words: [order.title.description]), command: ShortHash.of(words: command),
-            recipe: ShortHash.of(words: command + host + variables + sources.toolchains),
+            recipe: ShortHash.of(words: command + host + variables + tools),
             platform: ShortHash.of(words: [order.cacheNeeds.first?.job.platform ?? ""]))
     }
 }

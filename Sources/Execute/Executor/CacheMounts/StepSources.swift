@@ -62,13 +62,12 @@ struct StepSources {
         sources.append(Source(lower: [directory], mount: mount))
     }
 
-    /// Called when all sources have been added.
-    mutating func readScripts(of recipe: StepRecipe) throws {
-        let own = try Directory(place.upper)
-        let roots = try sources.map { try $0.lower.map { try Directory(FilePath($0)) } }
-        tree.scripts = try BuildScripts(in: tree, files: recipe.fileNames, variables: recipe.variableNames) { entry in
-            entry.source == 0 ? [own] + roots[0] : roots[entry.source]
+    /// Nil unless the entry is a regular file. One directory is open at a time, since a step may have hundreds of layers.
+    func open(_ entry: InputTree.Entry) throws -> OpenFile? {
+        for root in (entry.source == 0 ? [place.upper.string] : []) + sources[entry.source].lower {
+            if let file = try EntryFinder(in: Directory(FilePath(root))).openFile(entry.pathInSource) { return file }
         }
+        return nil
     }
 
     private static func path(_ text: String) -> [UInt8] {
