@@ -178,11 +178,13 @@ def check_scripts(pipeline):
     """Each job changes one thing that no rule lists, and the program shows it. The last changes what nothing reads."""
     files = {
         'Makefile': ('include flags.mk\n/kept/program: /kept/a.o /kept/b.o /kept/c.o\n\tcat $^ > $@\n'
-                     '/kept/%.o: %.in\n\techo $* >> /compiled\n\techo echo r1 $(FLAG) $$(cat text.h) $(ARGUMENT) $(level) > $@\n'),
+                     '/kept/%.o: %.in\n\techo $* >> /compiled\n'
+                     '\techo echo r1 $(FLAG) $$(cat text.h) $(ARGUMENT) $(level) > $@\n'),
         'flags.mk': '# YYYY-MM-DD\nFLAG = f1\n', 'text.h': 'h1', 'README': '1', 'deploy.sh': 'echo $JOB',
         'vendor/Makefile': 'CFLAGS = -MMD',
         'build': '#!/bin/sh\nmake -s ARGUMENT=s1 && busybox chmod +x /kept/program\n'}
-    pipeline.tool = SCRIPT._replace(sources=lambda texts: script_sources(texts) | {'b.in': '', 'c.in': ''} | files, command='sh build')
+    pipeline.tool = SCRIPT._replace(sources=lambda texts: script_sources(texts) | {'b.in': '', 'c.in': ''} | files,
+                                    command='sh build')
     pipeline.setup, words = 'ARG level\n', ['r1', 'f1', 'h1', 's1', 'v1']
 
     def check(compiled=ALL):
@@ -223,7 +225,8 @@ def test_scripts_in_bind_mounts_count_too(world):
 @slow
 def test_a_header_with_dependency_files_makes_only_its_sources_compile(world):
     def sources(texts):
-        makefile = ('/kept/program: /kept/main.o /kept/a.o /kept/b.o /kept/c.o\n\t$(CC) -o $@ $^\n-include $(wildcard /kept/*.d)\n'
+        makefile = ('/kept/program: /kept/main.o /kept/a.o /kept/b.o /kept/c.o\n\t$(CC) -o $@ $^\n'
+                    '-include $(wildcard /kept/*.d)\n'
                     '/kept/%.o: %.c\n\techo $* >> /compiled\n\t$(CC) -MMD -c -o $@ $<\n')
         files = c_sources(texts) | {'Makefile': makefile}
         for part, text in texts.items():

@@ -4,6 +4,7 @@ package import DockerFlags
 import FoundationEssentials
 import Sandbox
 import Settings
+import Solver
 import Stages
 
 package struct BuildOptions: Sendable {
@@ -15,8 +16,8 @@ package struct BuildOptions: Sendable {
     package var finalImagesOnly: Bool
     package var publishTimeout: String
     let noCache: NoCache
-    /// As `BuildRequest.emptiesCacheMounts`.
-    var emptiesCacheMounts = false
+    /// As in `BuildRequest`.
+    var mountReset: BuildRequest.MountReset?
     package var introspection = IntrospectionOptions()
     package var caches = CacheOptions()
     /// Whose directories those of `caches` are; nil for this host's.

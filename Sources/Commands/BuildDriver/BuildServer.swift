@@ -14,7 +14,7 @@ package struct BuildServer: Sendable {
     package struct Attribution: Sendable {
         /// False for `--call`, and for the reading of a bake file.
         package var isBuild = true
-        /// As in `BuildRequest`.
+        /// As in `BuildRequest.MountReset`.
         package var commonGeneration: Int64?
         /// As `ShippedOrder.groups`.
         let slotGroups: [String]

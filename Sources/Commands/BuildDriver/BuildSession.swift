@@ -179,8 +179,7 @@ package struct BuildSession {
             frontend: try frontend(reading, mode, on: backend),
             destination: deliver.destination(on: backend, store: environment.store), nodes: backend.nodes,
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) })
-        (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
-        request.commonGeneration = environment.attribution?.commonGeneration
+        (request.introspection, request.mountReset) = (flags.introspection.onError, flags.mountReset)
         world.terminal = terminal
         backend.complete(&world)
         return Coordinator(request, world: world, isVerified: backend.isVerified)

@@ -7,7 +7,7 @@ struct CommandTable: Sendable {
         /// Unix milliseconds.
         let startedAt: Int64
 
-        /// `BuildRequest.commonGeneration` of a build that arrives at `now`. It is nil after a bake's start, so that a long-lived
+        /// `MountReset.commonGeneration` of a build that arrives at `now`. It is nil after a bake's start, so that a long-lived
         /// connection can empty a mount again.
         func commonGeneration(at now: Int64) -> Int64? {
             now - startedAt <= CommandTable.bakeStartMax ? startedAt : nil

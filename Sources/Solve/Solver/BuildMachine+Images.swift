@@ -63,7 +63,7 @@ extension BuildMachine {
             effects.append(.report(.warning(text)))
         }
         var expansion = expansion
-        carryover.caches.renewals.prepare(&expansion, of: images[image], emptiesMounts: request.emptiesCacheMounts)
+        carryover.caches.renewals.prepare(&expansion, of: images[image])
         carryover.temporaries.disableCache(in: &expansion, of: image, after: images[image].stages)
         places.addLinkedLayers(of: expansion.stages, nodeNames: nodeNames)
         images[image].append(expansion)

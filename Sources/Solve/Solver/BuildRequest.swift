@@ -5,6 +5,14 @@ package import Reports
 package import Stages
 
 package struct BuildRequest: Sendable {
+    /// Docker's rule: the steps that ignore the cache start with empty cache mounts.
+    package struct MountReset: Sendable {
+        /// The generation that those mounts begin, unless they are past it. Builds with the same one empty a mount only once.
+        let commonGeneration: Int64?
+
+        package init(commonGeneration: Int64?) { self.commonGeneration = commonGeneration }
+    }
+
     package enum Mode: Hashable, Sendable {
         case build
         /// Everything must be there already; what is not is reported, and nothing is built.
@@ -41,10 +49,7 @@ package struct BuildRequest: Sendable {
     package let beganAt: Int64
     /// Tells this build from all others that may use a cache mount.
     package var id: BlobDigest
-    /// Docker's rule: the steps that ignore the cache start with empty cache mounts.
-    package var emptiesCacheMounts = false
-    /// The generation that emptied mounts begin, unless they are past it. Builds with the same one empty a mount only once.
-    package var commonGeneration: Int64?
+    package var mountReset: MountReset?
     /// For steps that fail.
     package var introspection: Introspection?
 

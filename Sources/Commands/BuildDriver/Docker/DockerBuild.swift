@@ -113,7 +113,7 @@ package struct DockerBuild {
         var flags = BuildOptions(
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
-        flags.emptiesCacheMounts = true
+        flags.mountReset = .init(commonGeneration: environment.attribution?.commonGeneration)
         (flags.caches, flags.cacheOwner) = (request.caches, caller)
         return BuildSession(opened: opened, environment: environment, flags: flags)
     }

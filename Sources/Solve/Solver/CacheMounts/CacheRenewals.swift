@@ -20,8 +20,7 @@ struct CacheRenewals: Sendable {
     /// The first retry keeps other builds from the copy, and the second all other images, so a third is seldom needed.
     private static let overwritesMax = 4
 
-    /// As in `BuildRequest`.
-    private let commonGeneration: Int64?
+    private let reset: BuildRequest.MountReset?
     private var generations: [BlobDigest: Int64] = [:]
     /// Caches to empty, and whether that has begun.
     private var resets: [BlobDigest: Bool] = [:]
@@ -37,7 +36,7 @@ struct CacheRenewals: Sendable {
     /// The caches in which a linking build waits for this one's writes. That build ends their reservations.
     private(set) var awaitedByLinks: Set<BlobDigest> = []
 
-    init(commonGeneration: Int64?) { self.commonGeneration = commonGeneration }
+    init(reset: BuildRequest.MountReset?) { self.reset = reset }
 
     func generation(of cache: BlobDigest) -> Int64 { generations[cache] ?? 0 }
 
@@ -51,13 +50,11 @@ struct CacheRenewals: Sendable {
             build: build, written: written, generations: generations, emptied: Set(resets.filter(\.value).keys))
     }
 
-    /// Makes the writers that are to run again ignore the cache.
-    ///
-    /// - Parameter emptiesMounts: stages that ignore the cache at the user's request start with empty mounts.
-    mutating func prepare(_ expansion: inout Expansion, of image: ImageState, emptiesMounts: Bool) {
+    /// Notes the mounts to empty, and then makes the writers that are to run again ignore the cache.
+    mutating func prepare(_ expansion: inout Expansion, of image: ImageState) {
         let links = expansion.stages.compactMap { $0.linkedImage?.cacheMounts }
         for cache in links.flatMap(\.emptied) { resets[cache] = true }
-        for stage in expansion.stages where emptiesMounts && stage.ignoresCache {
+        for stage in expansion.stages where reset != nil && stage.ignoresCache {
             for cache in stage.caches where resets[cache.id] == nil { resets[cache.id] = false }
         }
         // Another build's reset must not take the writes of a linked image from this one's steps.
@@ -85,7 +82,7 @@ struct CacheRenewals: Sendable {
             let newest = min(max(reported.max() ?? 0, generation(of: cache)), Self.generationMax)
             generations[cache] = newest
             guard resets[cache] == false else { continue }
-            generations[cache] = commonGeneration.flatMap { $0 >= newest ? $0 : nil } ?? newest + 1
+            generations[cache] = reset?.commonGeneration.flatMap { $0 >= newest ? $0 : nil } ?? newest + 1
             (resets[cache], isRenewed) = (true, true)
         }
         return isRenewed

@@ -155,8 +155,10 @@ struct CacheWriters {
         }
     }
 
-    /// The vertices of the stage's partners: it may have to wait for them, so that it can continue their copy.
-    func partnerRuns(of index: StageIndex) -> [Scheduler.StageIndex] {
+    /// The vertices of the partners that the stage waits for, so that it can continue their copy. On one host, steps that run
+    /// at once meet in one copy anyway, unless the mount is private.
+    func partnerRuns(of index: StageIndex, isOnMesh: Bool) -> [Scheduler.StageIndex] {
+        guard isOnMesh || self[index].stage.work.mounts.contains(where: \.isPrivateCache) else { return [] }
         let partners = caches(of: index).flatMap { images[index.image].cacheGraph.partners(of: index.number, $0.id) }
         let runs = partners.compactMap { number -> Scheduler.StageIndex? in
             guard let maker = maker(of: StageIndex(image: index.image, number: number)),
@@ -198,5 +200,7 @@ struct CacheWriters {
 }
 
 extension RunMount {
-    var isPrivateCache: Bool { if case .cache(_, _, _, _, .private, _, _, _, _) = self { true } else { false } }
+    fileprivate var isPrivateCache: Bool {
+        if case .cache(_, _, _, _, .private, _, _, _, _) = self { true } else { false }
+    }
 }
