@@ -445,9 +445,8 @@ let modules: [Target] = [
     tests(
         of: "BuildKitServer",
         with: [
-            "BlobStore", "CommandSupport", "Digests", "DockerFlags", "Dockerfiles", "GRPC", "Images", "Projects",
-            "Reports",
-            "Stages",
+            "BlobStore", "CommandSupport", "Digests", "DockerFlags", "DockerOutputs", "Dockerfiles", "GRPC", "Images",
+            "Projects", "Reports", "Stages",
         ]),
     tests(of: "BuildKitSession", with: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", .system]),
     tests(of: "GRPC", with: ["GoCompat", "HTTPMessages", "Transport", .httpTypes, .logging, .nioCore, .nioPosix]),

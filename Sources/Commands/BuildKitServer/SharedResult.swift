@@ -18,6 +18,12 @@ final class SharedResult: Sendable {
         case failed(GRPCStatus)
     }
 
+    private struct Offer {
+        let images: [FinishedImage]
+        /// The cache mounts whose writers have been told to run again since.
+        var rewritten: Set<BlobDigest> = []
+    }
+
     private struct State {
         /// Has no answer while the images are being built or checked.
         var answer = SharedAnswer<Value>()
@@ -28,8 +34,8 @@ final class SharedResult: Sendable {
         /// Nobody answers a request for a check any more.
         var isFinal = false
         var dependents = 0
-        /// Those that were last offered, and the cache mounts in which a dependent has missed their writes.
-        var images: [FinishedImage] = []
+        var offers: [Offer] = []
+        /// The cache mounts in which a dependent has missed writes, until the build hears of it.
         var lostWrites: Set<BlobDigest> = []
     }
 
@@ -37,20 +43,24 @@ final class SharedResult: Sendable {
 
     func value() async throws -> Value { try await state.withLock { $0.answer }.value() }
 
-    /// The value after the build has checked its layers, and rebuilt lost ones.
+    /// The value after the build has checked its layers, rebuilt lost ones, and run the writers of lost files again.
     func checkedValue() async throws -> Value {
-        state.withLock { state in
-            guard !state.isFinal, case .built? = state.answer.current else { return }
-            state.answer = SharedAnswer()
-            state.wakeup.give(())
+        while true {
+            state.withLock { state in
+                guard !state.isFinal, case .built? = state.answer.current else { return }
+                state.answer = SharedAnswer()
+                state.wakeup.give(())
+            }
+            // A check that another dependent had asked for may have begun before the writes were missed.
+            let value = try await value()
+            guard case .built = value, state.withLock({ !$0.isFinal && !$0.lostWrites.isEmpty }) else { return value }
         }
-        return try await value()
     }
 
     /// Gives the result, and returns after `close`. When `check` throws, the build must offer another result or fail.
     func offer(_ value: Value, check: () async throws -> Void) async throws {
         var value = value
-        if case .built(let images, _, _) = value { state.withLock { ($0.images, $0.lostWrites) = (images, []) } }
+        if case .built(let images, _, _) = value { state.withLock { $0.offers.append(Offer(images: images)) } }
         while true {
             let wakeup = state.withLock { state -> SharedAnswer<Void>? in
                 if state.answer.current != nil { state.answer = SharedAnswer() }
@@ -66,10 +76,11 @@ final class SharedResult: Sendable {
         }
     }
 
-    /// Does nothing for an image of another build, or one that a later offer has replaced.
+    /// Does nothing for an image of another build. A later offer does not make up for the loss: it may only have rebuilt layers.
     func noteLostWrites(of image: FinishedImage, in caches: Set<BlobDigest>) {
         state.withLock { state in
-            if state.images.contains(where: { $0 === image }) { state.lostWrites.formUnion(caches) }
+            guard let offer = state.offers.last(where: { $0.images.contains { $0 === image } }) else { return }
+            state.lostWrites.formUnion(caches.subtracting(offer.rewritten))
         }
     }
 
@@ -77,6 +88,7 @@ final class SharedResult: Sendable {
     func requireWrites() throws {
         let lost = state.withLock { state in
             defer { state.lostWrites = [] }
+            for index in state.offers.indices { state.offers[index].rewritten.formUnion(state.lostWrites) }
             return state.lostWrites
         }
         guard lost.isEmpty else { throw LostWrites(in: lost) }
