@@ -65,6 +65,13 @@ import Testing
         }
     }
 
+    @Test func `an index that two writers add in different seconds has one manifest`() throws {
+        let images = try [9, 10].map {
+            try CacheImage(.index, log: "0123456789abcdef", sequence: 12, contents: [1, 2], blobs: [], usedAt: $0)
+        }
+        #expect(images[0].tag == images[1].tag && images[0].manifest.digest == images[1].manifest.digest)
+    }
+
     @Test func `counts only under the tag that it was written for`() throws {
         let log = CacheTag.log(scope: "main", buildClass: "")
         let image = try CacheImage(.segment, log: log, sequence: 5, contents: [1, 2], blobs: [], usedAt: 9)

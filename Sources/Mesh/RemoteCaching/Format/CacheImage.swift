@@ -13,6 +13,10 @@ struct CacheImage: Sendable {
     /// The blobs that the image has beside those of its entries.
     let parts: [EncodedDocument]
 
+    /// Writers that choose one tag must write one manifest, or the second would move that tag. So nothing but the first layer may
+    /// decide the manifest.
+    ///
+    /// - Parameter usedAt: the time in a segment's contents. An index has none, and takes its sequence number.
     init(_ kind: LogTag.Kind, log: String, sequence: Int64, contents: [UInt8], blobs: [CacheBlob], usedAt: Int64) throws
     {
         let layer = try GzipDocument(Self.header(kind, log, sequence) + contents)
@@ -23,7 +27,7 @@ struct CacheImage: Sendable {
         let config = image.encoded()
         tag = LogTag(log: log, kind: kind, sequence: sequence, digest: descriptor.digest, size: descriptor.size)
         manifest = ImageForm.oci.manifest(config: config.descriptor, layers: [descriptor] + blobs.map(\.descriptor))
-            .encoded(annotatedWith: [Self.usedKey: "\(usedAt)"])
+            .encoded(annotatedWith: [Self.usedKey: "\(kind == .index ? sequence : usedAt)"])
         parts = [layer.document, config]
     }
 
