@@ -174,7 +174,7 @@ def test_another_platform_command_or_variable_makes_all_inputs_new(world):
     assert found == wanted, found
 
 
-def check_scripts(pipeline):
+def check_scripts(pipeline, script='build', command='sh build'):
     """Each job changes one thing that no rule lists, and the program shows it. The last changes what nothing reads."""
     files = {
         'Makefile': ('include flags.mk\n/kept/program: /kept/a.o /kept/b.o /kept/c.o\n\tcat $^ > $@\n'
@@ -182,9 +182,9 @@ def check_scripts(pipeline):
                      '\techo echo r1 $(FLAG) $$(cat text.h) $(ARGUMENT) $(level) > $@\n'),
         'flags.mk': '# YYYY-MM-DD\nFLAG = f1\n', 'text.h': 'h1', 'README': '1', 'deploy.sh': 'echo $JOB',
         'vendor/Makefile': 'CFLAGS = -MMD',
-        'build': '#!/bin/sh\nmake -s ARGUMENT=s1 && busybox chmod +x /kept/program\n'}
+        script: '#!/bin/sh\nmake -s ARGUMENT=s1 && busybox chmod +x /kept/program\n'}
     pipeline.tool = SCRIPT._replace(sources=lambda texts: script_sources(texts) | {'b.in': '', 'c.in': ''} | files,
-                                    command='sh build')
+                                    command=command)
     pipeline.setup, words = 'ARG level\n', ['r1', 'f1', 'h1', 's1', 'v1']
 
     def check(compiled=ALL):
@@ -192,7 +192,7 @@ def check_scripts(pipeline):
         assert found == (' '.join(words * 3), compiled), (words, found)
 
     check()
-    for index, name in enumerate(['Makefile', 'flags.mk', 'text.h', 'build', 'README']):
+    for index, name in enumerate(['Makefile', 'flags.mk', 'text.h', script, 'README']):
         old, words[index] = words[index], words[index].replace('1', '2')
         files[name] = files[name].replace(old, words[index])
         check()
@@ -202,6 +202,11 @@ def check_scripts(pipeline):
 
 def test_a_changed_makefile_script_header_or_variable_makes_all_inputs_new(world):
     check_scripts(Pipeline(Builder(world)))
+
+
+def test_a_script_counts_however_its_name_is_spelled(world):
+    for script, command in ('my c++ build.sh', 'sh my\\ c++\\ build.sh'), ('compile', 'sh ${TOOL:-compile}'):
+        check_scripts(Pipeline(Builder(world)), script, command)
 
 
 def test_a_makefiles_change_counts_for_each_step_that_sees_it(world):

@@ -32,8 +32,10 @@ package struct BuildScripts {
     /// Of the scripts, and of the headers that make may not know.
     package private(set) var hash: UInt64 = 0
     private let wanted: Set<Word>
-    /// Files that may be scripts and that nothing has named yet, by name. Makefiles have the empty name.
+    /// Files that may be scripts and that nothing has named yet. The key is the last word of the file name, since a text may
+    /// quote or escape the characters between its words.
     private var unnamed: [Word: [InputTree.Entry]] = [:]
+    private var unusedMakefiles: [InputTree.Entry] = []
     private var unread: [InputTree.Entry] = []
     private var makefiles: [Makefile] = []
 
@@ -45,9 +47,9 @@ package struct BuildScripts {
         for entry in tree.entries where entry.file.kind == .file {
             let name = Self.name(of: entry.file.path)
             if Self.isMakefile(name) {
-                unnamed[[], default: []].append(entry)
+                unusedMakefiles.append(entry)
             } else if case let ending = Self.ending(of: name), ending.isEmpty || Self.scriptEndings.contains(ending) {
-                unnamed[name, default: []].append(entry)
+                unnamed[Self.key(of: name.split(whereSeparator: Self.endsWord).last ?? name), default: []].append(entry)
             }
         }
         let tracksAllHeaders = scan(Array(command.utf8))
@@ -74,8 +76,13 @@ package struct BuildScripts {
     /// Notes the scripts and variables that the text names. True if it has an option for dependency files.
     private mutating func scan(_ text: [UInt8]) -> Bool {
         var tracksHeaders = false
-        for word in text.split(whereSeparator: { !Self.isInName($0) && !Self.isInFileName($0) }) {
-            unread += unnamed.removeValue(forKey: Self.makePrograms.contains(word) ? [] : word) ?? []
+        for word in text.split(whereSeparator: Self.endsWord) {
+            let key = Self.key(of: word)
+            unread += unnamed.removeValue(forKey: key) ?? []
+            if Self.makePrograms.contains(key) {
+                unread += unusedMakefiles
+                unusedMakefiles = []
+            }
             tracksHeaders = tracksHeaders || Self.dependencyOptions.contains(word)
             for name in word.split(whereSeparator: Self.isInFileName) where wanted.contains(name) {
                 variables.insert(String(decoding: name, as: UTF8.self))
@@ -84,7 +91,7 @@ package struct BuildScripts {
         return tracksHeaders
     }
 
-    /// The topmost makefiles speak for the project. Any other, such as a vendored one, speaks for its own directory.
+    /// An option in the topmost makefiles covers all headers. In any other, such as a vendored one, it covers that directory.
     private mutating func addUntrackedHeaders(of tree: InputTree) {
         let top = makefiles.map(\.depth).min()
         let tracked = Set(makefiles.filter(\.tracksHeaders).map(\.directory))
@@ -103,6 +110,11 @@ package struct BuildScripts {
     private static func ending(of name: Word) -> Word {
         name.lastIndex(of: UInt8(ascii: ".")).map { name[($0 + 1)...] } ?? []
     }
+
+    /// A dash in front may be the shell's, as in `${TOOL:-make}`.
+    private static func key(of word: Word) -> Word { word.drop { $0 == UInt8(ascii: "-") } }
+
+    private static func endsWord(_ byte: UInt8) -> Bool { !isInName(byte) && !isInFileName(byte) }
 
     private static func isInName(_ byte: UInt8) -> Bool {
         switch Unicode.Scalar(byte) {
