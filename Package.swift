@@ -31,7 +31,8 @@ let modules: [Target] = [
     module("Images", in: .content, uses: ["Digests"]),
     module("FileTrees", in: .content, uses: ["BatchHashing", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
-    module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
+    module(
+        "Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", "Wire", .system]),
     module("Mirroring", in: .content, uses: ["Digests", "Layers", "Linux", "Wire", .system]),
     module("InputTimes", in: .content, uses: ["Digests", "GoCompat", "Layers", "Linux", "Mirroring", "Wire"]),
     module("BlobStore", in: .content, uses: ["CLinux", "Digests", "GoCompat", "Layers", "Linux", "Wire", .system]),

@@ -52,7 +52,7 @@ import Testing
 
     @Test(arguments: [("touch d other", 3), ("mkdir -p d/gone", 2), ("mkdir file", 2)])
     func `is mounted whole where it would hide a lower entry`(_ script: String, _ count: Int) throws {
-        #expect(try layers.overlayLowerPaths([Self.adopt(script, in: scratch.store), layer]).count == count)
+        #expect(try layers.lowerPaths([Self.adopt(script, in: scratch.store), layer]).count == count)
     }
 
     @Test func `is checked by the store that receives it`() throws {

@@ -72,7 +72,7 @@ private func disk(free: Int64) -> DiskSpace { DiskSpace(totalBytes: 1 << 50, fre
     @Test func `measures a stale size again, in at most a tenth of the time`() {
         var schedule = EvictionSchedule(reserve: 100)
         schedule.finish(.init(disk: disk(free: 500)), startedAt: .zero, now: .seconds(2))
-        schedule.isSizeStale = true
+        schedule.noteRelease(DiskSpace(totalBytes: 1, freeBytes: 1))
         #expect(
             !schedule.isDue(disk(free: 500), now: .seconds(21)) && schedule.isDue(disk(free: 500), now: .seconds(22)))
     }

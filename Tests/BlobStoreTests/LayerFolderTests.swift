@@ -274,7 +274,7 @@ import Testing
     @Test func `are lower directories, top first`() throws {
         let scratch = try Scratch()
         let diffIDs = try ["a", "b", "c"].map { try scratch.adopt([$0: $0]).diffID }
-        let paths = try scratch.store.layers.overlayLowerPaths(diffIDs)
+        let paths = try scratch.store.layers.lowerPaths(diffIDs)
         #expect(try paths == diffIDs.reversed().map { try scratch.store.layers.path($0) })
     }
 
@@ -283,7 +283,7 @@ import Testing
         let below = try scratch.adopt(["a": "a"]).diffID
         let opaque = try scratch.adopt(["b": "b"], opaque: [""]).diffID
         let above = try scratch.adopt(["c": "c"]).diffID
-        let paths = try scratch.store.layers.overlayLowerPaths([below, opaque, above])
+        let paths = try scratch.store.layers.lowerPaths([below, opaque, above])
         #expect(try paths == [above, opaque].map { try scratch.store.layers.path($0) })
     }
 
@@ -291,7 +291,7 @@ import Testing
         let scratch = try Scratch()
         let twice = try scratch.adopt(["a": "a"]).diffID
         let once = try scratch.adopt(["a": "b"]).diffID
-        let paths = try scratch.store.layers.overlayLowerPaths([twice, once, twice])
+        let paths = try scratch.store.layers.lowerPaths([twice, once, twice])
         #expect(try paths == [twice, once].map { try scratch.store.layers.path($0) })
     }
 
@@ -314,7 +314,7 @@ import Testing
             let merged = scratch["merged"]
             try FileManager.default.createDirectory(atPath: merged.string, withIntermediateDirectories: false)
             try #require(linux_unshare_mounts() == 0)
-            let lower = try layers.overlayLowerPaths(diffIDs).map(\.string)
+            let lower = try layers.lowerPaths(diffIDs).map(\.string)
             let pointers = unsafe lower.map { unsafe UnsafePointer(strdup($0)) }
             defer { unsafe pointers.forEach { unsafe free(UnsafeMutableRawPointer(mutating: $0)) } }
             try #require(unsafe linux_mount_layers(pointers, Int32(lower.count), nil, nil, merged.string, 0) == 0)
@@ -346,26 +346,26 @@ import Testing
         let above = try layer("mkdir -p tmp home new && touch tmp/x home/x new/x && tar -cf tar tmp/x home/x new/x")
         let full = try layer("mkdir -m 750 tmp && touch tmp/y && tar -cf tar tmp")
         let modes = { (path: FilePath) in try run("/bin/sh", "-c", "cd \(path) && stat -c '%n %a' *") }
-        let paths = try layers.overlayLowerPaths([below, above])
+        let paths = try layers.lowerPaths([below, above])
         #expect(paths.count == 1)
         #expect(try modes(paths[0]) == "home 700\nnew 755\ntmp 1777\n")
         #expect(try scratch.names(paths[0].appending("tmp")) == ["old", "x"])
         // Who describes it decides; and the lowest layer has nothing to leave it to.
         #expect(try modes(layers.flattened([below, above, full])).hasSuffix("tmp 750\n"))
-        #expect(try layers.overlayLowerPaths([above, below]).count == 2)
+        #expect(try layers.lowerPaths([above, below]).count == 2)
     }
 
     @Test(.tags(.slow)) func `longer than the kernel takes are flattened in blocks`() throws {
         let scratch = try Scratch()
         let layers = scratch.store.layers
         let diffIDs = try (0..<401).map { try scratch.adopt(["f\($0)": "\($0)", "same": "\($0)"]).diffID }
-        #expect(try layers.overlayLowerPaths(Array(diffIDs.prefix(400))).count == 400)
-        let paths = try layers.overlayLowerPaths(diffIDs)
+        #expect(try layers.lowerPaths(Array(diffIDs.prefix(400))).count == 400)
+        let paths = try layers.lowerPaths(diffIDs)
         #expect(paths.count == 202)
         let flat = try #require(paths.last)
         #expect(try scratch.names(flat).count == 201)
         #expect(try scratch.text(flat.appending("same")) == "199")
-        #expect(try layers.overlayLowerPaths(Array(diffIDs.prefix(401))) == paths)
+        #expect(try layers.lowerPaths(Array(diffIDs.prefix(401))) == paths)
     }
 
     @Test func `flattened before a restart of the host are made again of layers that are whole`() throws {

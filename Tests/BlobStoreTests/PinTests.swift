@@ -83,7 +83,7 @@ extension Store {
         #expect(scratch.store.layers.contains(layer))
         let other = try Store(root: scratch.store.root)
         try scratch.store.close()
-        _ = try other.layers.overlayLowerPaths([layer])
+        _ = try other.layers.lowerPaths([layer])
         _ = try StoreCleaner(other).cleanAll()
         #expect(other.layers.contains(layer))
     }

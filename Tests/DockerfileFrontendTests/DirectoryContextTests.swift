@@ -75,13 +75,13 @@ private struct DirectoryState {
         return SelectionProperty.Selected(
             name: try context.name(of: patterns),
             shipped: ShippedContext(key: .sources(patterns), entries: files.map(\.entry), folders: folders),
-            write: { try context.snapshot(patterns).write(into: $0) })
+            write: { try context.snapshot(patterns).tree.write(into: $0) })
     }
 
     @Test func `keeps a directory whose files are all ignored`() throws {
         let context = try open(
             ContextState(entries: ["log/a": .file("a"), "tmp/a": .file("a")], ignored: ["log/*", "tmp"]))
-        try context.snapshot(["."]).write(into: FilePath(scratch.path + "/part"))
+        try context.snapshot(["."]).tree.write(into: FilePath(scratch.path + "/part"))
         #expect(try Use.listing(of: scratch.path + "/part") == ["log directory \(0o755)"])
     }
 

@@ -58,7 +58,7 @@ extension MappingSources {
         let manager = FileManager.default
         let directory = manager.temporaryDirectory.appendingPathComponent("weft-context-\(UUID().uuidString)").path
         defer { try? manager.removeItem(atPath: directory) }
-        try context.snapshot().write(into: FilePath(directory))
+        try context.tree().write(into: FilePath(directory))
         var found: [String: String] = [:]
         for name in try manager.subpathsOfDirectory(atPath: directory) {
             let (path, target) = ("\(directory)/\(name)", FilePath(files.directory).appending(name).string)

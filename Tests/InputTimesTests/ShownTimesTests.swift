@@ -21,7 +21,7 @@ import Testing
             continuesWrites: Bool = false, company: SeenInputs.Company = .none, rivals: Set<UInt64> = []
         ) throws -> String {
             var tree = InputTree()
-            tree.add(layers.reversed().map { [LayerInputs(files: Self.files($0, at: $1))] })
+            tree.add(layers.reversed().map { LayerInputs(files: Self.files($0, at: $1)) })
             var step = InputStep(name: name, command: command, recipe: recipe ^ tree.toolsHash, platform: platform)
             step.continuesWrites = continuesWrites
             let inputs = seen.compare(tree, of: step, rivals: rivals)

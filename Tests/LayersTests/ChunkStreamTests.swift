@@ -248,7 +248,7 @@ import Testing
             let file = try scratch.create("layer.gz")
             defer { try? file.close() }
             layers.insert(
-                try LayerWriter(times: .fixed(0)).writeCompressed(scratch["upper"], to: file, cores: cores))
+                try LayerWriter(times: .fixed(0)).writeCompressed(.directory(scratch["upper"]), to: file, cores: cores))
         }
         let layer = try #require(layers.first)
         #expect(layers.count == 1)

@@ -36,7 +36,7 @@ import Testing
             }
             let file = try scratch.create("layer.gz")
             defer { try? file.close() }
-            let layer = try LayerWriter(times: .kept).writeCompressed(scratch["upper"], to: file, cores: 2)
+            let layer = try LayerWriter(times: .kept).writeCompressed(.directory(scratch["upper"]), to: file, cores: 2)
             try file.seek(offset: 0, from: .start)
             _ = umask(0o077)
             let read = try LayerReader().extract(

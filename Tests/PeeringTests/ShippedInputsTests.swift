@@ -34,7 +34,7 @@ import Testing
             contexts: [ShippedContext(key: .sources(["a"]), entries: [entry])], layers: [], secrets: [], watcher: "ear",
             buildClass: "default")
         let folder = store.work.temporaryPath("context")
-        try ShippedInputs(order, store: store).snapshot(of: order.order.stage, .sources(["a"])).write(into: folder)
+        try ShippedInputs(order, store: store).snapshot(of: order.order.stage, .sources(["a"])).tree.write(into: folder)
         defer { withExtendedLifetime(temporary) {} }
         return [UInt8](try Data(contentsOf: URL(filePath: folder.appending("a").string)))
     }

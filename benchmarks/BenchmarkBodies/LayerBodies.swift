@@ -58,7 +58,7 @@ extension BenchmarkBody {
         let null = try FileDescriptor.open(FilePath("/dev/null"), .writeOnly)
         let writer = LayerWriter(times: .fixed(0))
         return {
-            let layer = try writer.writeCompressed(tree.path, to: null, cores: cores)
+            let layer = try writer.writeCompressed(.directory(tree.path), to: null, cores: cores)
             guard layer.summary.entryCount == Int64(entries) else { throw wrongEntries }
         }
     }

@@ -57,7 +57,7 @@ struct Measure {
         let file = try FileDescriptor.open(
             path, .writeOnly, options: [.create, .truncate, .closeOnExec], permissions: .ownerReadWrite)
         let layer = try file.closeAfter {
-            try LayerWriter(times: .kept).writeCompressed(folder, as: setting, to: file, cores: cores)
+            try LayerWriter(times: .kept).writeCompressed(.directory(folder), as: setting, to: file, cores: cores)
         }
         print(layer.summary.diffID, layer.blob, layer.summary.byteCount, layer.blobByteCount)
     }

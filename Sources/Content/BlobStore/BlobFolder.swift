@@ -2,6 +2,7 @@
 package import Digests
 import Glibc
 import Layers
+import Linux
 package import SystemPackage
 
 // Safety: buffers live for one call.
@@ -129,6 +130,17 @@ package struct BlobFolder: Sendable {
         try Disk.rename(file, to: path(of: digest))
         verified.insert(digest, Disk.status(of: digest.hex, in: path))
     }
+
+    /// Moves a file of a step's layer into the store, without the owner, mode and time that it had there.
+    func adopt(_ path: [UInt8], in layer: Directory, as digest: BlobDigest) throws {
+        let file = try layer.openFile(path)
+        try file.setMetadata(owner: geteuid(), group: getegid(), permissions: 0o600, attributes: [])
+        try file.setModified(FileTime.present)
+        try Directory(self.path).move(path, from: layer, to: Array(digest.hex.utf8))
+    }
+
+    /// Hashes these blobs, and removes those that are damaged.
+    func removeDamaged(among digests: [BlobDigest]) { for digest in digests { try? verify(digest) } }
 
     /// `inode`: of the file that was read. Somebody may have put a good one in its place meanwhile.
     private func require(_ digest: BlobDigest, is actual: BlobDigest, in inode: ino_t?) throws {

@@ -1,34 +1,37 @@
-// The copies of Docker builds' inputs in a store: files that callers sent, mirrors of contexts, downloads and git clones.
+// The copies of Docker builds' inputs in a store: files that callers sent, mirrors, file lists, downloads and git clones.
 import Digests
 import Layers
 package import SystemPackage
 
 /// An item's name is its path below the store's root.
 package struct InputCopies: Sendable {
-    private let store: Store
+    private let layers: LayerFolder
+    private var root: FilePath { layers.storeRoot }
 
     private static let contextPrefix = "sent-files"
     /// Their entries are named by digests.
-    private static let byDigest = [ContextMirrors.directoryName, StoredDownload.directoryName]
+    private static let byDigest = [Mirrors.directoryName, ListSegments.directoryName, StoredDownload.directoryName]
     private static let callers = "callers"
     /// Where `CloneStore` keeps clones, below the root or a caller's home.
     private static let clones = "weft/remotes"
 
-    package init(_ store: Store) { self.store = store }
+    package init(_ store: Store) { self.init(of: store.layers) }
+
+    init(of layers: LayerFolder) { self.layers = layers }
 
     /// In the work area, since only this process knows what the file holds.
-    package func newContextPath() -> FilePath { store.work.temporaryPath(Self.contextPrefix) }
+    package func newContextPath() -> FilePath { layers.work.temporaryPath(Self.contextPrefix) }
 
     /// The directory for the clones that only `caller` may read.
     package func home(of caller: String) -> FilePath {
-        store.root.appending(Self.callers).appending(BlobDigest(of: Array(caller.utf8)).hex)
+        root.appending(Self.callers).appending(BlobDigest(of: Array(caller.utf8)).hex)
     }
 
     /// No cleaner deletes `paths` while the result lives. Check that they exist afterwards, not before.
     package func use(_ kind: ItemKind, at paths: [FilePath]) throws -> Use {
-        let depth = store.root.components.count
+        let depth = root.components.count
         let names = paths.map { ItemName(kind, FilePath(root: nil, $0.components.dropFirst(depth)).string) }
-        return Use(try store.pins.hold(names, settlingOnRelease: true), paths)
+        return Use(try layers.pins.hold(names, settlingOnRelease: true), paths)
     }
 
     package final class Use: Sendable {
@@ -47,7 +50,7 @@ package struct InputCopies: Sendable {
     /// All entries of the directories that hold items of `kind`. A work area may go while it is listed.
     func candidates(of kind: ItemKind) -> [ItemName] {
         func children(_ parent: String) -> [String] {
-            let names = (try? Directory(store.root.appending(parent)).names()) ?? []
+            let names = (try? Directory(root.appending(parent)).names()) ?? []
             return names.map { parent + "/" + String(decoding: $0, as: UTF8.self) }
         }
         let directories =

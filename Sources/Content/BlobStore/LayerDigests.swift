@@ -4,19 +4,19 @@ import Glibc
 package import SystemPackage
 
 package struct LayerDigests: Sendable {
-    private let work: WorkArea
+    private let folders: LayerFolder
     private let digests: SealedRecord
     private let listings: SealedRecord
 
     package init(of layers: LayerFolder) {
-        work = layers.work
+        folders = layers
         digests = SealedRecord(kind: "digest", version: 1, bytesMax: 128, log: layers.log)
         listings = SealedRecord(kind: "listing", version: 1, bytesMax: 1 << 30, log: layers.log)
     }
 
     /// The stored result of `compute`, which may depend only on `name` and on the files of `layers`.
     ///
-    /// - Parameter layers: as `overlayLowerPaths` gives them. The first one keeps the result.
+    /// - Parameter layers: as `MountedLayers` gives them. The first one keeps the result.
     package func digest(_ name: String, of layers: [FilePath], compute: () throws -> BlobDigest) rethrows -> BlobDigest
     {
         let path = path(of: name, layers, in: digests)
@@ -36,18 +36,26 @@ package struct LayerDigests: Sendable {
         return listing
     }
 
+    /// The name of the layer, or of the flattened layers, whose files are at `path`.
+    package func name(ofLayerAt path: FilePath) -> String {
+        Mirrors(of: folders).layer(at: path)?.hex ?? (path.removingLastComponent().lastComponent?.string ?? "")
+    }
+
     private func path(of name: String, _ layers: [FilePath], in record: SealedRecord) -> FilePath? {
-        // With the inode and its ctime: a damaged layer is replaced at the same path, and inodes are reused.
-        let identities = layers.compactMap { files in
-            Disk.status(files).map { "\($0.st_ino) \($0.st_ctim.tv_sec) \($0.st_ctim.tv_nsec) \(files)" }
+        // With the inode and its ctime: a damaged layer is replaced at the same path, and inodes are reused. A damaged mirror
+        // is not, and a sound one may have held other layers in between.
+        let identities = layers.compactMap { files -> String? in
+            if let layer = Mirrors(of: folders).layer(at: files) { return "\(layer) \(files)" }
+            return Disk.status(files).map { "\($0.st_ino) \($0.st_ctim.tv_sec) \($0.st_ctim.tv_nsec) \(files)" }
         }
         guard let first = layers.first, identities.count == layers.count else { return nil }
         let key = JoinedHash.sha256([JoinedHash.sha256(identities), name])
-        return first.removingLastComponent().appending("\(record.kind)-\(key)")
+        let folder = Mirrors(of: folders).layer(at: first).map(folders.folder) ?? first.removingLastComponent()
+        return folder.appending("\(record.kind)-\(key)")
     }
 
     private func keep(_ body: [UInt8], at path: FilePath?, in record: SealedRecord) {
         guard let path else { return }
-        try? Disk.replace(path, with: record.sealed(body), draft: work.temporaryPath(record.kind))
+        try? Disk.replace(path, with: record.sealed(body), draft: folders.work.temporaryPath(record.kind))
     }
 }

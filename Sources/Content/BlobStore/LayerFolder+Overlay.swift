@@ -4,13 +4,7 @@ package import Layers
 package import SystemPackage
 
 extension LayerFolder {
-    /// Top first. `diffIDs` are bottom first.
-    func overlayLowerPaths(_ diffIDs: [BlobDigest], checkpoint: @escaping Checkpoint = {}) throws -> [FilePath] {
-        try LayerCheck(of: self, checkpoint: checkpoint).run(on: diffIDs)
-        return try LayerStack(diffIDs, in: self).lowerPaths(checkpoint)
-    }
-
-    /// What a mount of `diffIDs` uses stays while the result lives. Ask for it before `overlayLowerPaths`.
+    /// What a mount of `diffIDs` uses stays while the result lives.
     package func hold(_ diffIDs: [BlobDigest]) throws -> PinHold { try LayerStack(diffIDs, in: self).hold() }
 
     /// One directory with the files of all `diffIDs`, bottom first, whiteouts applied; kept by chain id. It stands for

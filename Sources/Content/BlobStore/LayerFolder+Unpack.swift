@@ -24,7 +24,7 @@ extension LayerFolder {
     ) throws -> FilePath {
         if let path = try unpackFirst(blob, diffID, limits, checkpoint) { return path }
         try verify(blob, unpacksTo: diffID, limits: limits, checkpoint: checkpoint)
-        return try DeltaLayer(diffID, in: self)?.files ?? path(diffID)
+        return files(of: diffID)
     }
 
     /// Nil when the layer is here.

@@ -7,12 +7,15 @@ package import SystemPackage
 
 package struct LayerFolder: Sendable {
     let path: FilePath
+    let storeRoot: FilePath
     let form: LayerForm
     let blobs: BlobFolder
     let work: WorkArea
     let pins: Pins
     let log: @Sendable (String) -> Void
     let record: SealedRecord
+    /// Finds mirrors, and blobs with reusable chunks, by a sample of their files.
+    let similar: BoundedRecords
     let seen = KnownLayers()
     let checks = CheckSchedule()
     let syncs = BackgroundSyncs()
@@ -33,6 +36,8 @@ package struct LayerFolder: Sendable {
         self.form = form
         (self.path, self.blobs, self.work, self.pins, self.log) = (path, blobs, work, pins, log)
         record = SealedRecord(kind: "layer", version: 2, bytesMax: Self.recordBytesMax, log: log)
+        storeRoot = path.removingLastComponent()
+        similar = BoundedRecords(path: storeRoot.appending("similar-trees"), kind: "similar", work: work, log: log)
     }
 
     /// Nil when the layer is absent, or its record damaged.
@@ -42,7 +47,8 @@ package struct LayerFolder: Sendable {
     }
 
     func hasFiles(_ diffID: BlobDigest) -> Bool {
-        Disk.isDirectory(files(of: diffID)) || DeltaLayer(diffID, in: self) != nil
+        Disk.isDirectory(files(of: diffID)) || ListedLayer(diffID, in: self) != nil
+            || DeltaLayer(diffID, in: self) != nil
     }
 
     func readRecord(of diffID: BlobDigest) -> LayerRecord? {
@@ -59,7 +65,7 @@ package struct LayerFolder: Sendable {
     package func contains(_ diffID: BlobDigest) -> Bool {
         if let layer = seen[diffID] {
             if Disk.isDirectory(layer.path) { return true }
-            // It was evicted, and may be back as a delta.
+            // It was evicted, and may be back as a list.
             seen[diffID] = nil
         }
         // One look for both questions: another process may place the layer at any moment.
@@ -81,10 +87,10 @@ package struct LayerFolder: Sendable {
     /// Names the boot of the host for `contains`; two are never named alike.
     package var boot: String { Boot.current }
 
-    /// The directory in the form of an overlay's upper one. Nobody writes into it. A delta layer is made whole for it.
+    /// The directory in the form of an overlay's upper one. Nobody writes into it. A listed or delta layer is unpacked for it.
     package func path(_ diffID: BlobDigest) throws -> FilePath {
         guard contains(diffID), form == .unpacked || hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
-        try DeltaLayers(of: self).makeWhole(diffID)
+        try LayerRepair(of: diffID, in: self).unpackInPlace { try Task.checkCancellation() }
         return files(of: diffID)
     }
 
@@ -95,8 +101,8 @@ package struct LayerFolder: Sendable {
         return try known(diffID).path
     }
 
-    /// Takes over `folder` by renaming it. It holds nothing but the upper directory that `summary` was made of, under
-    /// `filesName`; it must lie on the store's file system, and nothing may have the directory mounted. Where the layer
+    /// Takes over `folder` by renaming it. It holds nothing but a list, or the upper directory that `summary` was made of
+    /// under `filesName`; it must lie on the store's file system, and nothing may have the directory mounted. Where the layer
     /// exists already, the folder is removed.
     @discardableResult
     package func adopt(
@@ -202,6 +208,6 @@ package struct LayerFolder: Sendable {
 
     func folder(of diffID: BlobDigest) -> FilePath { path.appending(diffID.hex) }
 
-    /// Absent for a delta layer.
+    /// A listed or delta layer has it only after `path`.
     func files(of diffID: BlobDigest) -> FilePath { folder(of: diffID).appending(Self.filesName) }
 }

@@ -18,7 +18,6 @@ package final class Store: Sendable {
     package let tags: TagFolder
     package let imageTimes: BoundedRecords
     package let pushedLayers: BoundedRecords
-    let copyBases: BoundedRecords
     package let work: WorkArea
     package let pins: Pins
     package let freeSpace: FreeSpaceWatch
@@ -52,7 +51,6 @@ package final class Store: Sendable {
         tags = TagFolder(path: root.appending("repos"), work: work, log: log)
         imageTimes = BoundedRecords(path: root.appending("image-times"), kind: "image-time", work: work, log: log)
         pushedLayers = BoundedRecords(path: root.appending("pushed-layers"), kind: "pushed-layer", work: work, log: log)
-        copyBases = BoundedRecords(path: root.appending("copy-bases"), kind: "copy-base", work: work, log: log)
         do {
             try blobs.removeOldPartials(now: UnixTime.seconds)
         } catch { log("old downloads can't be removed: \(error)") }

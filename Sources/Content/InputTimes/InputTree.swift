@@ -28,29 +28,22 @@ package struct InputTree: Sendable {
     package init() {}
 
     /// Of all paths and contents.
-    package var hash: UInt64 { entries.reduce(0) { $0 &+ $1.hash } }
+    package private(set) var hash: UInt64 = 0
 
     /// Of the entries whose changes no tool sees: none compares the time of the compiler, and a link's new target may be old.
-    package var toolsHash: UInt64 {
-        entries.reduce(0) { hash, entry in
-            let isTool = entry.file.kind == .symbolicLink || Self.programs.contains(where: entry.file.path.isWithin)
-            return isTool ? hash &+ entry.hash : hash
-        }
-    }
+    package private(set) var toolsHash: UInt64 = 0
 
     func index(of path: [UInt8]) -> Int? { indices[path] }
 
     /// Adds what an overlay shows at `path` and below, as mounted at `target`.
     ///
-    /// - Parameter layers: top first. One that is stored as a difference from another has two parts, also top first.
-    package mutating func add(_ layers: [[LayerInputs]], at path: [UInt8] = [], as target: [UInt8] = []) {
+    /// - Parameter layers: top first.
+    package mutating func add(_ layers: [LayerInputs], at path: [UInt8] = [], as target: [UInt8] = []) {
         // By path, whether lower layers still show through it.
         var isOpen: [[UInt8]: Bool] = [:]
-        for (depth, parts) in layers.enumerated() {
-            for part in parts {
-                for file in Self.visible(in: part, &isOpen) where file.path.isWithin(path) {
-                    add(file, level: levelCount + layers.count - depth, moving: path, to: target)
-                }
+        for (depth, layer) in layers.enumerated() {
+            for file in Self.visible(in: layer, &isOpen) where file.path.isWithin(path) {
+                add(file, level: levelCount + layers.count - depth, moving: path, to: target)
             }
         }
         (sourceCount, levelCount) = (sourceCount + 1, levelCount + layers.count)
@@ -76,10 +69,21 @@ package struct InputTree: Sendable {
         guard !seen.path.isEmpty else { return }
         let entry = Entry(file: seen, source: sourceCount, pathInSource: file.path, level: level)
         if let covered = indices[seen.path] {
+            count(entries[covered], times: .max)
             entries[covered] = entry
         } else {
             indices[seen.path] = entries.count
             entries.append(entry)
+        }
+        count(entry, times: 1)
+    }
+
+    /// - Parameter times: `.max`, which wraps to -1, takes the entry out of the hashes.
+    private mutating func count(_ entry: Entry, times: UInt64) {
+        let part = entry.hash &* times
+        hash &+= part
+        if entry.file.kind == .symbolicLink || Self.programs.contains(where: entry.file.path.isWithin) {
+            toolsHash &+= part
         }
     }
 }

@@ -87,19 +87,14 @@ package struct SeenInputs: Equatable, Sendable {
             || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
         var result = Comparison(times: tree.entries.map { recordedTime(of: $0.file) })
         result.isOutdated = isOtherPlatform || changed.contains { $0.name == step.name }
-        var renewal = InputRenewal(in: tree)
-        for (entry, time) in zip(tree.entries, result.times) where time == nil {
-            guard let known = files[entry.file.path] else {
-                renewal.noteAdded(entry.file)
-                continue
-            }
-            renewal.noteChanged(entry.file)
-            result.isOutdated = result.isOutdated || known.content != nil
-        }
+        let new = zip(tree.entries, result.times).compactMap { $1 == nil ? $0.file : nil }
+        result.isOutdated = result.isOutdated || new.contains { files[$0.path]?.content != nil }
         guard !isAllNew else {
             result.times = Array(repeating: nil, count: tree.entries.count)
             return result
         }
+        var renewal = InputRenewal(in: tree)
+        for file in new { if files[file.path] == nil { renewal.noteAdded(file) } else { renewal.noteChanged(file) } }
         // Files that only other steps saw are not missed.
         let own = versions(of: step)
         for (path, file) in files where file.steps & own != 0 && tree.index(of: path) == nil {

@@ -9,8 +9,6 @@ import Linux
 /// With a base, the directory is a delta: the layer is the base with the delta's entries put in, and without those that the
 /// delta has whiteouts for. Such a layer has no whiteouts or opaque directories of its own.
 @safe final class LayerWalk {
-    /// See `LayerSummary.hiddenPaths`.
-    private(set) var hiddenPaths: [[UInt8]] = []
     /// In the directory, and then in its base.
     private var cursors: [TreeCursor] = []
     private(set) var entryCount: Int64 = 0
@@ -97,9 +95,8 @@ import Linux
             guard let below = merged.updateValue(item, forKey: item.name), let status = item.status else { continue }
             if status.kind == .directory, below.status?.kind == .directory {
                 merged[item.name]?.sides = cursors.indices
-            } else if status.kind == .directory || status.isWhiteout {
-                hiddenPaths.append(prefix + item.name)
-                if status.isWhiteout { merged[item.name] = nil }
+            } else if status.isWhiteout {
+                merged[item.name] = nil
             }
         }
         return Array(merged.values)
@@ -192,12 +189,7 @@ import Linux
             group: Int64(status.group), modified: time(status))
     }
 
-    private func time(_ status: FileStatus) -> FileTime {
-        switch times {
-        case .kept: FileTime(seconds: status.modified.seconds)
-        case .fixed(let seconds): FileTime(seconds: seconds)
-        }
-    }
+    private func time(_ status: FileStatus) -> FileTime { times.time(of: status.modified.seconds) }
 
     private func changed(_ path: [UInt8]) -> LayerError {
         .unfit(path: PathText.printable(path), reason: "it changed while it was being read")

@@ -1,5 +1,6 @@
 // Turns an overlay's upper directory into an OCI layer: always the same bytes for the same tree.
 package import Digests
+import Linux
 package import SystemPackage
 
 // Safety: bytes are handed on within one call and not kept.
@@ -12,6 +13,22 @@ package enum LayerTimes: Hashable, Sendable {
     case kept
     /// The same for all, in seconds since 1970.
     case fixed(Int64)
+
+    func time(of seconds: Int64) -> FileTime {
+        switch self {
+        case .kept: FileTime(seconds: seconds)
+        case .fixed(let seconds): FileTime(seconds: seconds)
+        }
+    }
+}
+
+/// Where the entries of a layer are read from.
+package enum LayerFiles {
+    /// An overlay's upper directory.
+    case directory(FilePath)
+    /// A directory with the differences from another one (see `LayerWalk`).
+    case delta(FilePath, over: FilePath)
+    case listed(LayerList, ContentFiles)
 }
 
 package struct LayerSummary: Hashable, Sendable {
@@ -21,8 +38,6 @@ package struct LayerSummary: Hashable, Sendable {
     package let byteCount: Int64
     package let entryCount: Int64
     package let times: LayerTimes
-    /// Of a delta: where an overlay of it and its base hides entries of lower layers that the layer itself would show.
-    package fileprivate(set) var hiddenPaths: [[UInt8]] = []
 
     /// True when nothing was changed: such a layer is left out of an image.
     package var isEmpty: Bool { entryCount == 0 }
@@ -48,68 +63,70 @@ package struct LayerWriter {
     private let times: LayerTimes
     private let limits: LayerLimits
     private let checkpoint: Checkpoint
-    private let base: FilePath?
 
-    /// - Parameter base: the directory to which the written one is a delta (see `LayerWalk`).
-    package init(
-        times: LayerTimes, over base: FilePath? = nil, limits: LayerLimits = .standard,
-        checkpoint: @escaping Checkpoint = {}
-    ) {
+    package init(times: LayerTimes, limits: LayerLimits = .standard, checkpoint: @escaping Checkpoint = {}) {
         self.times = times
-        self.base = base
         self.limits = limits
         self.checkpoint = checkpoint
     }
 
     /// Hashes the layer of the upper directory at `path` and keeps nothing of it.
-    package func summarize(_ path: FilePath) throws -> LayerSummary { try unsafe write(path) { _ in } }
+    package func summarize(_ path: FilePath) throws -> LayerSummary { try summarize(.directory(path)) }
+
+    package func summarize(_ files: LayerFiles) throws -> LayerSummary { try unsafe writeEscaping(files) { _ in } }
 
     /// Hashes the layer of the upper directory at `path`; its bytes go to `sink`, in order.
     package func write(
         _ path: FilePath, to sink: (UnsafeRawBufferPointer) throws -> Void
     ) throws -> LayerSummary {
-        try unsafe withoutActuallyEscaping(sink) { try unsafe writeEscaping(path, to: $0) }
+        try unsafe withoutActuallyEscaping(sink) { try unsafe writeEscaping(.directory(path), to: $0) }
     }
 
     private func writeEscaping(
-        _ path: FilePath, to sink: @escaping (UnsafeRawBufferPointer) throws -> Void
+        _ files: LayerFiles, to sink: @escaping (UnsafeRawBufferPointer) throws -> Void
     ) throws -> LayerSummary {
         let counter = TarCounter()
-        let walk = unsafe try walk(path) { bytes in
+        let count = unsafe try writeTar(of: files) { bytes in
             unsafe counter.take(bytes)
             try unsafe sink(bytes)
         }
-        return summary(of: walk, counter.finish(), byteCount: counter.byteCount)
+        return LayerSummary(diffID: counter.finish(), byteCount: counter.byteCount, entryCount: count, times: times)
     }
 
-    private func summary(of walk: LayerWalk, _ diffID: BlobDigest, byteCount: Int64) -> LayerSummary {
-        var summary = LayerSummary(diffID: diffID, byteCount: byteCount, entryCount: walk.entryCount, times: times)
-        summary.hiddenPaths = walk.hiddenPaths
-        return summary
-    }
-
-    /// Gives the tar to `sink`.
-    private func walk(_ path: FilePath, to sink: @escaping (UnsafeRawBufferPointer) throws -> Void) throws -> LayerWalk
+    /// Gives the number of entries.
+    private func writeTar(of files: LayerFiles, to sink: @escaping (UnsafeRawBufferPointer) throws -> Void) throws
+        -> Int64
     {
-        let directory = try Directory(path)
         let writer = unsafe try TarWriter(sink)
-        let walk = LayerWalk(writer, times: times, limits: limits, checkpoint: checkpoint)
-        try walk.run(directory, over: base.map(Directory.init))
+        func walk(_ path: FilePath, over base: FilePath?) throws -> Int64 {
+            let walk = LayerWalk(writer, times: times, limits: limits, checkpoint: checkpoint)
+            try walk.run(Directory(path), over: base.map(Directory.init))
+            return walk.entryCount
+        }
+        let count: Int64
+        switch files {
+        case .directory(let path): count = try walk(path, over: nil)
+        case .delta(let path, let base): count = try walk(path, over: base)
+        case .listed(let list, let contents):
+            try ListWriter(list, reading: contents, checkpoint: checkpoint).write(to: writer, times: times)
+            count = Int64(list.entries.count)
+        }
         try writer.close()
-        return walk
+        return count
     }
 
     /// The same in one pass with compression: chunks go to `descriptor`, whose bytes do not depend
     /// on `cores`, the number of threads that hash and compress (this one, which also reads the files, included). A
     /// layer of less than one chunk starts none. Memory does not grow with the layer's bytes: see `ChunkStream`.
     package func writeCompressed(
-        _ path: FilePath, as setting: CompressionSetting = .standard, to descriptor: FileDescriptor, cores: Int,
+        _ files: LayerFiles, as setting: CompressionSetting = .standard, to descriptor: FileDescriptor, cores: Int,
         reuse: ChunkReuse? = nil
     ) throws -> CompressedLayer {
         let chunks = ChunkStream(setting, cores: cores, reuse: reuse, to: descriptor)
-        let walk = try unsafe walk(path) { try unsafe chunks.append($0) }
+        let count = try unsafe writeTar(of: files) { try unsafe chunks.append($0) }
         let stream = try chunks.finish()
-        let summary = summary(of: walk, stream.content, byteCount: stream.contentByteCount)
+        let summary = LayerSummary(
+            diffID: stream.content, byteCount: stream.contentByteCount, entryCount: count, times: times)
         return CompressedLayer(
             summary: summary, blob: stream.blob, blobByteCount: stream.blobByteCount, index: stream.index)
     }

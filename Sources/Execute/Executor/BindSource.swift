@@ -16,7 +16,7 @@ struct BindSource {
     /// The directories behind `root`, top first.
     private var lower: [String] = []
     private var isOverlay = false
-    private var manifest: ContextManifest?
+    private var manifest: TreeManifest?
 
     /// Nil for another kind of mount.
     init?(
@@ -29,18 +29,18 @@ struct BindSource {
             let stage = try await runner.mount(index, order, place, for: place.users, report: report)
             (root, lower, isOverlay) = (stage.root, stage.lower, !stage.lower.isEmpty)
         } else if let key = source.key(of: [PathText.relative(path)]) {
-            let snapshot = try runner.inputs.snapshot(of: order.stage, key)
+            let tree = try runner.inputs.snapshot(of: order.stage, key).tree
             var files = place.unusedPath("context")
             if order.mayReuseFiles {
                 // Other steps read the same directory, so nothing may write to it.
-                let mirror = try ContextMirrors(runner.store).open(
-                    snapshot, group: [runner.scope.buildClass] + key.encoded, scratch: files)
+                let mirror = try Mirrors(of: runner.store.layers).open(
+                    tree, group: [runner.scope.buildClass] + key.encoded, scratch: files)
                 place.hold(mirror.hold)
                 files = mirror.files
             } else {
-                try snapshot.write(into: files)
+                try tree.write(into: files)
             }
-            (root, lower, manifest) = (try RootDirectory(path: files.string), [files.string], snapshot.manifest)
+            (root, lower, manifest) = (try RootDirectory(path: files.string), [files.string], tree.manifest)
         } else {
             root = try RootDirectory(path: place.makeFolder("empty").string)
         }

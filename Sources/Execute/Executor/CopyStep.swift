@@ -15,22 +15,39 @@ struct CopyStep {
     /// Nil for a context.
     let source: RootDirectory?
 
-    /// Fills `place.upper`. With a result, that is to add the layer to the store.
-    func run(on lower: [String]) async throws -> DeltaCopy? {
-        let isAllLocal = work.repositories.isEmpty && work.remoteFiles.isEmpty
+    /// Fills `place.upper`, or gives a layer that it has added to the store.
+    func run(on lower: [String]) async throws -> LayerSummary? {
         let key = work.patterns.isEmpty ? nil : work.source.key(of: work.patterns)
         let context = try key.map { try runner.inputs.snapshot(of: order.stage, $0) }
-        let delta = try context.flatMap {
-            try DeltaCopy(work, of: order, from: $0.manifest, runner.scope, in: runner.store)
+        let mayList = order.mayReuseFiles && !order.copiesFromStage
+        if mayList, let context, let layer = try list(context, on: lower) { return layer }
+        try await write(context, on: lower)
+        return mayList ? try ListedLayerDraft.adopt(place.upper, into: runner.store.layers) : nil
+    }
+
+    private func list(_ context: ContextSnapshot, on lower: [String]) throws -> LayerSummary? {
+        guard let copy = try ListedCopy(work, of: context, in: runner.store),
+            let request = try localRequest(context, entries: copy.emptySource),
+            try copyWithoutOverlay(request, on: lower) == .done
+        else { return nil }
+        if let layer = try copy.run(request, after: place.upper, on: lower) { return layer }
+        let upper = try Directory(place.upper)
+        for name in try upper.names() { try upper.removeTree(name) }
+        return nil
+    }
+
+    private func copyWithoutOverlay(_ request: CopyRequest, on lower: [String]) throws -> DirectCopy {
+        try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: place.upper.string), over: lower) {
+            try Task.checkCancellation()
         }
-        var local = try localRequest(context, entries: delta?.changedEntries)
+    }
+
+    private func write(_ context: ContextSnapshot?, on lower: [String]) async throws {
+        let isAllLocal = work.repositories.isEmpty && work.remoteFiles.isEmpty
+        var local = try localRequest(context, entries: nil)
         if let request = local, isAllLocal {
-            let upper = try RootDirectory(path: place.upper.string)
-            let outcome = try FileCopier.copyWithoutOverlay(request, into: upper, over: lower) {
-                try Task.checkCancellation()
-            }
-            guard case .needsOverlay(let isSourceIntact) = outcome else { return delta }
-            if !isSourceIntact || delta?.changedEntries != nil { local = try localRequest(context, entries: nil) }
+            guard case .needsOverlay(let isSourceIntact) = try copyWithoutOverlay(request, on: lower) else { return }
+            if !isSourceIntact { local = try localRequest(context, entries: nil) }
         }
         try await place.withRoot(on: lower) { merged in
             let target = try RootDirectory(path: merged)
@@ -40,7 +57,6 @@ struct CopyStep {
                 try await addInOrder(local: local, target)
             }
         }
-        return nil
     }
 
     /// For the files of a context, a stage or the Dockerfile itself; nil when there are none.
@@ -50,7 +66,7 @@ struct CopyStep {
         var sources = source.map { [CopySource(root: $0, origin: .image, patterns: work.patterns)] } ?? []
         if let context {
             let directory = place.unusedPath("context")
-            try context.writeEntries(entries ?? Array(context.manifest.entries.indices), directory)
+            try context.tree.write(entries ?? Array(context.tree.manifest.entries.indices), directory)
             sources = [
                 CopySource(root: try RootDirectory(path: directory.string), origin: .context, patterns: work.patterns)
             ]

@@ -60,12 +60,12 @@ extension NodeRunner {
 
     /// Takes what the step wrote into the store, unless `copies` has a layer with the same files.
     func result(
-        of cache: StepCache, in place: StagePlace, on base: StepBase, _ copies: CopyCache?, _ delta: DeltaCopy?,
+        of cache: StepCache, in place: StagePlace, on base: StepBase, _ copies: CopyCache?, _ stored: LayerSummary?,
         mountKey: StageDigest?
     ) async throws -> (record: StepRecord, isCached: Bool) {
         var more = [mountKey].compactMap(\.self)
-        if let made = try delta?.adopt(place) {
-            let layer = made.isEmpty ? nil : LayerName(diffID: made.diffID, byteCount: made.byteCount)
+        if let stored {
+            let layer = LayerName(diffID: stored.diffID, byteCount: stored.byteCount)
             return (cache.record(of: layer, on: base, more: more), false)
         }
         async let summary = LayerWriter(times: .kept) { try Task.checkCancellation() }.summarize(place.upper)

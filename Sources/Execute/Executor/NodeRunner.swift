@@ -3,6 +3,7 @@ package import BlobStore
 package import Digests
 package import Fetching
 import Images
+import Layers
 package import Linux
 package import Reports
 import Sandbox
@@ -163,19 +164,20 @@ package struct NodeRunner: StageRunner {
             copies = CopyCache(work, cache, on: base, source: source)
         }
         if let record = await copies?.resultBeforeCopy() { return (record, cache.keys, true, supplied?.pulledFrom) }
-        let delta = try await place.confirmingLayers {
+        let stored = try await place.confirmingLayers {
             try await fill(on: lower, order, cache, place, copying: copies?.source, report: report)
         }
         if order.introspection == .stage { return (StepRecord(layer: nil, on: base), [], false, nil) }
-        var (record, isCached) = try await result(of: cache, in: place, on: base, copies, delta, mountKey: mountKey)
+        var (record, isCached) = try await result(of: cache, in: place, on: base, copies, stored, mountKey: mountKey)
         record.cacheWrite = order.cacheWrite
         return (record, isCached ? cache.keys : record.keys, isCached, supplied?.pulledFrom)
     }
 
+    /// Gives a layer that the step has added to the store itself. Any other is in `place.upper`.
     private func fill(
         on lower: [String], _ order: StageOrder, _ cache: StepCache, _ place: StagePlace,
         copying source: RootDirectory?, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> DeltaCopy? {
+    ) async throws -> LayerSummary? {
         switch order.work {
         case .run(let work): try await run(work, order, on: lower, place, report: report)
         case .copy(let work):
@@ -210,7 +212,7 @@ package struct NodeRunner: StageRunner {
     /// The files of `key`, in a directory that lives as long as `place`.
     func root(of key: ContextKey, _ order: StageOrder, _ place: StagePlace) throws -> RootDirectory {
         let directory = place.unusedPath("context")
-        try inputs.snapshot(of: order.stage, key).write(into: directory)
+        try inputs.snapshot(of: order.stage, key).tree.write(into: directory)
         return try RootDirectory(path: directory.string)
     }
 

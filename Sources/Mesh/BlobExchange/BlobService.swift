@@ -3,6 +3,7 @@ package import BlobStore
 import Digests
 import HTTPMessages
 import HTTPTypes
+import Layers
 package import Linux
 import PeerConnections
 import SystemPackage
@@ -88,8 +89,8 @@ package struct BlobService: Sendable {
     func takeFiles(_ request: ServedRequest) async -> ServedResponse {
         await withTaskExecutorPreference(threads) {
             do {
-                var reader = FileStreamReader(store.blobs)
-                return .text(.created, "\(try await reader.read(request.body, evictor: store.evictor)) files")
+                let taken = try await FileFrames.read(request.body, with: request.head.headerFields, into: store)
+                return .text(.created, "\(taken.fileCount) files")
             } catch { return Self.refusal(error) }
         }
     }
@@ -101,38 +102,48 @@ package struct BlobService: Sendable {
             let list = try await request.body.bytes(atMost: Self.listBytesMax)
             wanted = String(decoding: list, as: UTF8.self).split(separator: "\n").compactMap { BlobDigest($0) }
         } catch { return .text(.contentTooLarge, "\(error)") }
-        let (blobs, threads) = (store.blobs, threads)
+        let isFramed = request.head.headerFields[.acceptEncoding] == FileFrames.encoding
+        var head = HTTPResponse(status: .ok)
+        if isFramed { head.headerFields[.contentEncoding] = FileFrames.encoding }
         return ServedResponse(
-            HTTPResponse(status: .ok),
-            body: .stream(length: nil) { body in
-                try await withTaskExecutorPreference(threads) {
-                    for digest in wanted { try await Self.send(digest, of: blobs, into: body) }
-                }
+            head,
+            body: .stream(length: nil) { [self] body in
+                try await withTaskExecutorPreference(threads) { try await send(wanted, into: body, isFramed: isFramed) }
             })
     }
 
-    // Safety: the buffer lives for one call, and its bytes are copied.
-    private static func send(_ digest: BlobDigest, of blobs: BlobFolder, into body: Body) async throws {
-        guard let size = blobs.size(digest), let file = try? blobs.open(digest) else { return }
-        defer { try? file.close() }
-        try await body.write(FileStream.Head(digest: digest, byteCount: size).bytes)
-        var left = size
-        while left > 0 {
-            let piece = try unsafe [UInt8](unsafeUninitializedCapacity: Int(min(left, 128 << 10))) { buffer, count in
-                count = try unsafe file.read(into: UnsafeMutableRawBufferPointer(buffer))
-            }
-            guard !piece.isEmpty else {
-                throw StoreError.wrongSize(of: "blob \(digest)", expected: size, actual: size - left)
-            }
-            left -= Int64(piece.count)
-            try await body.write(piece)
+    private func send(_ wanted: [BlobDigest], into body: Body, isFramed: Bool) async throws {
+        var (frames, piece) = (FileFrames(isFramed: isFramed), [UInt8]())
+        func flush() async throws {
+            let (bytes, began) = (try frames.encode(piece), ContinuousClock.now)
+            try await given.counting(Int64(bytes.count)) { try await body.write(bytes) }
+            frames.noteWait(began.duration(to: .now))
+            piece.removeAll(keepingCapacity: true)
         }
+        for digest in wanted {
+            guard let size = store.blobs.size(digest), let blob = try? OwnedBlob(store.blobs.open(digest)) else {
+                continue
+            }
+            piece += FileStream.Head(digest: digest, byteCount: size).bytes
+            var offset: Int64 = 0
+            repeat {
+                let bytes = try blob.read(offset, Int(min(size - offset, Int64(FileFrames.pieceBytes))))
+                guard !bytes.isEmpty || size == 0 else {
+                    throw StoreError.wrongSize(of: "blob \(digest)", expected: size, actual: offset)
+                }
+                offset += Int64(bytes.count)
+                piece += bytes
+                if piece.count >= FileFrames.pieceBytes { try await flush() }
+            } while offset < size
+        }
+        try await flush()
     }
 
     private static func refusal(_ error: any Error) -> ServedResponse {
         switch error {
         case let error as StoreError where error.isDiskFull: .text(.init(code: 507), "\(error)")
-        case is StoreError, is FileStreamReader.Refusal, is Body.Failure: .text(.unprocessableContent, "\(error)")
+        case is StoreError, is FileStreamReader.Refusal, is LayerError, is Body.Failure:
+            .text(.unprocessableContent, "\(error)")
         default: .text(.internalServerError, "\(error)")
         }
     }

@@ -50,6 +50,13 @@ package final class GivenBlobs: Sendable {
         }
     }
 
+    /// Counts bytes as under way while `send` runs.
+    func counting(_ byteCount: Int64, _ send: () async throws -> Void) async rethrows {
+        let gift = Gift(self, byteCount: byteCount)
+        defer { withExtendedLifetime(gift) {} }
+        try await send()
+    }
+
     /// The same answer, under way until it was sent.
     func counted(_ response: ServedResponse) -> ServedResponse {
         guard case .file(let part) = response.body else { return response }

@@ -1,7 +1,8 @@
-// Brings one layer from one node into the store: whole, or as its difference from another layer.
+// Brings one layer from one node into the store: as a blob, or as a list and the files that the store lacks.
 
 import BlobStore
 import Digests
+import Layers
 import Logging
 import MeshProtocol
 import NodeState
@@ -17,18 +18,20 @@ struct LayerDownload {
     private var store: Store { peers.store }
 
     /// False when the holder does not give it.
-    func fetch(_ diffID: BlobDigest, acceptsDelta: Bool) async throws -> Bool {
-        guard let blob = try await peers.blob(of: diffID, at: holder, isDoubted: isDoubted, acceptsDelta: acceptsDelta),
-            try await download(blob)
+    func fetch(_ diffID: BlobDigest, acceptsList: Bool) async throws -> Bool {
+        guard let blob = try await peers.blob(of: diffID, at: holder, isDoubted: isDoubted, acceptsList: acceptsList)
         else { return false }
-        guard acceptsDelta, let base = blob.base else {
-            try await withTaskExecutorPreference(peers.threads) {
-                try store.layers.add(blob.blob, expecting: diffID) { try Task.checkCancellation() }
+        if acceptsList, let list = blob.list {
+            if try await withTaskExecutorPreference(peers.threads, operation: { try await add(list, as: diffID) }) {
+                return true
             }
-            return true
+            return try await fetch(diffID, acceptsList: false)
         }
-        if try await add(blob, over: base) { return true }
-        return try await fetch(diffID, acceptsDelta: false)
+        guard try await download(blob) else { return false }
+        try await withTaskExecutorPreference(peers.threads) {
+            try store.layers.add(blob.blob, expecting: diffID) { try Task.checkCancellation() }
+        }
+        return true
     }
 
     private func download(_ blob: LayerBlob) async throws -> Bool {
@@ -38,18 +41,24 @@ struct LayerDownload {
         return try await peers.fetch(blob.blob, size: blob.byteCount, from: sources, isWhole: isDoubted, report)
     }
 
-    /// A missing base is fetched: that costs about as much as the layer, and the holder's next deltas have the same base.
-    private func add(_ delta: LayerBlob, over base: BlobDigest) async throws -> Bool {
-        try store.pins.leaseLayers([base])
-        if !store.layers.contains(base), try await !fetch(base, acceptsDelta: false) { return false }
+    /// False if the holder lacks a file, or the list and the files do not give the layer.
+    private func add(_ encoded: [UInt8], as diffID: BlobDigest) async throws -> Bool {
         do {
-            try await withTaskExecutorPreference(peers.threads) {
-                try DeltaLayers(of: store.layers).add(delta.blob, over: base, expecting: delta.diffID)
+            guard let list = LayerList(encoded: encoded) else {
+                throw LayerError.damaged(reason: "its list is invalid")
             }
-            return true
-        } catch  where !(error is CancellationError) {
-            peers.logger.warning("delta layer rejected", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
-            return false
+            let draft = try ListedLayerDraft(list, in: store.layers)
+            // The second round fetches the files that were damaged here.
+            for _ in 0..<2 {
+                let files = FileDownload(from: holder.address, over: peers.links, into: store)
+                peers.note(fetched: try await files.fetch(draft.missingContents))
+                if try draft.finish(expecting: diffID) != nil { return true }
+            }
+        } catch let error as StoreError where error.isDiskFull {
+            throw error
+        } catch  where !(error is CancellationError) && !PeerLayers.isLostLink(error) {
+            peers.logger.warning("listed layer rejected", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
         }
+        return false
     }
 }

@@ -36,7 +36,8 @@ package struct PeerContexts: Sendable {
         for holder in all.filter({ takers.contains($0.name) }) + others where !missing.isEmpty {
             guard let lacked = try? await ask(holder, for: missing), lacked.count < missing.count else { continue }
             let there = Set(missing).subtracting(lacked)
-            try? await fetch(missing.filter(there.contains), from: holder)
+            _ = try? await FileDownload(from: holder.address, over: links, into: store).fetch(
+                missing.filter(there.contains))
             missing = store.blobs.missing(of: missing)
         }
         return missing
@@ -46,15 +47,5 @@ package struct PeerContexts: Sendable {
         try await CallTimeout.$current.withValue(Self.answerTimeMax) {
             try await links.node(at: holder.address).desk.lacking(NeedsQuery(objects: wanted, layers: [])).objects
         }
-    }
-
-    private func fetch(_ wanted: [BlobDigest], from holder: PeerLayers.Holder) async throws {
-        let connection = try await links.stream(to: holder.address)
-        let list = Array(wanted.map(\.description).joined(separator: "\n").utf8)
-        let (head, body) = try await connection.exchange(
-            .peer(.post, PeerPath.wantedFiles), body: Body(list), pace: PeerPatience.bytes)
-        guard head.status == .ok else { return body.abandon() }
-        var reader = FileStreamReader(store.blobs)
-        _ = try await reader.read(body, evictor: store.evictor)
     }
 }

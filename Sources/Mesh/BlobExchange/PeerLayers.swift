@@ -83,7 +83,7 @@ package final class PeerLayers: LayersElsewhere {
     ) async throws -> Bool {
         try await ask(await holders(of: layer.diffID), for: HeldName(layer: layer.diffID)) { holder, isDoubted in
             try await LayerDownload(peers: self, holder: holder, isDoubted: isDoubted, report: report).fetch(
-                layer.diffID, acceptsDelta: !isDoubted)
+                layer.diffID, acceptsList: !isDoubted)
         }
     }
 
@@ -179,13 +179,13 @@ package final class PeerLayers: LayersElsewhere {
 
     func blob(
         of diffID: BlobDigest, at holder: Holder, isDoubted: Bool, compression: String? = nil,
-        preferred: BlobDigest? = nil, acceptsDelta: Bool = false
+        preferred: BlobDigest? = nil, acceptsList: Bool = false
     ) async throws -> LayerBlob? {
         do {
             let (_, desk) = try await links.node(at: holder.address)
             var query = LayerQuery(
                 diffIDs: [diffID], isDoubted: isDoubted, compression: compression, preferred: preferred)
-            query.acceptsDelta = acceptsDelta
+            query.acceptsList = acceptsList
             let answer = try await desk.layerBlobs(query)
             let blob = answer.blobs.first { $0.diffID == diffID }
             if blob == nil { beliefs.note(HeldName(layer: diffID), wasAt: holder.name, false) }

@@ -25,14 +25,16 @@ struct InputSender {
         self.build = build
     }
 
-    func send(_ wanted: [BlobDigest], of shipment: OrderShipment) async throws {
+    func send(_ wanted: [BlobDigest], of shipment: OrderShipment, isFramed: Bool) async throws {
         let connection = try await build.links.stream(to: address)
         let body = Body()
-        async let answer = connection.exchange(.peer(.post, PeerPath.files), body: body)
+        var head = HTTPRequest.peer(.post, PeerPath.files)
+        if isFramed { head.headerFields[.contentEncoding] = FileFrames.encoding }
+        async let answer = connection.exchange(head, body: body)
         do {
             try await withTaskExecutorPreference(build.threads) {
                 for reading in shipment.readings(of: wanted) {
-                    var sink = FileStreamSink(body, reading.digests) {
+                    var sink = FileStreamSink(body, reading.digests, isFramed: isFramed) {
                         try Task.checkCancellation()
                         BlockingThreads.pause()
                     }
@@ -53,6 +55,8 @@ struct InputSender {
             let blob = try await build.threads.run { [store = build.store] in
                 do {
                     return try store.layers.compressed(diffID, cores: 2) { try Task.checkCancellation() }
+                } catch StoreError.absentLayer {
+                    throw LostLayer(inStore: diffID)
                 } catch StoreError.notReproducible {
                     try LayerCheck(of: store.layers).setAsideUnlessExportable(diffID)
                     throw LostLayer(inStore: diffID)

@@ -15,8 +15,8 @@ struct LayerOffers {
         var blobs: [LayerBlob] = []
         for diffID in query.diffIDs where store.layers.contains(diffID) {
             try? store.pins.leaseLayers([diffID])
-            if let delta = delta(of: diffID, for: query) {
-                blobs.append(delta)
+            if let listed = list(of: diffID, for: query) {
+                blobs.append(listed)
                 continue
             }
             if query.isDoubted { checkBlobs(of: diffID) }
@@ -64,13 +64,14 @@ struct LayerOffers {
         return nil
     }
 
-    /// The base may be another caller's layer, so no client learns of it.
-    private func delta(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
-        guard query.acceptsDelta, IncomingCall.current?.peer.role == .node,
-            let (base, blob) = try? DeltaLayers(of: store.layers).export(diffID)
+    /// A client needs the blob, and a node only the files that it lacks.
+    private func list(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
+        guard query.acceptsList, query.diffIDs.count == 1, IncomingCall.current?.peer.role == .node,
+            let list = try? ListedLayer(diffID, in: store.layers)?.list().encoded, list.count <= LayerBlob.listBytesMax,
+            let record = store.layers.record(of: diffID)
         else { return nil }
-        var answer = LayerBlob(diffID: diffID, blob: blob.digest, byteCount: blob.byteCount)
-        answer.base = base
+        var answer = LayerBlob(diffID: diffID, blob: diffID, byteCount: record.byteCount)
+        answer.list = list
         return answer
     }
 }

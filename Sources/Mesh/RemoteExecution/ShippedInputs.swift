@@ -36,7 +36,8 @@ package struct ShippedInputs: StageInputs {
     package func snapshot(of stage: StageIndex, _ key: ContextKey) throws -> ContextSnapshot {
         let context = try context(key)
         let names = Dictionary(context.entries.map { ($0.path, $0.objectID) }) { first, _ in first }
-        return ContextSnapshot(context, from: StoredFiles(blobs: store.blobs, names: names))
+        let files = StoredFiles(blobs: store.blobs, names: names)
+        return ContextSnapshot(context, from: files) { try files.verifyGitIDs(of: context.entries) }
     }
 
     package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
@@ -48,7 +49,7 @@ package struct ShippedInputs: StageInputs {
                 "the request lacks the file that ADD downloads, and nodes do not download it themselves: install "
                     + "this node's version of weft on the host that started the build")
         }
-        try snapshot(of: stage, key).write(into: directory)
+        try snapshot(of: stage, key).tree.write(into: directory)
         let name = String(decoding: entry.path, as: UTF8.self)
         try HostFolder.setMode(directory.appending(name), FetchedFile.mode)
         return FetchedFile(folder: directory, name: name, digest: entry.digest, modified: entry.modified ?? 0)
@@ -86,6 +87,17 @@ private struct StoredFiles: FileContents {
             }
             throw error
         }
+    }
+
+    func verifyGitIDs(of entries: [ContextEntry]) throws {
+        var sink = DiscardingSink()
+        try read(entries.filter { $0.objectID != nil }.map { try $0.treeFile() }, into: &sink)
+    }
+
+    private struct DiscardingSink: FileSink {
+        func begin(_ index: Int, byteCount: Int) {}
+        func take(_ bytes: RawSpan) {}
+        func end() {}
     }
 
     func read(_ files: [TreeFile], into sink: inout some FileSink) throws {

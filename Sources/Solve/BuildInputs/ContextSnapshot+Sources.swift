@@ -1,7 +1,7 @@
 // Snapshots of contexts: of a list of entries, on the client or on a node, and of the files of a commit.
-package import BlobStore
+import BlobStore
 import Digests
-import Fetching
+package import Fetching
 package import FileTrees
 import Git
 import GoCompat
@@ -9,27 +9,54 @@ package import Stages
 import SystemPackage
 
 extension ContextSnapshot {
-    /// - Parameter contents: is asked for each entry's `treeFile`.
-    package init(_ context: ShippedContext, from contents: some FileContents) {
+    /// - Parameters:
+    ///   - contents: is asked for each entry's `treeFile`.
+    ///   - verify: throws unless the entries' git IDs and digests name the same bytes.
+    package init(_ context: ShippedContext, from contents: some FileContents, verify: @escaping () throws -> Void = {})
+    {
         let now = CheckoutTimes.now
-        // A node checks the git ID of a file only when it writes it, so both names count.
+        // A node checks the git ID of a file only when it reads it, so both names count.
         let files = context.entries.map {
-            ContextManifest.Entry(
+            TreeManifest.Entry(
                 $0.path, $0.kind, mode: $0.permissions, seconds: CheckoutTimes.past($0.modified ?? now, now: now),
                 content: $0.digest.rawBytes + ($0.objectID ?? []))
         }
         let times = context.folders.map { ($0.path, CheckoutTimes.past($0.modified, now: now)) }
         // Only folders with permissions are in the name, so no other may hide one.
         let modes = context.folders.compactMap { folder in folder.permissions.map { (folder.path, $0) } }
-        let manifest = ContextManifest(
+        let manifest = TreeManifest(
             files: files, times: Dictionary(times) { first, _ in first },
             modes: Dictionary(modes) { first, _ in first }, now: now)
-        self.init(manifest) { indices, directory in
+        let tree = WritableTree(manifest) { indices, directory in
             let wanted = try indices.prefix { $0 < files.count }.map { try context.entries[$0].treeFile() }
             try manifest.write(indices, reading: wanted, from: contents, into: directory)
         }
+        self.init(tree) {
+            try verify()
+            return context.entries.map(\.digest)
+        } store: { indices, sink in
+            try contents.read(indices.map { try context.entries[$0].treeFile() }, into: &sink)
+        }
     }
 
+    /// - Parameter tree: that of the same files.
+    init(
+        _ tree: WritableTree, of files: [TreeFile], from contents: some FileContents, hashes: BlobHashes,
+        added: (files: [AddedFiles.File], source: AddedFiles?)
+    ) {
+        self.init(tree) {
+            let others = try added.source?.contents(of: added.files).compactMap(\.digest) ?? []
+            return try (hashes.digests(of: files, from: contents) + others).map(\.blob)
+        } store: { indices, sink in
+            let committed = indices.prefix { $0 < files.count }
+            if !committed.isEmpty { try contents.read(committed.map { files[$0] }, into: &sink) }
+            try added.source?.read(
+                indices.dropFirst(committed.count).map { added.files[$0 - files.count] }, into: &sink)
+        }
+    }
+}
+
+extension WritableTree {
     /// - Parameters:
     ///   - paths: of `files`, in the context.
     ///   - added: files on this disk, which come after those of the commit.
@@ -44,9 +71,9 @@ extension ContextSnapshot {
             zip(files, paths).map { ($1, $0.kind, $0.id.bytes + [$0.isGitBlob ? 1 : 0]) }
             + added.files.map { ($0.path, $0.kind, unique) }
         let entries = zip(all, times.files).map {
-            ContextManifest.Entry($0.0, $0.1.shipped, seconds: $1, content: $0.2)
+            TreeManifest.Entry($0.0, $0.1.shipped, seconds: $1, content: $0.2)
         }
-        let manifest = ContextManifest(files: entries, times: times.directories, now: CheckoutTimes.now)
+        let manifest = TreeManifest(files: entries, times: times.directories, now: CheckoutTimes.now)
         self.init(manifest) { indices, directory in
             let committed = indices.prefix { $0 < files.count }
             try manifest.write(indices, reading: committed.map { files[$0] }, from: contents, into: directory)
@@ -60,7 +87,7 @@ extension ContextSnapshot {
     }
 }
 
-extension ContextManifest {
+extension TreeManifest {
     fileprivate func directories(among indices: [Int]) -> [PathBytes: Entry] {
         Dictionary(
             uniqueKeysWithValues: indices.filter { entries[$0].kind == .directory }.map {
@@ -86,7 +113,7 @@ extension ContextManifest {
     }
 }
 
-extension ContextManifest.Entry {
+extension TreeManifest.Entry {
     fileprivate init(
         _ path: PathBytes, _ kind: ContextEntry.Kind, mode: UInt32? = nil, seconds: Int64, content: [UInt8]
     ) {
@@ -98,7 +125,7 @@ extension ContextManifest.Entry {
 
 extension ContextEntry {
     /// With its digest as the id.
-    func treeFile() throws -> TreeFile {
+    package func treeFile() throws -> TreeFile {
         guard let id = ObjectID(digest.hex) else { throw BuildingError("\(GoPath.text(path)) has no digest") }
         let fileKind: FileKind =
             switch kind {

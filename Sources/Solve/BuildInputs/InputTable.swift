@@ -1,5 +1,5 @@
 // What the steps of a build read beside layers, whichever frontend made them: files, secrets and SSH agents.
-package import BlobStore
+import BlobStore
 import Digests
 package import Fetching
 package import FileTrees
@@ -201,7 +201,7 @@ extension InputTable: StageInputs {
         switch key {
         case .sources(let patterns): try SelectedFiles(patterns, of: context(of: stage.image)).snapshot
         case .directory(let name, let patterns): try self.directory(name, of: stage).snapshot(patterns)
-        case .git(let id): try gitContexts.context(id).snapshot()
+        case .git(let id): try gitContexts.context(id).snapshot(hashes)
         case .download: throw Self.notAContext(key)
         }
     }

@@ -1,5 +1,4 @@
 // What stages take from the project: read from the project itself, or sent by the coordinator.
-package import BlobStore
 package import Stages
 package import SystemPackage
 

@@ -9,6 +9,8 @@ struct EvictionSchedule: Sendable {
         /// With fewer free bytes, or inodes, a high watermark is reached.
         var freeBytesAtHigh: Int64 = 0
         var freeInodesAtHigh: Int64 = 0
+        /// The bytes by which the store was below its budget; nil without one, and if the run failed.
+        var budgetLeft: Int64?
         /// The reserve may come back when running steps and builds end.
         var mayRecover = false
 
@@ -19,6 +21,10 @@ struct EvictionSchedule: Sendable {
 
     /// Between two runs without a reason: free space does not show every change of the store.
     static let idleInterval = Duration.seconds(60)
+    /// Such runs take at most one part in so many of the time.
+    private static let idleFactor = 100
+    /// No step writes so much between two samples, and temporary files seldom hide as much of the store's growth.
+    private static let farBytes: Int64 = 4 << 30
     /// The time between two samples near a watermark, and the least between two runs.
     static let shortInterval = Duration.milliseconds(100)
     /// How long steps wait for space that is in use.
@@ -33,7 +39,7 @@ struct EvictionSchedule: Sendable {
     private var backoff = Duration.zero
     private var lastLength = Duration.zero
     /// Free space no longer tells the store's size, as when temporary files have gone. The next run measures it.
-    var isSizeStale = false
+    private var isSizeStale = false
     /// Since when every run has ended below the reserve.
     private var shortSince: Duration?
 
@@ -45,8 +51,19 @@ struct EvictionSchedule: Sendable {
     /// Told of every sample, so that a new shortage is not judged by the runs of an earlier one.
     mutating func observe(_ disk: DiskSpace) { if disk.has(reserve) { shortSince = nil } }
 
+    /// Temporary files may have gone. Far below the budget, the size that free space gives is still good enough.
+    mutating func noteRelease(_ disk: DiskSpace) {
+        guard let last, let left = last.budgetLeft else {
+            isSizeStale = true
+            return
+        }
+        if left - max(last.disk.freeBytes - disk.freeBytes, 0) <= Self.farBytes { isSizeStale = true }
+    }
+
+    mutating func start() { isSizeStale = false }
+
     func isDue(_ disk: DiskSpace, now: Duration) -> Bool {
-        guard let last, now - endedAt < Self.idleInterval else { return true }
+        guard let last, now - endedAt < max(Self.idleInterval, lastLength * Self.idleFactor) else { return true }
         if !disk.has(reserve), shortSince == nil { return true }
         if isSizeStale, now - endedAt >= max(lastLength * Self.backoffFactor, Self.backoffRange.lowerBound) {
             return true
@@ -54,9 +71,9 @@ struct EvictionSchedule: Sendable {
         return (last.isExceeded(by: disk) || !disk.has(reserve)) && now - endedAt >= backoff
     }
 
-    /// Far from a watermark the disk is sampled less often: no step writes so much in between.
+    /// Far from a watermark the disk is sampled less often.
     func sampleInterval(_ disk: DiskSpace) -> Duration {
-        guard let last, disk.freeBytes - max(last.freeBytesAtHigh, reserve) > 4 << 30,
+        guard let last, disk.freeBytes - max(last.freeBytesAtHigh, reserve) > Self.farBytes,
             last.freeInodesAtHigh == 0 || disk.freeInodes - last.freeInodesAtHigh > 500_000
         else { return Self.shortInterval }
         return .seconds(1)

@@ -12,7 +12,7 @@ package enum ItemKind: String, CaseIterable, Comparable, Sendable {
     case layer
     /// A cache mount.
     case cache
-    /// Files that a caller sent to a server, a `ContextMirror` or a `StoredDownload`.
+    /// Files that a caller sent to a server, a `Mirror`, one of the `ListSegments`, or a `StoredDownload`.
     case context
     /// A git repository that a Docker build fetched.
     case clone

@@ -167,10 +167,14 @@ package struct StoreCleaner: Sendable {
         _ report: inout CleaningReport, _ checkpoint: () throws -> Void
     ) throws -> [ItemName] {
         var (rest, locked) = (groups[...], [ItemName]())
+        var spared = SparedItems(in: store)
         let count = max(Self.groupsAtOnce, groups.count / Self.batchesMax)
         while !rest.isEmpty {
             try checkpoint()
-            let batch = try withPins(request, now) { try moveAway(rest.prefix(count), owned, $0, &report, checkpoint) }
+            let batch = try withPins(request, now) {
+                spared.update(pinned: $0)
+                return try moveAway(rest.prefix(count), owned, &spared, &report, checkpoint)
+            }
             store.pins.forgetLeases(batch.moved)
             locked += batch.locked
             rest = rest.dropFirst(count)
@@ -180,12 +184,13 @@ package struct StoreCleaner: Sendable {
     }
 
     private func moveAway(
-        _ groups: ArraySlice<CleaningPlan.Group>, _ owned: Owned, _ pinned: Set<ItemName>,
+        _ groups: ArraySlice<CleaningPlan.Group>, _ owned: Owned, _ spared: inout SparedItems,
         _ report: inout CleaningReport, _ checkpoint: () throws -> Void
     ) throws -> (moved: [ItemName], locked: [ItemName]) {
         var (moved, locked) = ([ItemName](), [ItemName]())
         for group in groups {
-            guard !group.items.contains(where: { pinned.contains($0.name) || isUsedSince($0, owned[$0.name]) }) else {
+            guard !group.items.contains(where: { spared.contains($0.name) || isUsedSince($0, owned[$0.name]) }) else {
+                spared.add(needsOf: group.items)
                 report.skippedCount += group.items.count
                 continue
             }

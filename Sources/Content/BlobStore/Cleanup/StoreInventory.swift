@@ -45,7 +45,8 @@ struct StoreInventory {
 
     private func file(_ name: ItemName, _ path: FilePath) -> StoredItem? {
         guard let status = Disk.status(path), Disk.isRegular(status) else { return nil }
-        return StoredItem(name, byteCount: Disk.storedBytes(status), lastUse: Disk.modified(status))
+        let needs = name.kind == .context ? ListSegments(of: store.layers).needs(of: name) : []
+        return StoredItem(name, byteCount: Disk.storedBytes(status), lastUse: Disk.modified(status), needs: needs)
     }
 
     private func step(_ name: ItemName, _ path: FilePath) -> StoredItem? {
@@ -65,9 +66,12 @@ struct StoreInventory {
         let record = store.layers.record(of: diffID)
         let needs = layersNeedBlobs ? (record?.blobs ?? []).map { ItemName.blob($0.digest) } : []
         var item = StoredItem(name, byteCount: record?.byteCount ?? 0, lastUse: used, needs: needs)
-        if let delta = DeltaLayer(diffID, in: store.layers) {
-            let usage = store.treeUsages.usage(of: name, at: path, version: Int64(truncatingIfNeeded: status.st_ino))
-            item = StoredItem(name, byteCount: usage.bytes, lastUse: used, needs: needs + [.layer(delta.base)])
+        let parts =
+            ListedLayer(diffID, in: store.layers)?.needs
+            ?? DeltaLayer(diffID, in: store.layers).map { [.layer($0.base)] }
+        if let parts {
+            let usage = store.treeUsages.usage(of: name, at: path, version: Disk.lastWrite(path) ?? 0)
+            item = StoredItem(name, byteCount: usage.bytes, lastUse: used, needs: needs + parts)
             item.inodeCount = usage.inodes
         } else if countsInodes {
             item.inodeCount = store.treeUsages.usage(of: name, at: path).inodes

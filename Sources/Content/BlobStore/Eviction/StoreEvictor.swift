@@ -119,7 +119,8 @@ package final class StoreEvictor: Sendable {
 
     /// Pins have ended, so the backoff after a run that freed nothing no longer applies.
     package func noteRelease() {
-        if budget != nil { state.withLock { $0.schedule.isSizeStale = true } }
+        let disk = store.space
+        if budget != nil { state.withLock { $0.schedule.noteRelease(disk) } }
         _ = requestRunIfExceeded()
     }
 
@@ -181,7 +182,7 @@ package final class StoreEvictor: Sendable {
             if !disk.has(reserve) { state.statistics.shortSamples += 1 }
             guard state.requested > state.started || state.schedule.isDue(disk, now: now) else { return nil }
             state.started += 1
-            state.schedule.isSizeStale = false
+            state.schedule.start()
             defer { state.wantsEverything = false }
             return state.wantsEverything ? .everything : .watermarks(incoming: state.incomingBytes)
         }
@@ -226,7 +227,7 @@ package final class StoreEvictor: Sendable {
             disk: disk, hasFreed: !report.freed.isEmpty,
             // Between runs, the store is taken to grow by what the disk loses.
             freeBytesAtHigh: max(marks.freeAtHigh, budget.map { disk.freeBytes - ($0 - size) } ?? 0),
-            freeInodesAtHigh: report.freeInodesAtHigh,
+            freeInodesAtHigh: report.freeInodesAtHigh, budgetLeft: budget.map { $0 - size },
             mayRecover: inUse > 0 && disk.freeBytes + inUse >= reserve || store.freeSpace.hasRecentSteps)
     }
 }

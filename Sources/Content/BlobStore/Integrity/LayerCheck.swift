@@ -29,10 +29,8 @@ package struct LayerCheck {
 
     /// Checks one layer, however recent its last check is.
     func runNow(on diffID: BlobDigest, isBuilt: Bool = false) throws {
-        let delta = DeltaLayer(diffID, in: layers)
-        if let delta { try run(on: [delta.base], areBuilt: true) }
-        guard Disk.isDirectory(delta?.baseFiles ?? layers.files(of: diffID)) else {
-            // Another process may have set them aside.
+        guard Disk.isDirectory(layers.files(of: diffID)) else {
+            // Another process may have set them aside. A listed or delta layer has none, and is verified when it is read.
             layers.seen[diffID] = nil
             return
         }
@@ -40,23 +38,22 @@ package struct LayerCheck {
         let mark = LayerMark(in: layers.folder(of: diffID))
         // A base layer of an early release whose blob is gone can't be compared with anything.
         guard isBuilt || mark.exists else { return }
-        if layers.checks.run(diffID, { mark.covers(delta?.files ?? layers.files(of: diffID)) }) { return }
+        if layers.checks.run(diffID, { mark.covers(layers.files(of: diffID)) }) { return }
         try compareContents(of: diffID, renewing: mark)
     }
 
     private func compareContents(of diffID: BlobDigest, renewing mark: LayerMark) throws {
         let lock = try layers.lock(diffID, checkpoint)
         defer { lock.removeFile() }
-        // The last holder of the lock may have repaired the layer, or made it whole.
-        let delta = DeltaLayer(diffID, in: layers)
-        let files = delta?.files ?? layers.files(of: diffID)
-        guard let record = layers.record(of: diffID), !mark.covers(files) else { return }
+        // The last holder of the lock may have repaired the layer, or set its files aside.
+        let files = layers.files(of: diffID)
+        guard let record = layers.record(of: diffID), Disk.isDirectory(files), !mark.covers(files) else { return }
         try layers.pins.leaseLayers([diffID])
         let repair = LayerRepair(of: diffID, in: layers)
         var fresh: LayerRepair.Unpacked?
         let isRight = try mark.renew(in: layers.work) {
             if record.origin == .built, try givesDiffID(diffID, record) { return true }
-            fresh = delta == nil ? try repair.unpack(record, checkpoint) : nil
+            fresh = try repair.unpack(record, checkpoint)
             guard let fresh else { return try record.origin == .base && givesDiffID(diffID, record) }
             return try fresh.implied == layers.implied(diffID) && haveSameFiles(fresh.files, files)
         }
@@ -77,21 +74,26 @@ package struct LayerCheck {
 
     /// Packs the layer's files, and compares the hash of that tar.
     func givesDiffID(_ diffID: BlobDigest, _ record: LayerRecord) throws -> Bool {
-        let delta = DeltaLayer(diffID, in: layers)
-        let files = delta?.files ?? layers.files(of: diffID)
-        return try digest(of: files, times: record.times, over: delta?.baseFiles) == diffID
+        let files = layers.files(of: diffID)
+        if !Disk.isDirectory(files), let listed = ListedLayer(diffID, in: layers) {
+            do { return try listed.digest(times: record.times, checkpoint: checkpoint) == diffID } catch StoreError
+                .absentLayer
+            { return false }
+        }
+        return try digest(of: DeltaLayer(diffID, in: layers)?.source ?? .directory(files), times: record.times)
+            == diffID
     }
 
     /// Without times: implied directories have that of the unpacking.
     private func haveSameFiles(_ fresh: FilePath, _ stored: FilePath) throws -> Bool {
-        guard let right = try digest(of: fresh, times: .fixed(0)) else { return false }
-        return try digest(of: stored, times: .fixed(0)) == right
+        guard let right = try digest(of: .directory(fresh), times: .fixed(0)) else { return false }
+        return try digest(of: .directory(stored), times: .fixed(0)) == right
     }
 
     /// Nil for files that no layer can hold.
-    private func digest(of files: FilePath, times: LayerTimes, over base: FilePath? = nil) throws -> BlobDigest? {
+    private func digest(of files: LayerFiles, times: LayerTimes) throws -> BlobDigest? {
         do {
-            return try LayerWriter(times: times, over: base, checkpoint: checkpoint).summarize(files).diffID
+            return try LayerWriter(times: times, checkpoint: checkpoint).summarize(files).diffID
         } catch LayerError.unfit, LayerError.exceeded { return nil }
     }
 }

@@ -44,7 +44,7 @@ struct LayerRepair {
         defer { lock.removeFile() }
         guard let record = uncheckedRecord else { return }
         try layers.pins.leaseLayers([diffID])
-        // Those releases made no delta layers, so this one has lost its mark.
+        // Those releases made no listed or delta layers, so this one has lost its mark.
         guard Disk.isDirectory(files) else { return try mark.writeOutdated() }
         switch record.origin {
         case .built: try InheritedPermissions.removeACLs(below: Directory(files), checkpoint: checkpoint)
@@ -63,7 +63,26 @@ struct LayerRepair {
         try mark.writeOutdated()
     }
 
-    /// The layer counts as absent afterwards. Its files may be mounted, so they stay until its folder is removed.
+    /// Gives a listed or delta layer a directory with all its files.
+    func unpackInPlace(_ checkpoint: @escaping Checkpoint) throws {
+        guard !Disk.isDirectory(files) else { return }
+        let fresh = Unpacked(at: layers.work.temporaryPath("layer"))
+        if let listed = ListedLayer(diffID, in: layers) {
+            try listed.write(into: fresh.files, checkpoint: checkpoint)
+        } else {
+            do {
+                let blob = try layers.compressed(diffID, cores: 1, checkpoint: checkpoint)
+                _ = try layers.reading(blob.digest) {
+                    try LayerReader(checkpoint: checkpoint).extract(from: $0, into: fresh.files, expecting: diffID)
+                }
+            } catch StoreError.notReproducible { throw StoreError.absentLayer(diffID) }
+        }
+        // The record may say that the layer is synced.
+        try Directory(fresh.files).syncFileSystem()
+        if try Disk.placeDirectory(fresh.files, at: files) { try mark.renew(in: layers.work) }
+    }
+
+    /// The layer counts as absent afterwards, unless it has a list. Its files may be mounted, so they stay until its folder is removed.
     func setFilesAside() throws {
         // Either part of a delta layer may be the damaged one.
         if let delta = DeltaLayer(diffID, in: layers), layers.readRecord(of: delta.base)?.origin == .built {

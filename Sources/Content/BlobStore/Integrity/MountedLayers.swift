@@ -8,21 +8,23 @@ package struct MountedLayers: Sendable {
     package let paths: [FilePath]
     private let layers: LayerFolder
     private let diffIDs: [BlobDigest]
+    private let stack: LayerStack
     /// A repair puts another directory at the same path, and the mount keeps the damaged one.
     private let inodes: [UInt64?]
     private let hold: PinHold
 
-    /// The layers stay in the store while the value lives.
+    /// The layers stay in the store, and their mirrors unchanged, while the value lives.
     ///
     /// - Parameter diffIDs: bottom first.
     package init(_ diffIDs: [BlobDigest], of layers: LayerFolder) throws {
-        hold = try layers.hold(diffIDs)
-        paths = try layers.overlayLowerPaths(diffIDs) { try Task.checkCancellation() }
-        (self.layers, self.diffIDs, inodes) = (layers, diffIDs, Self.inodes(of: paths))
+        var stack = try LayerStack(diffIDs, in: layers)
+        hold = try stack.hold()
+        paths = try stack.lowerPaths { try Task.checkCancellation() }
+        self.layers = layers
+        self.diffIDs = diffIDs
+        self.stack = stack
+        inodes = Self.inodes(of: paths)
     }
-
-    /// Whether one of `paths` is a difference from the next, with which it makes one layer.
-    package static func isDelta(_ path: FilePath) -> Bool { path.lastComponent?.string == DeltaLayer.filesName }
 
     private static func inodes(of paths: [FilePath]) -> [UInt64?] {
         paths.map { Disk.status($0).map { UInt64($0.st_ino) } }
@@ -50,8 +52,10 @@ package struct MountedLayers: Sendable {
     /// Throws `absentLayer` if what was made on these layers must not be kept.
     func confirm() throws {
         guard let top = diffIDs.last else { return }
-        if !layers.checks.due(among: diffIDs).isEmpty {
-            _ = try layers.overlayLowerPaths(diffIDs) { try Task.checkCancellation() }
+        for mirror in stack.mirrors.values where try !mirror.verifyIfDue() { throw StoreError.absentLayer(top) }
+        if layers.checks.due(among: diffIDs).contains(where: { stack.mirrors[$0] == nil }) {
+            var stack = stack
+            _ = try stack.lowerPaths { try Task.checkCancellation() }
         }
         guard Self.inodes(of: paths) == inodes else { throw StoreError.absentLayer(top) }
     }

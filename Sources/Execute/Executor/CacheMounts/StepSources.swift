@@ -38,7 +38,7 @@ struct StepSources {
         let own = try LayerInputs(reading: Directory(place.upper), sources: kept, mayBeToolchain: false)
         ownFiles = Set(own.files.map(\.path))
         let below = try layers(lower, keeping: kept)
-        tree.add([[own]] + below)
+        tree.add([own] + below)
         layerCount = below.count
         sources = [Source(lower: lower, mount: nil)]
     }
@@ -50,7 +50,7 @@ struct StepSources {
         sources.append(Source(lower: lower, mount: mount))
     }
 
-    mutating func add(context: ContextManifest, in directory: String, at path: [UInt8], as target: String, mount: Int) {
+    mutating func add(context: TreeManifest, in directory: String, at path: [UInt8], as target: String, mount: Int) {
         let files = context.entries.filter { !$0.path.isEmpty }.map { entry in
             InputFile(
                 path: entry.path,
@@ -58,7 +58,7 @@ struct StepSources {
                 content: ShortHash.of(entry.content + Array("\(entry.kind.rawValue) \(entry.mode)".utf8)),
                 modified: FileTime(seconds: entry.seconds))
         }
-        tree.add([[LayerInputs(files: files)]], at: path, as: Self.path(target))
+        tree.add([LayerInputs(files: files)], at: path, as: Self.path(target))
         sources.append(Source(lower: [directory], mount: mount))
     }
 
@@ -75,18 +75,16 @@ struct StepSources {
         return relative == "." ? [] : Array(relative.utf8)
     }
 
-    private mutating func layers(_ lower: [String], keeping kept: [[UInt8]]) throws -> [[LayerInputs]] {
+    private mutating func layers(_ lower: [String], keeping kept: [[UInt8]]) throws -> [LayerInputs] {
         let name = (["inputs"] + kept.map { String(decoding: $0, as: UTF8.self) }).joined(separator: "\n")
-        var layers: [[LayerInputs]] = []
-        var isBase = false
+        var layers: [LayerInputs] = []
         for path in lower.map({ FilePath($0) }) {
             let inputs = try LayerInputs(
                 encoded: listings.listing(name, of: path) {
                     try LayerInputs(reading: Directory(path), sources: kept).encoded
                 })
-            if inputs.isToolchain { toolchains.append(path.removingLastComponent().lastComponent?.string ?? "") }
-            if isBase { layers[layers.count - 1].append(inputs) } else { layers.append([inputs]) }
-            isBase = MountedLayers.isDelta(path)
+            if inputs.isToolchain { toolchains.append(listings.name(ofLayerAt: path)) }
+            layers.append(inputs)
         }
         return layers
     }

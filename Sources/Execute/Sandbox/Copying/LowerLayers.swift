@@ -54,6 +54,10 @@ final class LowerLayers {
         _ = try isOpaque(entry)
     }
 
+    func kind(of name: FileName, in parent: [FileName]) throws -> FileStatus.Kind? {
+        try entry(name, in: parent)?.status.kind
+    }
+
     func hasEntry(_ name: FileName, in parent: FileName) throws -> Bool {
         try entry(name, in: parent.components) != nil
     }

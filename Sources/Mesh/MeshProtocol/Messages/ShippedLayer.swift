@@ -30,8 +30,8 @@ package struct LayerQuery: Hashable, Sendable {
     package let compression: String?
     /// The blob to answer with if the node has the layer in it, whatever its compression.
     package let preferred: BlobDigest?
-    /// The answer may have a `base`. Only a node gets such an answer.
-    package var acceptsDelta = false
+    /// The answer may have a `list`. Only a node gets such an answer.
+    package var acceptsList = false
 
     /// Bytes of the text of a compression.
     static let compressionBytesMax = 64
@@ -53,8 +53,11 @@ package struct LayerBlob: Hashable, Sendable {
     /// The setting that the blob satisfies, as in the query. Nil for a preferred blob, and from older nodes, whose blob
     /// may have any format.
     package let compression: String?
-    /// With it, the blob holds only the difference from this layer.
-    package var base: BlobDigest?
+    /// An encoded `LayerList`. With it, `blob` and `byteCount` describe the layer's tar, which the node does not serve.
+    package var list: [UInt8]?
+
+    /// A layer with a longer list travels as a blob.
+    package static let listBytesMax = 32 << 20
 
     package init(diffID: BlobDigest, blob: BlobDigest, byteCount: Int64, compression: String? = nil) {
         self.compression = compression
@@ -93,7 +96,8 @@ extension LayerQuery: Message {
         fields.flag(2, isDoubted)
         fields.text(3, present: compression)
         fields.digest(4, preferred)
-        fields.flag(5, acceptsDelta)
+        // Nodes of 0.3.0 ask for a delta layer with field 5, and get the whole one.
+        fields.flag(6, acceptsList)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -101,7 +105,7 @@ extension LayerQuery: Message {
         isDoubted = try fields.flag(2, "isDoubted")
         compression = try fields.optionalText(3, "compression", max: Self.compressionBytesMax)
         preferred = try fields.optionalBlobDigest(4, "preferred")
-        acceptsDelta = try fields.flag(5, "acceptsDelta")
+        acceptsList = try fields.flag(6, "acceptsList")
     }
 }
 
@@ -111,7 +115,8 @@ extension LayerBlob: Message {
         fields.digest(2, blob)
         fields.count(3, byteCount)
         fields.text(4, present: compression)
-        fields.digest(5, base)
+        // Nodes of 0.3.0 name the base of a delta layer in field 5.
+        fields.data(6, present: list)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -119,7 +124,7 @@ extension LayerBlob: Message {
             diffID: try fields.blobDigest(1, "diffID"), blob: try fields.blobDigest(2, "blob"),
             byteCount: try fields.count(3, "byteCount"),
             compression: try fields.optionalText(4, "compression", max: LayerQuery.compressionBytesMax))
-        base = try fields.optionalBlobDigest(5, "base")
+        list = try fields.optionalData(6, "list", max: Self.listBytesMax)
     }
 }
 

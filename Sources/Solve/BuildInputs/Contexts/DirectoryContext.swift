@@ -1,6 +1,7 @@
 // A build context in a directory, with Docker's rules: all mode bits, empty directories, and no git.
 import BlobStore
 import Digests
+import Fetching
 package import FileTrees
 import Git
 package import GoCompat

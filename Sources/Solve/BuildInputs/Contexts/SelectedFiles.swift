@@ -30,9 +30,11 @@ struct SelectedFiles {
     }
 
     var snapshot: ContextSnapshot {
-        ContextSnapshot(
-            files.committed, at: paths, from: context.tree.contents, added: (files.added, context.added),
+        let (contents, added) = (context.tree.contents, (files.added, context.added))
+        let tree = WritableTree(
+            files.committed, at: paths, from: contents, added: added,
             times: (times.files + times.added, times.directories))
+        return ContextSnapshot(tree, of: files.committed, from: contents, hashes: context.hashes, added: added)
     }
 
     /// The files by the digests of their bytes, and the directories that hold them.

@@ -40,7 +40,7 @@ package final class AddedRepositories: Sendable {
                 return .commit(listing)
             }
             let directory = try scratch()
-            try context.snapshot().write(into: directory)
+            try context.tree().write(into: directory)
             return .directory(directory)
         }
     }

@@ -69,9 +69,16 @@ package final class GitContext: Sendable {
         return (times, directories)
     }
 
-    package func snapshot() throws -> ContextSnapshot {
-        let (times, added) = (times(), try generated?.files() ?? [])
-        return ContextSnapshot(
+    package func tree() throws -> WritableTree { tree(with: try generated?.files() ?? []) }
+
+    func snapshot(_ hashes: BlobHashes) throws -> ContextSnapshot {
+        let added = try generated?.files() ?? []
+        return ContextSnapshot(tree(with: added), of: files, from: contents, hashes: hashes, added: (added, generated))
+    }
+
+    private func tree(with added: [AddedFiles.File]) -> WritableTree {
+        let times = times()
+        return WritableTree(
             files, at: paths, from: contents, added: (added, generated),
             times: (times.files + added.map { _ in CheckoutTimes.now }, times.directories))
     }

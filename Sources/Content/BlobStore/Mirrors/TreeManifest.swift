@@ -1,45 +1,60 @@
-// The entries of a build context as they are written to disk, and the difference between two versions of it.
+// The entries of a build context or a layer as they are written to disk, and the difference between two versions.
 
-import Digests
 import GoCompat
+package import Linux
 import SystemPackage
 import Wire
 
-package struct ContextManifest: Equatable, Sendable {
+package struct TreeManifest: Equatable, Sendable {
     package struct Entry: Equatable, Sendable {
         package enum Kind: UInt8, Sendable { case directory, file, link, fifo }
 
-        /// Relative to the context, whose own path is empty.
+        /// Relative to the root, whose own path is empty.
         package let path: [UInt8]
         package let kind: Kind
         package let mode: UInt32
+        let owner: FileOwner
         /// The modification time in Unix seconds.
         package let seconds: Int64
         /// Equal only for equal contents; empty for a directory.
         package let content: [UInt8]
 
-        package init(path: [UInt8], kind: Kind, mode: UInt32, seconds: Int64, content: [UInt8] = []) {
-            (self.path, self.kind, self.mode, self.seconds, self.content) = (path, kind, mode, seconds, content)
+        package init(
+            path: [UInt8], kind: Kind, mode: UInt32, owner: FileOwner = .root, seconds: Int64, content: [UInt8] = []
+        ) {
+            self.path = path
+            self.kind = kind
+            self.mode = mode
+            self.owner = owner
+            self.seconds = seconds
+            self.content = content
         }
     }
 
     /// Numbers are indices of the newer version's entries.
-    package struct Difference: Equatable {
+    struct Difference: Equatable {
         /// Ascending: the entries to write, with every directory above a written or removed one, and the root.
-        package var written: [Int] = []
+        var written: [Int] = []
         /// Files that differ only in their time.
         var retimed: [Int] = []
         /// The topmost paths that only the older version has.
-        package var removed: [[UInt8]] = []
+        var removed: [[UInt8]] = []
         /// Paths at which an older entry is in the way of a written one.
         var replaced: [[UInt8]] = []
     }
 
     private static let record = SealedRecord(kind: "context", version: 1, bytesMax: 1 << 30) { _ in }
 
-    /// The files in the order in which they were given, then all directories, the root included.
+    /// In the kind's byte: a user and a group follow the mode.
+    private static let ownerFlag: UInt8 = 0x80
+
+    /// One of them is the root.
     package let entries: [Entry]
 
+    init(entries: [Entry]) { self.entries = entries }
+
+    /// Puts all directories after `files`.
+    ///
     /// - Parameters:
     ///   - times: of directories. The others have the time `now`.
     ///   - modes: of directories, which then exist even if they are empty. The others have the mode 0755.
@@ -53,9 +68,7 @@ package struct ContextManifest: Equatable, Sendable {
     }
 
     /// Nil when this version has a path twice, so that it cannot be written.
-    ///
-    /// - Parameter canRetime: false lists a file with another time as written.
-    func difference(from old: ContextManifest, canRetime: Bool) -> Difference? {
+    func difference(from old: TreeManifest) -> Difference? {
         let places = Dictionary(zip(entries.map(\.path), entries.indices)) { first, _ in first }
         guard places.count == entries.count else { return nil }
         var difference = Difference()
@@ -71,7 +84,9 @@ package struct ContextManifest: Equatable, Sendable {
                 isKept[place] = true
             } else if entry.kind == .directory, before.kind == .directory {
                 continue
-            } else if canRetime, (entry.kind, entry.mode, entry.content) == (before.kind, before.mode, before.content) {
+            } else if (entry.kind, entry.mode, entry.owner, entry.content)
+                == (before.kind, before.mode, before.owner, before.content)
+            {
                 isKept[place] = true
                 difference.retimed.append(place)
             } else {
@@ -83,26 +98,16 @@ package struct ContextManifest: Equatable, Sendable {
         difference.written = entries.indices.filter { !isKept[$0] }
         return difference
     }
-
-    /// The `count` lowest hashes of the files, ascending. Similar contexts share most of them (MinHash).
-    func sample(_ count: Int, by hash: (Entry) -> UInt64) -> [UInt64] {
-        var lowest: [UInt64] = []
-        for entry in entries where entry.kind != .directory {
-            let value = Mixing.spread(hash(entry))
-            guard lowest.count < count || value < lowest[count - 1] else { continue }
-            lowest = Array((lowest + [value]).sorted().prefix(count))
-        }
-        return lowest
-    }
 }
 
-extension ContextManifest {
+extension TreeManifest {
     /// The contents of its file.
     func sealed() throws -> [UInt8] {
         var bytes: [UInt8] = []
         for entry in entries {
-            bytes.append(entry.kind.rawValue)
+            bytes.append(entry.kind.rawValue | (entry.owner == .root ? 0 : Self.ownerFlag))
             bytes.append(varint: UInt64(entry.mode))
+            if entry.owner != .root { bytes.append(varint: UInt64(entry.owner.uid) << 32 | UInt64(entry.owner.gid)) }
             bytes.append(varint: entry.seconds.zigzag)
             bytes.append(lengthPrefixed: entry.path)
             bytes.append(lengthPrefixed: entry.content)
@@ -115,13 +120,17 @@ extension ContextManifest {
         guard let bytes = Self.record.read(path) else { return nil }
         var (reader, entries) = (ByteReader(bytes[...], varints: .canonical), [Entry]())
         while !reader.isAtEnd {
-            guard let kind = try? Entry.Kind(rawValue: reader.byte()), let mode = try? UInt32(exactly: reader.varint()),
+            guard let code = try? reader.byte(), let kind = Entry.Kind(rawValue: code & ~Self.ownerFlag),
+                let mode = try? UInt32(exactly: reader.varint()),
+                let ids = code & Self.ownerFlag == 0 ? 0 : try? reader.varint(),
                 let time = try? reader.varint(), let path = try? reader.lengthPrefixed(),
                 let content = try? reader.lengthPrefixed()
             else { return nil }
             entries.append(
                 Entry(
-                    path: Array(reader[path]), kind: kind, mode: mode, seconds: Int64(zigzag: time),
+                    path: Array(reader[path]), kind: kind, mode: mode,
+                    owner: FileOwner(uid: UInt32(ids >> 32), gid: UInt32(truncatingIfNeeded: ids)),
+                    seconds: Int64(zigzag: time),
                     content: Array(reader[content])))
         }
         self.entries = entries

@@ -1,4 +1,4 @@
-// The small record by which a context mirror is chosen. A mirror without one is invalid.
+// The small record by which a mirror is chosen. A mirror without one is invalid.
 
 import Digests
 import Linux
@@ -6,18 +6,31 @@ import SystemPackage
 
 struct MirrorSummary: Equatable {
     private static let sampleCount = 32
+    private static let keyCount = 4
+    private static let layerGroup = "layer"
     private static let record = SealedRecord(kind: "mirror", version: 1, bytesMax: 4_096) { _ in }
 
-    /// Of the manifest's file.
+    /// The diff ID of a layer, or else the digest of the manifest's file.
     let digest: String
     private let group: String
     private let paths: [UInt64]
 
     static func path(in mirror: FilePath) -> FilePath { mirror.appending("summary") }
 
-    init(_ manifest: ContextManifest, digest: BlobDigest, group: [String]) {
-        (self.digest, self.group) = (digest.hex, JoinedHash.sha256(group))
-        paths = manifest.sample(Self.sampleCount) { Mixing.hash($0.path) }
+    /// - Parameter group: nil for a layer.
+    init(_ manifest: TreeManifest, digest: BlobDigest, group: [String]?) {
+        self.digest = digest.hex
+        self.group = group.map { JoinedHash.sha256($0) } ?? Self.layerGroup
+        paths = MinHash.sample(
+            Self.sampleCount, of: manifest.entries.compactMap { $0.kind == .directory ? nil : Mixing.hash($0.path) })
+    }
+
+    /// Nil for a context.
+    var layer: BlobDigest? { group == Self.layerGroup ? BlobDigest(hex: digest) : nil }
+
+    /// Similar versions share most of these keys, and all that have no file share one.
+    var keys: [BlobDigest] {
+        (paths.isEmpty ? [0] : paths.prefix(Self.keyCount)).map { BlobDigest(of: Array("mirror \(group) \($0)".utf8)) }
     }
 
     /// Mirrors are not synced, so a summary from before the host's last boot counts as absent.

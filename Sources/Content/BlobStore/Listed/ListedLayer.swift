@@ -1,0 +1,134 @@
+// A layer that the store has as a list of files, whose contents are blobs (Storage.md#copied-files).
+
+package import Digests
+package import Layers
+import Linux
+import SystemPackage
+import Wire
+
+/// Its folder has `list` in place of `fs`, so earlier releases take it for absent. That file has the digests of the list's
+/// segments, with their length in front, and then the times. Nothing is synced, and every reader verifies what it reads.
+package struct ListedLayer {
+    private static let fileName = "list"
+    private static let record = SealedRecord(kind: "list", version: 1, bytesMax: 1 << 30) { _ in }
+
+    private let diffID: BlobDigest
+    private let layers: LayerFolder
+    private var folder: FilePath { layers.folder(of: diffID) }
+    private var path: FilePath { folder.appending(Self.fileName) }
+
+    /// Nil for any other layer, and for an absent one.
+    package init?(_ diffID: BlobDigest, in layers: LayerFolder) {
+        guard Disk.status(of: diffID.hex + "/" + Self.fileName, in: layers.path) != nil else { return nil }
+        self.diffID = diffID
+        self.layers = layers
+    }
+
+    static func write(_ segments: [BlobDigest], times: [UInt8], in folder: FilePath) throws {
+        var bytes: [UInt8] = []
+        bytes.append(lengthPrefixed: segments.flatMap(\.rawBytes))
+        try Disk.write(record.sealed(bytes + times), to: folder.appending(fileName))
+    }
+
+    private func index() throws -> (segments: [BlobDigest], times: ArraySlice<UInt8>)? {
+        guard let bytes = try Self.record.readUnlessFailing(path) else { return nil }
+        var reader = ByteReader(bytes[...], varints: .canonical)
+        guard let digests = try? reader.lengthPrefixed() else { return nil }
+        let segments = stride(from: digests.lowerBound, to: digests.upperBound, by: 32).compactMap {
+            BlobDigest(rawBytes: bytes[$0...].prefix(32))
+        }
+        return (segments, bytes[digests.upperBound...])
+    }
+
+    var needs: [ItemName] { (try? index())?.segments.map(ListSegments.item) ?? [] }
+
+    /// Throws `absentLayer` if the list is damaged.
+    package func list() throws -> LayerList {
+        guard let (digests, times) = try index() else { throw discard(nil) }
+        var bytes: [UInt8] = []
+        let segments = ListSegments(of: layers)
+        for digest in digests {
+            guard let segment = try segments.read(digest) else { throw discard(nil) }
+            bytes += segment
+        }
+        guard let list = LayerList(segments: bytes[...], times: times) else { throw discard(nil) }
+        return list
+    }
+
+    /// Makes the layer absent, and removes the contents of `list` that are damaged, so that its step can store them again.
+    func discard(_ list: LayerList?) -> StoreError {
+        layers.log("the files of the layer \(diffID) in the store are damaged: it will be fetched or built again")
+        layers.blobs.removeDamaged(among: list?.contents ?? [])
+        try? Disk.remove(path)
+        return .absentLayer(diffID)
+    }
+
+    /// Throws `absentLayer` if a content that `body` reads is damaged.
+    func reading<Value>(_ list: LayerList, verifies: Bool = true, _ body: (ContentFiles) throws -> Value) throws
+        -> Value
+    {
+        do { return try body(ContentFiles(in: layers.blobs.path, verifies: verifies)) } catch is DamagedContent {
+            throw discard(list)
+        }
+    }
+
+    /// Hashes the layer's tar with these times.
+    package func digest(times: LayerTimes, checkpoint: @escaping Checkpoint) throws -> BlobDigest {
+        let list = try list()
+        return try reading(list) {
+            try LayerWriter(times: times, checkpoint: checkpoint).summarize(.listed(list, $0)).diffID
+        }
+    }
+
+    /// Writes all files into a new directory.
+    func write(into directory: FilePath, checkpoint: @escaping Checkpoint) throws {
+        let tree = try tree(checkpoint)
+        try tree.write(Array(tree.manifest.entries.indices), directory)
+    }
+
+    /// A directory with the layer's files, which stays as it is while the result lives.
+    func mirror(checkpoint: @escaping Checkpoint) throws -> Mirror {
+        // The name of the last mirror saves reading the list for each step.
+        let (mirrors, hint) = (Mirrors(of: layers), folder.appending("mirror"))
+        let name = (try? Disk.read(hint, atMost: 64)).flatMap { BlobDigest(hex: String(decoding: $0, as: UTF8.self)) }
+        if let name, let mirror = try mirrors.share(name, ofLayer: diffID) { return mirror }
+        let mirror = try mirrors.open(tree(checkpoint), ofLayer: diffID)
+        try? Disk.replace(hint, with: Array(mirror.name.hex.utf8), draft: layers.work.temporaryPath("mirror"))
+        return mirror
+    }
+
+    private func tree(_ checkpoint: @escaping Checkpoint) throws -> WritableTree {
+        let list = try list()
+        let manifest = TreeManifest(list)
+        return WritableTree(manifest) { indices, directory in
+            try Disk.makeDirectory(directory)
+            try reading(list) {
+                // The manifest has the root after the list's entries.
+                try ListWriter(list, reading: $0, checkpoint: checkpoint).write(indices.dropLast(), into: directory)
+            }
+            let root = try Handle.open(path: directory.string)
+            let time = FileTime(seconds: manifest.entries[list.entries.count].seconds)
+            try Kernel.changeMode(of: root, 0o755)
+            try Kernel.setTimes(of: root, accessed: time, modified: time)
+        }
+    }
+}
+
+extension TreeManifest {
+    /// No layer has an entry for its root, which gets the latest time of the others.
+    fileprivate init(_ list: LayerList) {
+        let entries = list.entries.map { entry in
+            let kind: Entry.Kind =
+                switch entry.kind {
+                case .directory: .directory
+                case .file: .file
+                case .link: .link
+                }
+            return Entry(
+                path: entry.path, kind: kind, mode: entry.permissions, owner: entry.owner, seconds: entry.seconds,
+                content: entry.content?.rawBytes ?? [])
+        }
+        let root = Entry(path: [], kind: .directory, mode: 0o755, seconds: entries.map(\.seconds).max() ?? 0)
+        self.init(entries: entries + [root])
+    }
+}

@@ -1,0 +1,94 @@
+// Adds a listed layer to the store: first its list, then the contents that the store lacks, and then the layer.
+
+package import Digests
+package import Layers
+import Linux
+package import SystemPackage
+
+/// No cleaner deletes the list's contents while this value lives.
+package struct ListedLayerDraft {
+    /// A layer is listed if it has so many entries, or so many bytes. A smaller one is cheaper as a directory.
+    package static let (entriesMin, bytesMin) = (256, Int64(1) << 20)
+
+    private let list: LayerList
+    private let layers: LayerFolder
+    private let segments: [BlobDigest]
+    private let hold: PinHold
+
+    package init(_ list: LayerList, in layers: LayerFolder) throws {
+        self.list = list
+        self.layers = layers
+        let parts = list.segments
+        segments = parts.map { BlobDigest(of: $0) }
+        for (part, digest) in zip(parts, segments) { try ListSegments(of: layers).add(part, as: digest) }
+        // A cleaner reads a pinned segment to learn what it must keep, and may have deleted one just before the pin.
+        hold = try layers.pins.hold(segments.map(ListSegments.item), settlingOnRelease: true)
+        for (part, digest) in zip(parts, segments) { try ListSegments(of: layers).add(part, as: digest) }
+    }
+
+    /// Lists the layer of an upper directory, and moves its files into the store.
+    ///
+    /// - Returns: nil, with the directory unchanged, for a layer that is too small or that no list can describe.
+    package static func adopt(_ upper: FilePath, into layers: LayerFolder) throws -> LayerSummary? {
+        var targets: [BlobDigest: [UInt8]] = [:]
+        guard let scan = try ListScan(upper), scan.entryCount >= entriesMin || scan.byteCount >= bytesMin,
+            let entries = try scan.entries(checkpoint: checkpoint, noteTarget: { targets[BlobDigest(of: $0)] = $0 }),
+            let list = LayerList(entries)
+        else { return nil }
+        let root = try Directory(upper)
+        return try Self(list, in: layers).finish { missing in
+            var missing = Set(missing)
+            for entry in list.entries {
+                guard let digest = entry.content, missing.remove(digest) != nil else { continue }
+                if let target = targets[digest] {
+                    try layers.blobs.write { try $0.append(target) }
+                } else {
+                    try layers.blobs.adopt(entry.path, in: root, as: digest)
+                }
+            }
+        }
+    }
+
+    private static func checkpoint() throws { try Task.checkCancellation() }
+
+    package var missingContents: [BlobDigest] { layers.blobs.missing(of: list.contents) }
+
+    /// Places the layer.
+    ///
+    /// - Parameter supply: adds these contents to the store. It is called again for those that turn out to be damaged.
+    package func finish(supply: ([BlobDigest]) throws -> Void) throws -> LayerSummary {
+        try supply(missingContents)
+        if let summary = try finish(expecting: nil) { return summary }
+        let damaged = missingContents
+        try supply(damaged)
+        guard let summary = try finish(expecting: nil) else {
+            throw StoreError.absentBlob(missingContents.first ?? damaged.first ?? segments[0])
+        }
+        return summary
+    }
+
+    /// Hashes the layer's tar, and places the layer.
+    ///
+    /// - Returns: nil if contents are missing. That includes damaged ones, which are removed.
+    package func finish(expecting diffID: BlobDigest?) throws -> LayerSummary? {
+        defer { withExtendedLifetime(hold) {} }
+        let summary: LayerSummary
+        do {
+            summary = try LayerWriter(times: .kept, checkpoint: Self.checkpoint)
+                .summarize(.listed(list, ContentFiles(in: layers.blobs.path, verifies: true)))
+        } catch is DamagedContent {
+            layers.blobs.removeDamaged(among: list.contents)
+            return nil
+        }
+        if let diffID, diffID != summary.diffID {
+            throw LayerError.wrongDiffID(expected: diffID, actual: summary.diffID)
+        }
+        let folder = layers.work.temporaryPath("layer")
+        try Disk.makeDirectory(folder)
+        try ListedLayer.write(segments, times: list.times, in: folder)
+        try layers.adopt(folder, summary)
+        // A cleaner that listed the store before this layer existed spares what was used since.
+        try layers.pins.lease(segments.map(ListSegments.item))
+        return summary
+    }
+}

@@ -1,0 +1,116 @@
+// One copy of a build context or of a listed layer in the store, pinned and locked while this object lives.
+
+import Digests
+import GoCompat
+import Linux
+import SystemPackage
+
+/// Readers share the lock of its directory, and an update holds it alone. The summary is removed before the first change
+/// and written after the last.
+final class Mirror: Sendable {
+    struct Version {
+        let summary: MirrorSummary
+        private let manifest: [UInt8]
+
+        init(ofContext manifest: TreeManifest, group: [String]) throws {
+            self.manifest = try manifest.sealed()
+            summary = MirrorSummary(manifest, digest: BlobDigest(of: self.manifest), group: group)
+        }
+
+        init(ofLayer diffID: BlobDigest, _ manifest: TreeManifest) throws {
+            self.manifest = try manifest.sealed()
+            summary = MirrorSummary(manifest, digest: diffID, group: nil)
+        }
+
+        fileprivate func write(in mirror: FilePath) throws {
+            try Disk.remove(mirror.appending(manifestName))
+            try Disk.write(manifest, to: mirror.appending(manifestName))
+            try summary.write(in: mirror)
+        }
+    }
+
+    private static let manifestName = "manifest"
+
+    /// No other mirror ever has it.
+    let name: BlobDigest
+    private let path: FilePath
+    private let checks: CheckSchedule
+    private let lock: Flock
+    private let use: InputCopies.Use
+
+    static func files(in mirror: FilePath) -> FilePath { mirror.appending(LayerFolder.filesName) }
+
+    var files: FilePath { Self.files(in: path) }
+
+    /// Nil when it was evicted.
+    init?(_ name: BlobDigest, in layers: LayerFolder) throws {
+        self.name = name
+        path = Mirrors(of: layers).path(of: name)
+        checks = layers.checks
+        use = try InputCopies(of: layers).use(.context, at: [path])
+        guard let lock = try? Flock(directory: path) else { return nil }
+        self.lock = lock
+    }
+
+    /// Moves `draft`, which has the files, into the store, and shares it.
+    init(adopting draft: FilePath, as version: Version, in layers: LayerFolder) throws {
+        name = BlobDigest(of: Array(draft.string.utf8))
+        path = Mirrors(of: layers).path(of: name)
+        checks = layers.checks
+        use = try InputCopies(of: layers).use(.context, at: [path])
+        lock = try Flock(directory: draft)
+        _ = try lock.take(.shared)
+        try version.write(in: draft)
+        try Disk.rename(draft, to: path)
+    }
+
+    /// The version that it keeps from now on. Nil while it is being updated, and for an invalid one.
+    func share() -> MirrorSummary? { (try? lock.take(.shared)) == true ? MirrorSummary(in: path) : nil }
+
+    /// False, and the mirror is discarded, if another program has changed its files. The caller holds the lock.
+    func verify() throws -> Bool {
+        let summary = MirrorSummary.path(in: path)
+        if checks.run(name, { StoredTree.isUnchanged(files, since: summary) }) { return true }
+        try Disk.remove(summary)
+        removeIfInvalid()
+        return false
+    }
+
+    /// The same, unless `CheckSchedule` lets the last check count.
+    func verifyIfDue() throws -> Bool {
+        try checks.due(among: [name]).isEmpty ? Disk.status(MirrorSummary.path(in: path)) != nil : verify()
+    }
+
+    func removeIfInvalid() {
+        if (try? lock.take()) == true, MirrorSummary(in: path) == nil { try? TreeRemoval.remove(path) }
+    }
+
+    /// False when it is in use or damaged. Throws what reading and writing the tree throws.
+    func update(to version: Version, from tree: WritableTree) throws -> Bool {
+        // The new summary would hide earlier damage, so the check is always made.
+        guard try lock.take(), MirrorSummary(in: path) != nil, try verify() else { return false }
+        try Disk.remove(MirrorSummary.path(in: path))
+        defer { removeIfInvalid() }
+        guard let old = TreeManifest(at: path.appending(Self.manifestName)),
+            let difference = tree.manifest.difference(from: old),
+            (try? prepare(for: difference, of: tree.manifest)) != nil
+        else { return false }
+        try tree.write(difference.written, files)
+        try version.write(in: path)
+        return true
+    }
+
+    /// All these paths are in the old manifest, which was written, so none leads through a link or out of the mirror.
+    private func prepare(for difference: TreeManifest.Difference, of manifest: TreeManifest) throws {
+        let root = try Handle.open(path: files.string)
+        for path in difference.removed + difference.replaced {
+            let start = path.lastIndex(of: GoPath.slash).map { $0 + 1 } ?? 0
+            let parent = try Kernel.openDirectory(FileName(bytes: Array(path[..<start]) + ".".utf8), at: root)
+            try TreeRemoval.remove(Array(path[start...]), in: parent)
+        }
+        for entry in difference.retimed.lazy.map({ manifest.entries[$0] }) {
+            let time = FileTime(seconds: entry.seconds)
+            try Kernel.setTimes(FileName(bytes: entry.path), at: root, accessed: time, modified: time)
+        }
+    }
+}

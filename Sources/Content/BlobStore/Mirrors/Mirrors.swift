@@ -1,0 +1,141 @@
+// The directories through which steps see contexts and listed layers, updated in place (Storage.md#copied-files).
+
+import Digests
+import Layers
+import Linux
+package import SystemPackage
+
+/// Steps that mount the same version share a mirror. Another version takes over a similar mirror that no step uses, so a
+/// tree has as many mirrors as versions of it were mounted at once.
+package struct Mirrors {
+    static let directoryName = "contexts"
+    /// So many mirrors, the latest, are found under one key of their summaries.
+    private static let namesMax = 48
+
+    private let layers: LayerFolder
+    private var root: FilePath { layers.storeRoot.appending(Self.directoryName) }
+
+    package init(of layers: LayerFolder) { self.layers = layers }
+
+    func path(of name: BlobDigest) -> FilePath { root.appending(name.hex) }
+
+    /// The layer whose mirror has `files`, which the caller has mounted. Nil for any other directory.
+    func layer(at files: FilePath) -> BlobDigest? {
+        files.starts(with: root) ? MirrorSummary(in: files.removingLastComponent())?.layer : nil
+    }
+
+    /// A directory with the files of a context, which the caller must not change, and what keeps it unchanged.
+    ///
+    /// - Parameters:
+    ///   - group: mirrors of other groups are not used.
+    ///   - scratch: an unused path in the work area, which the caller removes afterwards.
+    package func open(_ tree: WritableTree, group: [String], scratch: FilePath) throws -> (
+        files: FilePath, hold: (any Sendable)?
+    ) {
+        let version = try Mirror.Version(ofContext: tree.manifest, group: group)
+        let turn = try waitForTurn(of: version)
+        defer { turn.removeFile() }
+        // Through a shared FIFO, steps would read each other's data.
+        let canShare = !tree.manifest.entries.contains { $0.kind == .fifo }
+        if canShare, let mirror = try reuse(as: version, from: tree) { return (mirror.files, mirror) }
+        let files = try write(tree, in: scratch)
+        guard canShare,
+            tree.manifest.entries.count >= ListedLayerDraft.entriesMin
+                || TreeUsages.walk(files).bytes >= ListedLayerDraft.bytesMin
+        else { return (files, nil) }
+        let mirror = try adopt(scratch, as: version)
+        return (mirror.files, mirror)
+    }
+
+    func open(_ tree: WritableTree, ofLayer diffID: BlobDigest) throws -> Mirror {
+        let version = try Mirror.Version(ofLayer: diffID, tree.manifest)
+        let turn = try waitForTurn(of: version)
+        defer { turn.removeFile() }
+        if let mirror = try reuse(as: version, from: tree) { return mirror }
+        let scratch = layers.work.temporaryPath("mirror")
+        defer { try? TreeRemoval.remove(scratch) }
+        _ = try write(tree, in: scratch)
+        return try adopt(scratch, as: version)
+    }
+
+    /// Nil unless the mirror still has this layer.
+    func share(_ name: BlobDigest, ofLayer diffID: BlobDigest) throws -> Mirror? {
+        guard let mirror = try Mirror(name, in: layers), mirror.share()?.layer == diffID else { return nil }
+        return try mirror.verifyIfDue() ? mirror : nil
+    }
+
+    /// Steps with the same version wait for the first of them.
+    private func waitForTurn(of version: Mirror.Version) throws -> FileLock {
+        try Disk.makeDirectory(root)
+        return try FileLock.wait(root.appending(version.summary.digest + ".lock")) { try Task.checkCancellation() }
+    }
+
+    private func reuse(as version: Mirror.Version, from tree: WritableTree) throws -> Mirror? {
+        for (name, summary) in try candidates(for: version.summary) {
+            guard let mirror = try Mirror(name, in: layers) else { continue }
+            let needsUpdate = summary != version.summary
+            if needsUpdate, try !mirror.update(to: version, from: tree) { continue }
+            guard mirror.share() == version.summary, try needsUpdate || mirror.verifyIfDue() else { continue }
+            index(name, under: version.summary)
+            return mirror
+        }
+        return nil
+    }
+
+    private func write(_ tree: WritableTree, in scratch: FilePath) throws -> FilePath {
+        try Disk.makeDirectory(scratch)
+        try tree.write(into: Mirror.files(in: scratch))
+        return Mirror.files(in: scratch)
+    }
+
+    private func adopt(_ scratch: FilePath, as version: Mirror.Version) throws -> Mirror {
+        let mirror = try Mirror(adopting: scratch, as: version, in: layers)
+        index(mirror.name, under: version.summary)
+        return mirror
+    }
+
+    /// A failure costs a later build one mirror.
+    private func index(_ name: BlobDigest, under summary: MirrorSummary) {
+        for key in summary.keys {
+            _ = try? layers.similar.update(key) { text in
+                let names = Self.names(in: text)
+                return (names.contains(name) ? names : names.suffix(Self.namesMax - 1) + [name]).map(\.hex)
+                    .joined(separator: " ")
+            }
+        }
+    }
+
+    /// Earlier releases kept no index.
+    private func indexAllOnce() throws {
+        let key = BlobDigest(of: Array("mirrors are indexed".utf8))
+        guard layers.similar.text(for: key) == nil else { return }
+        for name in try Directory(root).names().compactMap({ BlobDigest(hex: String(decoding: $0, as: UTF8.self)) }) {
+            if let summary = MirrorSummary(in: path(of: name)) {
+                index(name, under: summary)
+            } else {
+                try Mirror(name, in: layers)?.removeIfInvalid()
+            }
+        }
+        _ = try? layers.similar.update(key) { _ in "yes" }
+    }
+
+    private static func names(in text: String?) -> [BlobDigest] {
+        text?.split(separator: " ").compactMap { BlobDigest(hex: $0) } ?? []
+    }
+
+    /// The best first. Mirrors that a crash or a reboot has made invalid are deleted on the way.
+    private func candidates(for wanted: MirrorSummary) throws -> [(BlobDigest, MirrorSummary)] {
+        try indexAllOnce()
+        var found: [(name: BlobDigest, summary: MirrorSummary, score: Double, used: Int64)] = []
+        for name in Set(wanted.keys.flatMap { Self.names(in: layers.similar.text(for: $0)) }) {
+            guard let used = Disk.lastWrite(path(of: name)) else { continue }
+            guard let summary = MirrorSummary(in: path(of: name)) else {
+                try Mirror(name, in: layers)?.removeIfInvalid()
+                continue
+            }
+            let score = summary == wanted ? .infinity : summary.similarity(to: wanted)
+            if score >= 0.5 { found.append((name, summary, score, used)) }
+        }
+        return found.sorted { ($0.score, $0.used) > ($1.score, $1.used) }.map { ($0.name, $0.summary) }
+    }
+}

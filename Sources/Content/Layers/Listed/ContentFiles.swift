@@ -1,0 +1,65 @@
+// Reads the contents of a `LayerList` from a directory in which each is named by its SHA-256.
+
+package import Digests
+import Linux
+package import SystemPackage
+
+// Safety: the buffer belongs to one object, which frees it once; its bytes are lent for the length of a call.
+
+/// A content that is missing, or has other bytes than its name says.
+package struct DamagedContent: Error {
+    package let digest: BlobDigest
+}
+
+@safe package final class ContentFiles {
+    private let directory: Directory
+    private let verifies: Bool
+    private var hasher = Digests.Hasher(.sha256)
+    private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 4096)
+
+    /// - Parameter verifies: false if the caller checks a hash of all that it has read.
+    package init(in path: FilePath, verifies: Bool) throws {
+        directory = try Directory(path)
+        self.verifies = verifies
+    }
+
+    deinit { unsafe buffer.deallocate() }
+
+    /// Throws `DamagedContent`, possibly after `take` has had all the bytes.
+    ///
+    /// - Parameter begin: gets the size first.
+    func read(
+        _ digest: BlobDigest, begin: (Int64) throws -> Void, take: (UnsafeRawBufferPointer) throws -> Void
+    ) throws {
+        let file: OpenFile
+        do { file = try directory.openFile(Array(digest.hex.utf8)) } catch {
+            guard case .system(_, _, .noSuchFileOrDirectory) = error else { throw error }
+            throw DamagedContent(digest: digest)
+        }
+        var rest = try file.status().size
+        try begin(rest)
+        if verifies { hasher.restart() }
+        while rest > 0 {
+            let room = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[..<Int(min(rest, Int64(buffer.count)))])
+            let count = try unsafe file.read(into: room)
+            guard count > 0 else { throw DamagedContent(digest: digest) }
+            let bytes = unsafe UnsafeRawBufferPointer(rebasing: buffer[..<count])
+            if verifies { unsafe hasher.update(bytes) }
+            try unsafe take(bytes)
+            rest -= Int64(count)
+        }
+        if verifies, BlobDigest(finishing: &hasher) != digest { throw DamagedContent(digest: digest) }
+    }
+
+    /// The target of the link at `path`.
+    func target(_ digest: BlobDigest, of path: [UInt8]) throws -> [UInt8] {
+        var target: [UInt8] = []
+        let bytesMax = LayerLimits.standard.pathBytes
+        try unsafe read(digest, begin: { _ in }, take: { if target.count <= bytesMax { unsafe target += $0 } })
+        guard BlobDigest(of: target) == digest || target.count > bytesMax else { throw DamagedContent(digest: digest) }
+        guard (1...bytesMax).contains(target.count), !target.contains(0) else {
+            throw LayerError.unfit(path: PathText.printable(path), reason: "no link can have its target")
+        }
+        return target
+    }
+}

@@ -1,0 +1,56 @@
+// A `FileStream` in an HTTP body, compressed where the link is slower than the compressor (MeshInternals.md#data-transfer).
+
+import BlobStore
+import HTTPMessages
+package import HTTPTypes
+import Layers
+
+/// The sender compresses in the time that it would otherwise wait for the link: waiting earns credit, and compressing spends it.
+package struct FileFrames {
+    /// The content coding of a framed body. Nodes of 0.3.0 neither send nor take it.
+    package static let encoding = "weft-frames"
+    /// Senders collect so many bytes before they write to the body.
+    static let pieceBytes = 128 << 10
+    /// The start of a stream is always compressed, since buffers hide a slow link at first.
+    private static let startBytes = 32 << 20
+    private static let creditMax = Duration.seconds(1)
+
+    private let encoder: FrameEncoder?
+    private var byteCount = 0
+    private var credit = Duration.zero
+
+    init(isFramed: Bool) { encoder = isFramed ? FrameEncoder() : nil }
+
+    package static func isFramed(_ fields: HTTPFields) -> Bool { fields[.contentEncoding] == encoding }
+
+    mutating func noteWait(_ time: Duration) { credit = min(credit + time, Self.creditMax) }
+
+    mutating func encode(_ piece: [UInt8]) throws -> [UInt8] {
+        guard let encoder else { return piece }
+        let (isStart, began) = (byteCount < Self.startBytes, ContinuousClock.now)
+        let frames = try encoder.frames(of: piece, compressing: isStart || credit > .zero)
+        if !isStart, credit > .zero { credit -= began.duration(to: .now) }
+        byteCount += piece.count
+        return frames
+    }
+
+    /// Takes all files of a body into the store.
+    static func read(_ body: Body, with fields: HTTPFields, into store: Store) async throws -> (
+        fileCount: Int, byteCount: Int64
+    ) {
+        var reader = FileStreamReader(store.blobs)
+        var decoder = isFramed(fields) ? FrameDecoder() : nil
+        var byteCount: Int64 = 0
+        while let bytes = try await body.next() {
+            byteCount += Int64(bytes.count)
+            var plain = decoder == nil ? bytes : nil
+            decoder?.append(bytes)
+            while let piece = try plain.take() ?? decoder?.next() {
+                await store.evictor?.makeSpace(for: Int64(piece.count))
+                try reader.take(piece)
+            }
+        }
+        try decoder?.finish()
+        return (try reader.finish(), byteCount)
+    }
+}
