@@ -21,8 +21,8 @@ import Testing
     ) throws -> Segment {
         let (log, contents) = (CacheTag.log(scope: scope, buildClass: ""), CacheSegment(entries))
         let image = try CacheImage(
-            entries.contains { $0.generation > 0 } ? .refresh : .segment, log: log, sequence: sequence,
-            contents: contents.encoded, blobs: contents.blobs, usedAt: usedAt)
+            .segment(isRefresh: entries.contains { $0.generation > 0 }, usedAt: usedAt), log: log, sequence: sequence,
+            contents: contents.encoded, blobs: contents.blobs)
         let item = CacheInventory.Item(
             at: image.tag.description, image.manifest.digest, .image(try Sample.manifest(image.manifest.bytes)),
             records: isDamaged ? nil : image.parts[0].bytes)

@@ -35,7 +35,8 @@ private final class StoredLog: Sendable {
 
     @discardableResult
     func add(_ kind: LogTag.Kind, _ contents: [UInt8], sequence: Int64) throws -> LogTag {
-        let image = try CacheImage(kind, log: Self.name, sequence: sequence, contents: contents, blobs: [], usedAt: 0)
+        let wanted: CacheImage.Kind = kind == .index ? .index : .segment(isRefresh: kind == .refresh, usedAt: 0)
+        let image = try CacheImage(wanted, log: Self.name, sequence: sequence, contents: contents, blobs: [])
         set(image.parts[0].bytes, at: image.tag)
         return image.tag
     }

@@ -65,16 +65,15 @@ import Testing
         }
     }
 
-    @Test func `an index that two writers add in different seconds has one manifest`() throws {
-        let images = try [9, 10].map {
-            try CacheImage(.index, log: "0123456789abcdef", sequence: 12, contents: [1, 2], blobs: [], usedAt: $0)
-        }
-        #expect(images[0].tag == images[1].tag && images[0].manifest.digest == images[1].manifest.digest)
+    @Test func `an index has its sequence number as its time, so two writers give it one manifest`() throws {
+        let image = try CacheImage(.index, log: "0123456789abcdef", sequence: 12, contents: [1, 2], blobs: [])
+        #expect(String(decoding: image.manifest.bytes, as: UTF8.self).contains(#""weft.cache.used":"12""#))
     }
 
     @Test func `counts only under the tag that it was written for`() throws {
         let log = CacheTag.log(scope: "main", buildClass: "")
-        let image = try CacheImage(.segment, log: log, sequence: 5, contents: [1, 2], blobs: [], usedAt: 9)
+        let image = try CacheImage(
+            .segment(isRefresh: false, usedAt: 9), log: log, sequence: 5, contents: [1, 2], blobs: [])
         let (tag, blob) = (image.tag, image.parts[0].bytes)
         #expect(LogTag(tag.description) == tag)
         #expect(CacheImage.contents(of: blob, at: tag) == [1, 2])

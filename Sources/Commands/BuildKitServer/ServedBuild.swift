@@ -1,4 +1,4 @@
-// One `Control.Solve`, from the gateway call that says what to build to the outputs (DockerBuild.md#protocol).
+// One `Control.Solve`: its gateway calls, its start and its end (DockerBuild.md#protocol).
 import BuildDriver
 import BuildKitSession
 import CommandSupport
@@ -197,7 +197,13 @@ final class ServedBuild: Sendable {
                     if let failure = try await returned.value() { throw failure }
                     return [String: String]()
                 }
-                return try await build(plan.request, for: caller, outputs, on: host, environment: $0)
+                let build = TargetBuild(
+                    solve: solve, caller: caller, outputs: outputs, environment: $0, image: image, progress: progress,
+                    returned: returned)
+                return try await build.run(plan.request, requiresEntitlements: host.requiresEntitlements) {
+                    // The build has succeeded, even if the client cancels those that link to it.
+                    wasStopped.give(false)
+                }
             }
             return response.merging(caller.cacheResponse) { $1 }
         } catch {
@@ -206,78 +212,5 @@ final class ServedBuild: Sendable {
             status.details = caller.sourceDetails(of: status.message)
             throw status
         }
-    }
-
-    /// The outputs are written while the build still holds its layers on the nodes.
-    private func build(
-        _ request: FrontendRequest, for caller: SessionCaller, _ outputs: OutputPlan, on host: Host,
-        environment: BuildEnvironment
-    ) async throws -> [String: String] {
-        var wanted = request.build
-        wanted.caches = CacheOptions(clientImports: solve.caches.imports, exports: solve.caches.exports)
-        wanted.scanner = outputs.scanner
-        wanted.hostNetwork = solve.allowsHostNetwork ? .allowed : host.requiresEntitlements ? .refused : .warned
-        let build = DockerBuild(
-            wanted, namedBy: outputs, for: caller, facts: caller.facts, environment: environment)
-        if let call = request.call {
-            let answer = try await build.answer(call)
-            try await image.offer(.answered(call, answer)) {}
-            if let failure = try await returned.value() { throw failure }
-            return answer.metadata
-        }
-        let response: [String: String] = try await build.run(pushingTo: outputs.pushRepositories) {
-            [self] images, date, export in
-            let facts = caller.facts.finished
-            try await image.offer(
-                .built(images, facts, needsFetch: images.contains(where: export.hasLayersOfRemoteCache))
-            ) {
-                try await export.fetchBuiltLayers(of: images)
-            }
-            // bake returns a failure for this target when another one fails.
-            if let failure = try await returned.value() { throw failure }
-            if outputs.isEmpty { return [:] }
-            return try await progress.showing(outputs.title) {
-                let written = try await outputs.write(
-                    OutputSource(images, sourceDate: date, facts: facts), through: export,
-                    threads: environment.host.threads)
-                for line in written.summary { progress.log(line, in: outputs.title) }
-                return written.response
-            }
-        }
-        // The build has succeeded, even if the client cancels those that link to it.
-        wasStopped.give(false)
-        try await serveDependents(of: wanted, for: caller, outputs, environment: environment)
-        return response
-    }
-
-    /// Builds the image again, from the cache and without outputs, whenever a build that links to it misses a layer or
-    /// the files of a cache mount.
-    private func serveDependents(
-        of request: DockerBuildRequest, for caller: SessionCaller, _ outputs: OutputPlan, environment: BuildEnvironment
-    ) async throws {
-        var request = request
-        request.noCache = false
-        request.noCacheFilter = []
-        request.caches = CacheOptions(clientImports: solve.caches.imports, exports: [])
-        let build = DockerBuild(request, namedBy: outputs, for: caller, facts: caller.facts, environment: environment)
-        while try await image.waitForCheckRequest() {
-            try await build.run(pushingTo: []) { [self] images, _, export in
-                try image.requireWrites()
-                try await export.fetchBuiltLayers(of: images)
-                try await image.offer(.built(images, caller.facts.finished)) {
-                    try await export.fetchBuiltLayers(of: images)
-                }
-            }
-        }
-    }
-}
-
-extension CallAnswer {
-    fileprivate var metadata: [String: String] {
-        [
-            "result.json": json, "result.txt": lines.map { $0 + "\n" }.joined(),
-            "result.statuscode": hasFindings ? "1" : "0",
-            "version": "1.0.0",
-        ]
     }
 }

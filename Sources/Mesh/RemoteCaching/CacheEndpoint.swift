@@ -164,8 +164,9 @@ package final class CacheEndpoint: Sendable {
         let log = log(of: buildClass)
         if !entries.isEmpty {
             let segment = CacheSegment(entries.map { [now = host.now()] in stamped($0, at: now, for: buildClass) })
-            let kind: LogTag.Kind = entries.contains { $0.generation > 0 } ? .refresh : .segment
-            let image = try await put(kind, in: log, segment.encoded, naming: segment.blobs, usedAt: segment.usedAt)
+            let kind = CacheImage.Kind.segment(
+                isRefresh: entries.contains { $0.generation > 0 }, usedAt: segment.usedAt)
+            let image = try await put(kind, in: log, segment.encoded, naming: segment.blobs)
             log.note(segment, at: image.tag)
             lister.note(image.tag.description)
             if isRefresh, host.isNode { unmarked.withLock { $0 = image.manifest } }
@@ -201,18 +202,15 @@ package final class CacheEndpoint: Sendable {
     }
 
     /// The sequence number is above all that this writer has seen, whatever clocks gave those.
-    private func put(
-        _ kind: LogTag.Kind, in log: CacheLog, _ contents: [UInt8], naming blobs: [CacheBlob], usedAt: Int64 = 0
-    ) async throws
-        -> CacheImage
+    private func put(_ kind: CacheImage.Kind, in log: CacheLog, _ contents: [UInt8], naming blobs: [CacheBlob])
+        async throws -> CacheImage
     {
         let (listed, now) = (try await lister.listing(since: nil)[log.name].sequence, host.now())
         let number = sequence.withLock { last in
             last = min(max(now, max(listed, last) + 1), LogTag.sequenceMax)
             return last
         }
-        let image = try CacheImage(
-            kind, log: log.name, sequence: number, contents: contents, blobs: blobs, usedAt: usedAt)
+        let image = try CacheImage(kind, log: log.name, sequence: number, contents: contents, blobs: blobs)
         try await withinBudget {
             _ = try await mapBounded(image.parts, atOnce: image.parts.count) { [storage] part in
                 try await storage.write(part.descriptor, mountFrom: nil, replacing: true, source: part.source)

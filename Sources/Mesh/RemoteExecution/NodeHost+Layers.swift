@@ -32,9 +32,7 @@ extension NodeHost {
         var layers: [BlobDigest] = []
         // Peers are asked for layers one by one, and by coordinators only: nobody asks for another who asks.
         for layer in isCoordinator ? query.layers : [] where await !bring(layer) { layers.append(layer.diffID) }
-        var answer = Lacking(objects: objects, layers: layers)
-        answer.takesFrames = true
-        return answer
+        return Lacking(objects: objects, layers: layers)
     }
 
     /// A layer that is named with a blob counts only when that blob is known to hold it.

@@ -48,17 +48,14 @@ extension RemoteWorker {
 
     /// Sends the files that neither the node nor its peers have.
     func provide(_ shipment: OrderShipment, _ desk: NodeDesk) async throws {
-        var isFramed = false
         func lacking(_ objects: [BlobDigest]) async throws -> [BlobDigest] {
             let takers = build.claims.takers(of: objects)
-            let answer = try await desk.lacking(NeedsQuery(objects: objects, layers: [], takers: takers))
-            isFramed = answer.takesFrames
-            return answer.objects
+            return try await desk.lacking(NeedsQuery(objects: objects, layers: [], takers: takers)).objects
         }
         for part in shipment.files.parts(of: Self.queryMax) {
             try await supply(try await lacking(part), mayBeSent: { !build.claims.takers(of: $0).isEmpty }, lacking) {
                 wanted in
-                try await sender.send(wanted, of: shipment, isFramed: isFramed)
+                try await sender.send(wanted, of: shipment)
                 build.claims.note(wanted, wereSentTo: try await build.links.node(at: address).name)
             }
         }

@@ -22,8 +22,6 @@ package struct NeedsQuery: Hashable, Sendable {
 package struct Lacking: Hashable, Sendable {
     package let objects: [BlobDigest]
     package let layers: [BlobDigest]
-    /// The node takes the objects in compressed frames.
-    package var takesFrames = false
 
     package init(objects: [BlobDigest], layers: [BlobDigest]) {
         self.objects = objects
@@ -49,12 +47,10 @@ extension Lacking: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digests(1, objects)
         fields.digests(2, layers)
-        fields.flag(3, takesFrames)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         objects = try fields.blobDigests(1, "objects")
         layers = try fields.blobDigests(2, "layers")
-        takesFrames = try fields.flag(3, "takesFrames")
     }
 }

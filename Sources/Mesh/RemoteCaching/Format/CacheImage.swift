@@ -8,6 +8,12 @@ import Publishing
 struct CacheImage: Sendable {
     static let usedKey = "weft.cache.used"
 
+    enum Kind {
+        /// With the time in its contents.
+        case segment(isRefresh: Bool, usedAt: Int64)
+        case index
+    }
+
     let tag: LogTag
     let manifest: EncodedDocument
     /// The blobs that the image has beside those of its entries.
@@ -15,10 +21,12 @@ struct CacheImage: Sendable {
 
     /// Writers that choose one tag must write one manifest, or the second would move that tag. So nothing but the first layer may
     /// decide the manifest.
-    ///
-    /// - Parameter usedAt: the time in a segment's contents. An index has none, and takes its sequence number.
-    init(_ kind: LogTag.Kind, log: String, sequence: Int64, contents: [UInt8], blobs: [CacheBlob], usedAt: Int64) throws
-    {
+    init(_ wanted: Kind, log: String, sequence: Int64, contents: [UInt8], blobs: [CacheBlob]) throws {
+        let (kind, usedAt): (LogTag.Kind, Int64) =
+            switch wanted {
+            case .segment(let isRefresh, let usedAt): (isRefresh ? .refresh : .segment, usedAt)
+            case .index: (.index, sequence)
+            }
         let layer = try GzipDocument(Self.header(kind, log, sequence) + contents)
         let descriptor = layer.document.descriptor
         var image = ImageConfig(platform: Platform(os: "linux", architecture: "amd64"))
@@ -27,7 +35,7 @@ struct CacheImage: Sendable {
         let config = image.encoded()
         tag = LogTag(log: log, kind: kind, sequence: sequence, digest: descriptor.digest, size: descriptor.size)
         manifest = ImageForm.oci.manifest(config: config.descriptor, layers: [descriptor] + blobs.map(\.descriptor))
-            .encoded(annotatedWith: [Self.usedKey: "\(kind == .index ? sequence : usedAt)"])
+            .encoded(annotatedWith: [Self.usedKey: "\(usedAt)"])
         parts = [layer.document, config]
     }
 

@@ -54,10 +54,8 @@ struct CacheLocations: Sendable {
     private var known: [BlobDigest: [Known]] = [:]
     /// By cache, the writes of each question that all nodes were asked.
     private var asked: [BlobDigest: [Set<BlobDigest>]] = [:]
-    /// By cache and write, the newest generation in which a node ever reported it.
-    private var reported: [BlobDigest: [BlobDigest: Int64]] = [:]
-    /// The same for reports in which its files were intact.
-    private var reportedIntact: [BlobDigest: [BlobDigest: Int64]] = [:]
+    /// By cache and write, the newest generations in which a node ever reported it at all, and with intact files.
+    private var reported: [BlobDigest: [BlobDigest: (any: Int64, intact: Int64)]] = [:]
 
     mutating func note(_ reports: [Scheduler.NodeID: CacheReport], for query: CacheQuery, _ writers: CacheWriters) {
         for item in query.items {
@@ -74,11 +72,12 @@ struct CacheLocations: Sendable {
     }
 
     private mutating func add(_ copy: CacheCopy, at node: Scheduler.NodeID, in cache: BlobDigest) {
+        let intact = Set(copy.writes.filter { copy.overwritten[$0] == nil })
         for id in copy.writes + copy.missing {
-            reported[cache, default: [:]][id] = max(reported[cache]?[id] ?? 0, copy.generation)
-        }
-        for id in copy.writes where copy.overwritten[id] == nil {
-            reportedIntact[cache, default: [:]][id] = max(reportedIntact[cache]?[id] ?? 0, copy.generation)
+            var newest = reported[cache]?[id] ?? (0, .min)
+            newest.any = max(newest.any, copy.generation)
+            if intact.contains(id) { newest.intact = max(newest.intact, copy.generation, 0) }
+            reported[cache, default: [:]][id] = newest
         }
         guard known[cache]?.contains(where: { $0.node == node && $0.copy == copy }) != true else { return }
         known[cache, default: []].append(Known(node: node, copy: copy))
@@ -150,7 +149,7 @@ struct CacheLocations: Sendable {
 
     /// It never gets worse during a round, so a choice that follows it does not go back and forth.
     func sighting(of write: BlobDigest, in cache: BlobDigest, generation: Int64) -> Sighting {
-        if let newest = reportedIntact[cache]?[write], newest >= generation { return .intact }
-        return reported[cache]?[write].map { $0 >= generation } == true ? .damaged : .none
+        guard let newest = reported[cache]?[write], newest.any >= generation else { return .none }
+        return newest.intact >= generation ? .intact : .damaged
     }
 }
