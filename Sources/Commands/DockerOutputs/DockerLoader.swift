@@ -21,8 +21,9 @@ struct DockerLoader: Sendable {
         }
     }
 
-    /// Blocks until the program has ended. The process must ignore SIGPIPE.
-    func load(_ body: (@escaping ByteSink) async throws -> Void) async throws {
+    /// Blocks until the program has ended, and gives the start of its output. The process must ignore SIGPIPE.
+    @discardableResult
+    func load(_ body: (@escaping ByteSink) async throws -> Void) async throws -> String {
         // A file, since nothing reads a pipe while the archive is written.
         let log = try Kernel.memoryFile(holding: [])
         var input: Handle?
@@ -35,9 +36,9 @@ struct DockerLoader: Sendable {
             child.signal(SIGKILL)
         }
         try Task.checkCancellation()
-        guard status != .exited(0) || !isWhole else { return }
         try log.descriptor.seek(offset: 0, from: .start)
         let output = String(decoding: try Kernel.readChunk(log, count: Self.messageBytesMax), as: UTF8.self)
+        guard status != .exited(0) || !isWhole else { return output }
         let cause = status == .exited(0) ? "ended before it had read the image" : status.text
         let lines = output.split(whereSeparator: \.isNewline).map { "\n  " + $0 }.joined()
         throw PublishingError("`docker load` \(cause): check that `docker info` reaches the daemon" + lines)

@@ -80,9 +80,9 @@ struct OutputWriter: Sendable {
             guard let first = pushed.first else { throw PublishingError("the image can't be pushed without a name") }
             return (first, "pushed " + places.joined(separator: ", "))
         case .daemon:
-            let archive = try await archive()
-            try await unsafe DockerLoader().load { try await unsafe archive.write(to: $0) }
-            return (archive.identity, "loaded \(title) into Docker")
+            let image = try await export.documents(of: content, style: style)
+            try await DaemonLoad(image, names: names, from: export).run()
+            return (image.identity, "loaded \(title) into Docker")
         case .stream(let stream):
             let archive = try await archive()
             try willWrite(stream)

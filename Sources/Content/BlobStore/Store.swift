@@ -18,6 +18,8 @@ package final class Store: Sendable {
     package let tags: TagFolder
     package let imageTimes: BoundedRecords
     package let pushedLayers: BoundedRecords
+    /// By blob, the images with it that `--load` has given to a Docker on containerd.
+    package let loadedBlobs: BoundedRecords
     package let work: WorkArea
     package let pins: Pins
     package let freeSpace: FreeSpaceWatch
@@ -51,6 +53,7 @@ package final class Store: Sendable {
         tags = TagFolder(path: root.appending("repos"), work: work, log: log)
         imageTimes = BoundedRecords(path: root.appending("image-times"), kind: "image-time", work: work, log: log)
         pushedLayers = BoundedRecords(path: root.appending("pushed-layers"), kind: "pushed-layer", work: work, log: log)
+        loadedBlobs = BoundedRecords(path: root.appending("loaded-blobs"), kind: "loaded-blob", work: work, log: log)
         do {
             try blobs.removeOldPartials(now: UnixTime.seconds)
         } catch { log("old downloads can't be removed: \(error)") }

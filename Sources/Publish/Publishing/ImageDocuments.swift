@@ -20,6 +20,8 @@ package struct ImageDocuments: Sendable {
     /// Each comes after those that it names.
     let documents: [EncodedDocument]
 
+    package var layerBlobs: [(blob: Descriptor, diffID: BlobDigest)] { layers.map { ($0.blob, $0.layer.diffID) } }
+
     static let layoutVersion = Array(#"{"imageLayoutVersion":"1.0.0"}"#.utf8)
     static let referenceKey = "org.opencontainers.image.ref.name"
     static let fullNameKey = "io.containerd.image.name"

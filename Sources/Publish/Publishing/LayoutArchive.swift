@@ -1,6 +1,6 @@
 // An OCI image layout in one tar, as buildx writes it for `type=oci` and `type=docker`.
 import BlobStore
-import Digests
+package import Digests
 package import Images
 import Layers
 import Tasks
@@ -12,18 +12,30 @@ package struct LayoutArchive: Sendable {
     private let image: ImageDocuments
     private let names: [ImageReference]
     private let isForDocker: Bool
+    private let omitted: Set<BlobDigest>
 
     package var identity: ImageIdentity { image.identity }
     package var layerByteCount: Int64 { image.layers.reduce(0) { $0 + $1.blob.size } }
 
     /// Brings every layer to the store, so that a lost one is noticed before a stream has begun.
     ///
-    /// - Parameter isForDocker: adds manifest.json, which Docker's classic image store needs and which can't hold an index.
-    package init(_ image: ImageDocuments, names: [ImageReference], isForDocker: Bool, from export: ImageExport)
+    /// - Parameters:
+    ///   - isForDocker: adds manifest.json, which Docker's classic image store needs and which can't hold an index.
+    ///   - omitted: blobs of layers that `write` leaves out, since the reader has them.
+    package init(
+        _ image: ImageDocuments, names: [ImageReference], isForDocker: Bool, omitting omitted: Set<BlobDigest> = [],
+        from export: ImageExport
+    )
         async throws
     {
-        (self.export, self.image, self.names, self.isForDocker) = (export, image, names, isForDocker)
-        _ = try await mapBounded(image.layers, atOnce: ImageExport.layersAtOnce) {
+        self.export = export
+        self.image = image
+        self.names = names
+        self.isForDocker = isForDocker
+        self.omitted = omitted
+        _ = try await mapBounded(
+            image.layers.filter { !omitted.contains($0.blob.digest) }, atOnce: ImageExport.layersAtOnce
+        ) {
             try await export.blobs.fetchVerified($0.layer)
         }
     }
@@ -34,7 +46,7 @@ package struct LayoutArchive: Sendable {
             try archive.begin(name, size: Int64(bytes.count))
             try archive.append(bytes)
         }
-        var written: Set<BlobDigest> = []
+        var written = omitted
         for (blob, _) in image.layers where written.insert(blob.digest).inserted {
             try archive.begin(Self.path(blob.digest), size: blob.size)
             try PackedBlob.copy(blob, from: export.store.blobs) { try archive.append($0) }
