@@ -14,6 +14,10 @@ package struct BoundedCache<Key: Hashable & Sendable, Value: Sendable>: Sendable
     /// In no order.
     package var entries: [(key: Key, value: Value)] { Array(older) + newer }
 
+    package mutating func removeValue(forKey key: Key) -> Value? {
+        newer.removeValue(forKey: key) ?? older.removeValue(forKey: key)
+    }
+
     package subscript(key: Key) -> Value? {
         get { newer[key] ?? older[key] }
         set {

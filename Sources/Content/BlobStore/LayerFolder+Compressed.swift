@@ -33,32 +33,7 @@ extension LayerFolder {
         if known.origin == .base || !hasFiles(diffID), let source = try stored.last() {
             return try recompress(source.digest, holding: diffID, as: setting, cores: cores, checkpoint: checkpoint)
         }
-        let writer = LayerWriter(times: known.times, checkpoint: checkpoint)
-        func compress(_ files: LayerFiles) throws -> (summary: LayerSummary, blob: CompressedBlob) {
-            try ChunkCache(for: files, in: self).compress(with: writer, as: setting, cores: cores, expecting: diffID)
-        }
-        if let listed = ListedLayer(diffID, in: self) {
-            let list = try listed.list()
-            let (summary, blob) = try listed.reading(list, verifies: false) { try compress(.listed(list, $0)) }
-            guard summary.diffID == diffID else { throw listed.discard(list) }
-            try remember(blob, of: diffID)
-            return blob
-        }
-        let repair = LayerRepair(of: diffID, in: self)
-        try repair.run(checkpoint)
-        let delta = DeltaLayer(diffID, in: self)
-        if let delta { try pins.leaseLayers([delta.base]) }
-        guard hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
-        let (summary, blob) = try compress(delta?.source ?? .directory(files(of: diffID)))
-        guard summary.diffID == diffID else {
-            // Damaged, or an earlier release changed a name as it packed it: its step runs again.
-            if known.origin == .built {
-                try? repair.setFilesAside()
-            } else {
-                try? LayerCheck(of: self).runNow(on: diffID)
-            }
-            throw StoreError.notReproducible(expected: diffID, actual: summary.diffID)
-        }
+        let blob = try LayerPacker(of: diffID, known, in: self, checkpoint: checkpoint).blob(as: setting, cores: cores)
         try remember(blob, of: diffID)
         return blob
     }

@@ -13,6 +13,10 @@ package final class BlobHashes: Sendable {
 
     private let file: RecordFile
     private let known: Mutex<RecordTable>
+    /// By the first missing file. Images that copy the same files at the same time wait for one of them to read those.
+    private let turns = Mutex<[ObjectID: Turn]>([:])
+
+    private final class Turn: Sendable { let lock = Mutex(()) }
 
     /// Opens or makes the index in `cacheDirectory`, which must exist.
     package init(cacheDirectory: FilePath) throws {
@@ -22,14 +26,13 @@ package final class BlobHashes: Sendable {
 
     /// SHA-256 of each file's content (a link's content is its target), read from `contents` where unknown.
     package func digests(of files: [TreeFile], from contents: some FileContents) throws -> [ContentDigest] {
-        var wanted: Set<ObjectID> = []
-        let missing = known.withLock { known in
-            files.filter { Self.digest(of: $0.id, in: known) == nil && wanted.insert($0.id).inserted }
-        }
-        if !missing.isEmpty {
-            var sink = HashingSink()
-            try contents.read(missing, into: &sink)
-            try add(zip(missing.map(\.id), sink.finish()))
+        if let first = missing(among: files).first?.id {
+            let turn = turns.withLock { turns in
+                if turns[first] == nil { turns[first] = Turn() }
+                return turns[first]
+            }
+            defer { turns.withLock { $0[first] = nil } }
+            try turn?.lock.withLock { _ in try read(missing(among: files), from: contents) }
         }
         return try known.withLock { known in
             try files.map { file in
@@ -39,6 +42,20 @@ package final class BlobHashes: Sendable {
                 return digest
             }
         }
+    }
+
+    private func missing(among files: [TreeFile]) -> [TreeFile] {
+        var wanted: Set<ObjectID> = []
+        return known.withLock { known in
+            files.filter { Self.digest(of: $0.id, in: known) == nil && wanted.insert($0.id).inserted }
+        }
+    }
+
+    private func read(_ files: [TreeFile], from contents: some FileContents) throws {
+        guard !files.isEmpty else { return }
+        var sink = HashingSink()
+        try contents.read(files, into: &sink)
+        try add(zip(files.map(\.id), sink.finish()))
     }
 
     /// Nil unless all of them were read before.

@@ -16,39 +16,52 @@ struct CopyStep {
     let source: RootDirectory?
 
     /// Fills `place.upper`, or gives a layer that it has added to the store.
-    func run(on lower: [String]) async throws -> LayerSummary? {
+    func run(on below: LayersBelow) async throws -> LayerSummary? {
         let key = work.patterns.isEmpty ? nil : work.source.key(of: work.patterns)
         let context = try key.map { try runner.inputs.snapshot(of: order.stage, $0) }
-        let mayList = order.mayReuseFiles && !order.copiesFromStage
-        if mayList, let context, let layer = try list(context, on: lower) { return layer }
-        try await write(context, on: lower)
-        return mayList ? try ListedLayerDraft.adopt(place.upper, into: runner.store.layers) : nil
+        let mayReuse = order.mayReuseFiles && !order.copiesFromStage
+        if mayReuse, let context, let layer = try await list(context, on: below) { return layer }
+        let isSmall = context?.tree.manifest.entries.count ?? 0 < ListedLayerDraft.entriesMin
+        try await write(context, on: below, usesOutline: mayReuse && isSmall)
+        return mayReuse ? try ListedLayerDraft.adopt(place.upper, into: runner.store.layers) : nil
     }
 
-    private func list(_ context: ContextSnapshot, on lower: [String]) throws -> LayerSummary? {
+    private func list(_ context: ContextSnapshot, on below: LayersBelow) async throws -> LayerSummary? {
         guard let copy = try ListedCopy(work, of: context, in: runner.store),
-            let request = try localRequest(context, entries: copy.emptySource),
-            try copyWithoutOverlay(request, on: lower) == .done
+            let request = try localRequest(context, entries: copy.emptySource)
         else { return nil }
+        let lower = try await below.paths()
+        guard try copyWithoutOverlay(request, over: lower, below) == .done else { return nil }
         if let layer = try copy.run(request, after: place.upper, on: lower) { return layer }
         let upper = try Directory(place.upper)
         for name in try upper.names() { try upper.removeTree(name) }
         return nil
     }
 
-    private func copyWithoutOverlay(_ request: CopyRequest, on lower: [String]) throws -> DirectCopy {
-        try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: place.upper.string), over: lower) {
-            try Task.checkCancellation()
-        }
+    private func copyWithoutOverlay(_ request: CopyRequest, over lower: [String]?, _ below: LayersBelow) throws
+        -> DirectCopy
+    {
+        try FileCopier.copyWithoutOverlay(
+            request, into: RootDirectory(path: place.upper.string), over: lower, outline: &below.outline
+        ) { try Task.checkCancellation() }
     }
 
-    private func write(_ context: ContextSnapshot?, on lower: [String]) async throws {
+    private func write(_ context: ContextSnapshot?, on below: LayersBelow, usesOutline: Bool) async throws {
         let isAllLocal = work.repositories.isEmpty && work.remoteFiles.isEmpty
         var local = try localRequest(context, entries: nil)
-        if let request = local, isAllLocal {
-            guard case .needsOverlay(let isSourceIntact) = try copyWithoutOverlay(request, on: lower) else { return }
+        func copy(over lower: [String]?) throws -> Bool {
+            guard let request = local, isAllLocal else { return false }
+            guard case .needsOverlay(let isSourceIntact) = try copyWithoutOverlay(request, over: lower, below) else {
+                return true
+            }
             if !isSourceIntact { local = try localRequest(context, entries: nil) }
+            return false
         }
+        if usesOutline, below.takeOutline(), try copy(over: nil) { return }
+        let lower = try await below.paths()
+        if usesOutline { below.startOutline() }
+        if try copy(over: lower) { return }
+        below.outline = nil
         try await place.withRoot(on: lower) { merged in
             let target = try RootDirectory(path: merged)
             if let local, isAllLocal {

@@ -58,26 +58,5 @@ extension NodeRunner {
         await withTaskExecutorPreference(threads) { await cache.result() }
     }
 
-    /// Takes what the step wrote into the store, unless `copies` has a layer with the same files.
-    func result(
-        of cache: StepCache, in place: StagePlace, on base: StepBase, _ copies: CopyCache?, _ stored: LayerSummary?,
-        mountKey: StageDigest?
-    ) async throws -> (record: StepRecord, isCached: Bool) {
-        var more = [mountKey].compactMap(\.self)
-        if let stored {
-            let layer = LayerName(diffID: stored.diffID, byteCount: stored.byteCount)
-            return (cache.record(of: layer, on: base, more: more), false)
-        }
-        async let summary = LayerWriter(times: .kept) { try Task.checkCancellation() }.summarize(place.upper)
-        let output = copies == nil ? nil : try CopyCache.output(of: place.upper)
-        if let output, let found = await copies?.result(for: output) { return (found, true) }
-        let made = try await summary
-        guard !made.isEmpty else { return (cache.record(of: nil, on: base, more: more), false) }
-        try store.layers.adopt(place.path, made)
-        let layer = LayerName(diffID: made.diffID, byteCount: made.byteCount)
-        if let output, let key = copies?.noteOutput(output, of: layer) { more.append(key) }
-        return (cache.record(of: layer, on: base, more: more), false)
-    }
-
     static var unixMilliseconds: Int64 { FileTime.present.unixNanoseconds / 1_000_000 }
 }

@@ -30,12 +30,14 @@ package struct NodeRunner: StageRunner {
     let freeSpace: FreeSpaceWatch
     let hostCheck: OnceValue<Void>
     let flights: KeyedFlights<StepFlight>
+    let outlines: ChainOutlines
 
     /// What the runners of one process share, so that equal steps of its builds run once.
     package struct Shared: Sendable {
         let mountPoints = MountPoints()
         let hostCheck = OnceValue<Void>()
         let flights = KeyedFlights<StepFlight>()
+        let outlines = ChainOutlines()
         let temporaries: TemporaryDirectories
         let caches: HostCaches
 
@@ -61,6 +63,7 @@ package struct NodeRunner: StageRunner {
         let shared = shared ?? Shared(store: store)
         (mountPoints, temporaries) = (shared.mountPoints, shared.temporaries)
         (hostCheck, flights, hostCaches) = (shared.hostCheck, shared.flights, shared.caches)
+        outlines = shared.outlines
     }
 
     /// The same node for stages of somebody else's build.
@@ -150,46 +153,42 @@ package struct NodeRunner: StageRunner {
         {
             return (cache.record(reusing: found), cache.isOwn(found) ? cache.keys : [], true, nil)
         }
-        let supplied = order.work.needsNothingBelow ? nil : try await fetcher.layers(of: order.parent, report: report)
-        guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
-            throw BuildingError(
-                "an image can have at most \(Manifest.layersMax) layers, and this stage would exceed that: combine "
-                    + "instructions")
-        }
-        let lower = try place.lowerPaths(of: supplied?.diffIDs ?? [])
-        let base: StepBase = supplied.map { .chain(.chain($0.diffIDs)) } ?? .anything
+        let below = LayersBelow(cache.order, in: place, of: self, report: report)
         var copies: CopyCache?
         if !cache.keys.isEmpty, case .copy(let work) = order.work, case .stage(let index) = work.source {
+            try await below.paths()
             let source = try await mount(index, order, place, for: nil, report: report)
-            copies = CopyCache(work, cache, on: base, source: source)
+            copies = CopyCache(work, cache, on: below.base, source: source)
         }
-        if let record = await copies?.resultBeforeCopy() { return (record, cache.keys, true, supplied?.pulledFrom) }
+        if let record = await copies?.resultBeforeCopy() { return (record, cache.keys, true, below.pulledFrom) }
         let stored = try await place.confirmingLayers {
-            try await fill(on: lower, order, cache, place, copying: copies?.source, report: report)
+            try await fill(on: below, order, cache, place, copying: copies?.source, report: report)
         }
-        if order.introspection == .stage { return (StepRecord(layer: nil, on: base), [], false, nil) }
-        var (record, isCached) = try await result(of: cache, in: place, on: base, copies, stored, mountKey: mountKey)
+        if order.introspection == .stage { return (StepRecord(layer: nil, on: below.base), [], false, nil) }
+        let layer = StepLayer(of: cache, in: place, on: below.base, mountKey: mountKey)
+        var (record, isCached) = try await layer.record(of: stored, copies)
+        below.keepOutline(with: record.layer)
         record.cacheWrite = order.cacheWrite
-        return (record, isCached ? cache.keys : record.keys, isCached, supplied?.pulledFrom)
+        return (record, isCached ? cache.keys : record.keys, isCached, below.pulledFrom)
     }
 
     /// Gives a layer that the step has added to the store itself. Any other is in `place.upper`.
     private func fill(
-        on lower: [String], _ order: StageOrder, _ cache: StepCache, _ place: StagePlace,
+        on below: LayersBelow, _ order: StageOrder, _ cache: StepCache, _ place: StagePlace,
         copying source: RootDirectory?, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> LayerSummary? {
         switch order.work {
-        case .run(let work): try await run(work, order, on: lower, place, report: report)
+        case .run(let work): try await run(work, order, on: below.paths(), place, report: report)
         case .copy(let work):
             var source = source
             if source == nil, !work.source.isContext, !work.patterns.isEmpty {
                 source = try await root(of: work.source, patterns: work.patterns, order, place, report: report)
             }
             return try await CopyStep(runner: self, work: work, order: cache.order, place: place, source: source).run(
-                on: lower)
+                on: below)
         case .makeDirectory(let path, let owner):
-            try await place.withRoot(on: lower) { try RootDirectory(path: $0).makeDirectory(path, user: owner) }
-        case .stapel(let work): try await stapel(work, order, on: lower, place, report: report)
+            try await place.withRoot(on: below.paths()) { try RootDirectory(path: $0).makeDirectory(path, user: owner) }
+        case .stapel(let work): try await stapel(work, order, on: below.paths(), place, report: report)
         case .config, .base, .collect:
             throw BuildingError("stage \(order.title) has nothing to run")
         }

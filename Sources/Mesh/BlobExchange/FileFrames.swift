@@ -7,7 +7,7 @@ import Layers
 
 /// The sender compresses in the time that it would otherwise wait for the link: waiting earns credit, and compressing spends it.
 package struct FileFrames {
-    /// The content coding of a framed body. Nodes of 0.3.0 neither send nor take it.
+    /// The content coding of a framed body. Nodes before protocol version 11 neither send nor take it.
     package static let encoding = "weft-frames"
     /// Senders collect so many bytes before they write to the body.
     static let pieceBytes = 128 << 10

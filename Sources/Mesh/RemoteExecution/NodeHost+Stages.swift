@@ -21,13 +21,18 @@ extension NodeHost {
     @concurrent package func perform(_ shard: ShippedOrder, events: EventQueue) async -> ShardOutcome {
         var layers: [StageIndex: LayerName?] = [:]
         var outcomes: [StageOutcome] = []
+        let client = IncomingCall.current?.peer.name ?? ""
+        guard let orders = requests.complete(shard, from: client) else {
+            return ShardOutcome([.unsupplied(message: "\(facts.name) no longer knows the layers of an earlier request")]
+            )
+        }
         if !shard.following.isEmpty {
             logger.info("received a batch of stages", metadata: ["count": "\(shard.following.count + 1)"])
         }
-        for order in [shard] + shard.following {
+        for order in orders {
             var filled = order.order.filled(by: layers)
             if filled.introspection != nil { filled.terminal = { try await events.askTerminal($0) } }
-            let order = order.replacing(filled).scopingGroups(to: IncomingCall.current?.peer.name ?? "")
+            let order = order.replacing(filled).scopingGroups(to: client)
             if let missing = UnmadeLayer(order.order) {
                 outcomes.append(.failed(message: "\(missing)", isRetryable: false))
                 break
@@ -59,12 +64,7 @@ extension NodeHost {
                 metadata: ["peer": "\(call.peer.name)", "stage": "\(order.order.title)", "reason": "\(problem)"])
             return .failed(message: "\(facts.name) rejected \(order.order.title): \(problem)", isRetryable: false)
         }
-        if let platform = order.order.programPlatform, facts.platforms.mode(for: platform) == nil {
-            logger.info(
-                "refused a stage for another platform",
-                metadata: ["stage": "\(order.order.title)", "platform": "\(platform)"])
-            return .refused(reason: "\(facts.name) is a \(facts.platforms.host) node and does not emulate \(platform)")
-        }
+        if let refusal = facts.refusal(of: order.order, logger) { return refusal }
         retainTemporaries(of: order, for: call)
         noteUse(of: order)
         return await lasting.perform(order, for: call, events) { voice in
@@ -179,5 +179,15 @@ extension StageOutcome {
         self =
             trouble.cause == .base
             ? .unsupplied(message: "\(trouble)") : .failed(message: "\(trouble)", isRetryable: true)
+    }
+}
+
+extension NodeHost.Facts {
+    /// Nil if the node can run the step's programs.
+    fileprivate func refusal(of order: StageOrder, _ logger: Logger) -> StageOutcome? {
+        guard let platform = order.programPlatform, platforms.mode(for: platform) == nil else { return nil }
+        logger.info(
+            "refused a stage for another platform", metadata: ["stage": "\(order.title)", "platform": "\(platform)"])
+        return .refused(reason: "\(name) is a \(platforms.host) node and does not emulate \(platform)")
     }
 }

@@ -152,6 +152,7 @@ package final class NodeHost: NodeServices {
     /// By `tmp_dir`, the last request that named it.
     let temporaryUsers = Mutex<[TemporaryDirectories.Key: IncomingCall]>([:])
     let clients = ClientTable()
+    let requests = ReceivedRequests()
     let isDraining = Mutex(false)
     /// It drains for good.
     let isEnding = Mutex(false)

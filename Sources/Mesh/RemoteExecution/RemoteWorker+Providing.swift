@@ -7,6 +7,7 @@ import Images
 import MeshProtocol
 import NodeState
 import PeerConnections
+import RPC
 import Reports
 import Scheduling
 import Solver
@@ -16,19 +17,25 @@ import Transport
 extension RemoteWorker {
     var sender: InputSender { InputSender(to: address, for: build) }
 
+    func takesShortRequests(_ desk: NodeDesk) -> Bool {
+        build.links.system.protocolVersion(of: desk.id.node) ?? 0 >= ProtocolVersion.shortRequests
+    }
+
     /// The order with bases in place of stages of the repo, which the node may not be able to read, and every layer that no
-    /// registry has.
+    /// registry has. Changes to the image's config are left out, since no node reads them.
     func rooted(_ order: StageOrder) async throws -> (StageOrder, [ShippedLayer]) {
         var layers: [LayerName] = []
         func root(_ content: StageContent) async throws -> StageContent {
             defer { layers += content.layers }
-            guard let image = try await build.fetcher.image(of: content) else { return content }
+            guard let image = try await build.fetcher.image(of: content) else {
+                return StageContent(root: content.root, layers: content.layers)
+            }
             if build.fetcher.isLocal(content.root) {
                 for (layer, diffID) in zip(image.manifest.layers, image.config.diffIDs) {
                     layers.append(LayerName(diffID: diffID, byteCount: layer.size))
                 }
             }
-            return StageContent(root: .base(image), layers: content.layers, changes: content.changes)
+            return StageContent(root: .base(image), layers: content.layers)
         }
         var rooted = order
         rooted.parent = order.work.needsNothingBelow ? StageContent(root: .scratch) : try await root(order.parent)
@@ -55,7 +62,7 @@ extension RemoteWorker {
         for part in shipment.files.parts(of: Self.queryMax) {
             try await supply(try await lacking(part), mayBeSent: { !build.claims.takers(of: $0).isEmpty }, lacking) {
                 wanted in
-                try await sender.send(wanted, of: shipment)
+                try await sender.send(wanted, of: shipment, isFramed: takesShortRequests(desk))
                 build.claims.note(wanted, wereSentTo: try await build.links.node(at: address).name)
             }
         }

@@ -32,8 +32,14 @@ extension RemoteWorker {
                 do {
                     try requireVersion(of: open, at: node)
                     try await bases.sendLayouts(to: self, desk, report)
-                    let order = try await prepared(open, desk, tell, report)
-                    let outcome = try await hand(order, progress, desk, report)
+                    let (order, earlier) = try await prepared(open, desk, tell, report)
+                    let outcome = try await hand(order, after: earlier, progress, desk, report)
+                    if case .made = outcome {
+                        build.requests.note(RequestLayers(of: order), at: address)
+                    } else {
+                        build.requests.forget(address)
+                    }
+                    if case .unsupplied = outcome, earlier != nil { continue }
                     // Those before it are made by now.
                     if case .unsupplied = outcome, let next = progress.open?.first, !bases.areSent(for: next.stage) {
                         try await bases.send(for: next, to: self, report)
@@ -77,15 +83,19 @@ extension RemoteWorker {
 
     /// The next stages that go in one order: the first with all that its node lacked, and those that need nothing else. A
     /// stage that takes files of the project begins an order of its own: what runs before it does not wait for them.
+    ///
+    /// - Returns: also an earlier request whose layers the order need not name.
     private func prepared(
         _ open: [StageOrder], _ desk: NodeDesk, _ tell: (StageProgress) -> Void,
         _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> ShippedOrder {
+    ) async throws -> (order: ShippedOrder, earlier: RequestLayers?) {
         // Whoever was given an order can speak to its watcher: no two have one.
         let watcher = build.newName()
         let (first, shipment) = try await shipped(open[0], watcher)
         tell(.inputTransfer(isUnderWay: true))
-        async let layers: Void = provide(first.layers, desk, report)
+        let earlier = takesShortRequests(desk) ? build.requests.nearest(to: first, at: address) : nil
+        let further = Array(first.layers.dropFirst(earlier?.shared(with: first).shippedCount ?? 0))
+        async let layers: Void = provide(further, desk, report)
         try await provide(shipment, desk)
         try await layers
         tell(.inputTransfer(isUnderWay: false))
@@ -97,7 +107,7 @@ extension RemoteWorker {
             guard next.layers.allSatisfy({ provided.contains($0.diffID) }) else { break }
             following.append(next)
         }
-        return first.followed(by: following)
+        return (first.followed(by: following), earlier)
     }
 
     private func shipped(_ order: StageOrder, _ watcher: String) async throws -> (ShippedOrder, OrderShipment) {
@@ -115,7 +125,7 @@ extension RemoteWorker {
 
     /// What became of the last stage that the node went to.
     private func hand(
-        _ order: ShippedOrder, _ progress: ShardProgress, _ desk: NodeDesk,
+        _ order: ShippedOrder, after earlier: RequestLayers?, _ progress: ShardProgress, _ desk: NodeDesk,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageOutcome {
         let part = progress.part([order] + order.following)
@@ -133,7 +143,8 @@ extension RemoteWorker {
         } waits: { [request = RecallRequest(watcher: order.watcher)] wait in
             progress.setWait(wait) { try? await desk.recall(request) }
         }
-        let outcomes = try await desk.perform(order).outcomes
+        let sent = earlier.map { $0.shorten(order).followed(by: order.following.map($0.shorten)) } ?? order
+        let outcomes = try await desk.perform(sent).outcomes
         withExtendedLifetime(watcher) {}
         return try part.take(outcomes)
     }

@@ -48,6 +48,7 @@ package struct RemoteWorker: WorkerLink {
         /// The SSH agent with an id; throws when this client has none.
         let sshExchange: @Sendable (String) throws -> SSHExchange
         let claims = SendClaims()
+        let requests = SentRequests()
         /// Hears each result whose signature was checked; nil in a client that ends with its build.
         package var signedSteps: SignedSteps?
         package var remoteCache: MeshCacheReader?

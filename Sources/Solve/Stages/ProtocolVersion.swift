@@ -4,7 +4,7 @@
 /// (Upgrading.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 10
+    package static let current: UInt32 = 11
     /// The first that forwards SSH agents.
     package static let sshAgents: UInt32 = 4
     /// The first that records the writes to cache mounts, and moves them. No work requires it: the solver keeps a step from
@@ -12,6 +12,8 @@ package enum ProtocolVersion {
     package static let cacheCopies: UInt32 = 7
     /// The first that reports queued steps, gives them back on request, and offers idle slots. No work requires it.
     package static let slotOffers: UInt32 = 8
+    /// The first that takes files in compressed frames, and requests that refer to an earlier one's layers. No work requires it.
+    package static let shortRequests: UInt32 = 11
 
     /// The oldest version whose nodes compute the step's key and carry it out as this one does. A field that changes the
     /// result, the key or the use of caches raises it; one that a node may ignore does not.

@@ -12,7 +12,8 @@ package struct FileStreamReader {
     private let blobs: BlobFolder
     /// Of the head that comes next, what is there of it.
     private var head: [UInt8] = []
-    private var file: (digest: BlobDigest, writer: BlobWriter)?
+    /// A file without a writer has come in another stream since this one was asked for, and is skipped.
+    private var file: (digest: BlobDigest, writer: BlobWriter?)?
     /// Bytes of `file` that are still to come.
     private var left: Int64 = 0
     /// Files that came whole.
@@ -26,7 +27,7 @@ package struct FileStreamReader {
         while !unread.isEmpty {
             if let file {
                 let part = unread.prefix(Int(min(left, Int64(unread.count))))
-                try file.writer.append(Array(part))
+                try file.writer?.append(Array(part))
                 left -= Int64(part.count)
                 unread = unread.dropFirst(part.count)
             } else {
@@ -36,7 +37,7 @@ package struct FileStreamReader {
                 if head.count == FileStream.headBytes { try begin() }
             }
             if left == 0, let file {
-                _ = try file.writer.finish()
+                _ = try file.writer?.finish()
                 self.file = nil
                 count += 1
             }
@@ -53,7 +54,8 @@ package struct FileStreamReader {
                     "the file \(head.digest) has \(head.byteCount) bytes; the limit is \(Self.fileBytesMax)")
         }
         self.head = []
-        file = (head.digest, try blobs.begin(expecting: head.digest, size: head.byteCount))
+        let isStored = blobs.size(head.digest) == head.byteCount
+        file = (head.digest, isStored ? nil : try blobs.begin(expecting: head.digest, size: head.byteCount))
         left = head.byteCount
     }
 

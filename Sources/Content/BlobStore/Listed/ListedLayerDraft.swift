@@ -57,7 +57,13 @@ package struct ListedLayerDraft {
     ///
     /// - Parameter supply: adds these contents to the store. It is called again for those that turn out to be damaged.
     package func finish(supply: ([BlobDigest]) throws -> Void) throws -> LayerSummary {
-        try supply(missingContents)
+        if !missingContents.isEmpty {
+            // The images of one job often copy the same files at the same time. One of them writes those.
+            let name = String(list.contents.reduce(0) { $0 &+ UInt64(leading: $1.rawBytes) }, radix: 16)
+            let turn = try FileLock.wait(layers.path.appending("contents-\(name).lock"), checkpoint: Self.checkpoint)
+            defer { turn.removeFile() }
+            try supply(missingContents)
+        }
         if let summary = try finish(expecting: nil) { return summary }
         let damaged = missingContents
         try supply(damaged)

@@ -29,10 +29,25 @@ package struct FileCopier {
         _ request: CopyRequest, into upper: RootDirectory, over lower: [String],
         checkpoint: @escaping () throws -> Void = {}
     ) throws -> DirectCopy {
+        var outline: LowerOutline?
+        return try copyWithoutOverlay(request, into: upper, over: lower, outline: &outline, checkpoint: checkpoint)
+    }
+
+    /// The same with what earlier copies have learned of the layers. When the copy is done, `outline` has `upper` on top.
+    ///
+    /// - Parameter lower: nil asks only `outline`, and the copy then also stops where that has no answer.
+    package static func copyWithoutOverlay(
+        _ request: CopyRequest, into upper: RootDirectory, over lower: [String]?, outline: inout LowerOutline?,
+        checkpoint: @escaping () throws -> Void = {}
+    ) throws -> DirectCopy {
+        let layers = try LowerLayers(lower)
+        layers.outline = outline.take()
+        defer { outline = layers.outline.take() }
         var copier: FileCopier?
         do {
-            copier = try FileCopier(request, into: upper, over: try LowerLayers(lower), checkpoint: checkpoint)
+            copier = try FileCopier(request, into: upper, over: layers, checkpoint: checkpoint)
             try copier?.copyAll()
+            if (try? layers.outline?.add(upper.handle)) != true { layers.outline = nil }
             return .done
         } catch {
             try checkpoint()

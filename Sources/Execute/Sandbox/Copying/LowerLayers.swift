@@ -17,8 +17,11 @@ final class LowerLayers {
     /// The directories of this host that are merged at a path, top first.
     private var merged: [[FileName]: [FileName]]
 
-    /// - Parameter layers: top first.
-    init(_ layers: [String]) throws { merged = [[]: try layers.map { try FileName($0) }] }
+    /// With one, whole directories are listed into it, and answers come from there.
+    var outline: LowerOutline?
+
+    /// - Parameter layers: top first. With nil, what `outline` does not know throws `NeedsOverlay`.
+    init(_ layers: [String]?) throws { merged = try layers.map { [[]: try $0.map { try FileName($0) }] } ?? [:] }
 
     /// Copies up the directories on the way to `destination`; the caller is going to change the last of them.
     /// - Parameter replacesFile: whether a regular file may stand at `destination` itself.
@@ -28,9 +31,11 @@ final class LowerLayers {
         var directory = upper.handle
         for (depth, name) in names.enumerated() {
             var kind = try Kernel.status(name, at: directory)?.kind
-            if kind == nil, let entry = try entry(name, in: Array(names[..<depth])) {
-                kind = entry.status.kind
-                if kind == .directory { try copyUp(entry, as: name, in: directory) }
+            if kind == nil {
+                kind = try self.kind(of: name, in: Array(names[..<depth]))
+                if kind == .directory {
+                    try copyUp(plainDirectory(at: Array(names[...depth])), as: name, in: directory)
+                }
             }
             switch kind {
             case nil: return
@@ -43,23 +48,53 @@ final class LowerLayers {
 
     /// Before a file is made under a name that the upper directory lacks.
     func requireNoDirectory(_ name: FileName, in parent: FileName) throws {
-        if try entry(name, in: parent.components)?.status.kind == .directory { throw NeedsOverlay() }
+        if try kind(of: name, in: parent.components) == .directory { throw NeedsOverlay() }
     }
 
     /// Before a directory is made at a path that the upper directory lacks. The caller sets its owner, mode and times, so
     /// nothing is left to copy up.
     func requirePlainDirectoryOrNothing(at path: FileName) throws {
         let names = path.components
-        guard let name = names.last, let entry = try entry(name, in: names.dropLast()) else { return }
-        _ = try isOpaque(entry)
-    }
-
-    func kind(of name: FileName, in parent: [FileName]) throws -> FileStatus.Kind? {
-        try entry(name, in: parent)?.status.kind
+        guard let name = names.last, try kind(of: name, in: names.dropLast()) != nil else { return }
+        _ = try plainDirectory(at: names)
     }
 
     func hasEntry(_ name: FileName, in parent: FileName) throws -> Bool {
-        try entry(name, in: parent.components) != nil
+        try kind(of: name, in: parent.components) != nil
+    }
+
+    func kind(of name: FileName, in parent: [FileName]) throws -> FileStatus.Kind? {
+        guard outline != nil else { return try entry(name, in: parent)?.status.kind }
+        if let known = outline?.kind(of: name, in: parent) { return known }
+        let listing = try listing(at: parent)
+        outline?.note(listing, at: parent)
+        return listing[name]
+    }
+
+    private func listing(at path: [FileName]) throws -> [FileName: FileStatus.Kind] {
+        var listing: [FileName: FileStatus.Kind] = [:]
+        for directory in try directories(at: path).reversed() {
+            for found in try Kernel.entries(in: Kernel.openDirectory(directory)) {
+                let name = try FileName(bytes: found.name)
+                if let kind = found.kind, kind != .character {
+                    listing[name] = kind
+                } else {
+                    listing[name] = try Self.entry(name, in: directory).flatMap {
+                        $0.status.isWhiteout ? nil : $0.status.kind
+                    }
+                }
+            }
+        }
+        return listing
+    }
+
+    /// Throws unless the uppermost entry at `path` is a directory without attributes of its own.
+    private func plainDirectory(at path: [FileName]) throws -> FileStatus {
+        if let known = outline?.status(ofDirectory: path) { return known }
+        guard let name = path.last, let entry = try entry(name, in: path.dropLast()) else { throw NeedsOverlay() }
+        _ = try isOpaque(entry)
+        outline?.note(entry.status, ofDirectory: path)
+        return entry.status
     }
 
     /// The regular file at `path`, or the directories that are merged there, top first. Nil for anything else.
@@ -72,6 +107,7 @@ final class LowerLayers {
     }
 
     func accounts() throws -> Accounts {
+        if let known = outline?.accounts { return known }
         func text(_ name: FileName) throws -> String {
             guard try entry("etc", in: [])?.status.kind ?? .directory == .directory else { throw NeedsOverlay() }
             guard let entry = try entry(name, in: ["etc"]) else { return "" }
@@ -83,13 +119,14 @@ final class LowerLayers {
         }
         // Without either file only numbers resolve here. A name fails, and the copy on the overlay decides.
         let (passwd, group) = (try text("passwd"), try text("group"))
-        return Accounts(passwd: passwd, group: group, isOnNothing: passwd.isEmpty && group.isEmpty)
+        let accounts = Accounts(passwd: passwd, group: group, isOnNothing: passwd.isEmpty && group.isEmpty)
+        outline?.accounts = accounts
+        return accounts
     }
 
     /// As the kernel's, it leaves the time of `parent` as it was.
-    private func copyUp(_ entry: Entry, as name: FileName, in parent: Handle) throws {
-        _ = try isOpaque(entry)
-        let (status, before) = (entry.status, try Kernel.status(of: parent))
+    private func copyUp(_ status: FileStatus, as name: FileName, in parent: Handle) throws {
+        let before = try Kernel.status(of: parent)
         try Kernel.makeDirectory(name, at: parent, mode: 0o700)
         let made = try Kernel.openDirectory(name, at: parent)
         try Kernel.chown("", at: made, FileOwner(uid: status.owner, gid: status.group))
@@ -108,6 +145,7 @@ final class LowerLayers {
 
     private func directories(at path: [FileName]) throws -> [FileName] {
         if let known = merged[path] { return known }
+        guard !path.isEmpty else { throw NeedsOverlay() }
         var found: [FileName] = []
         for directory in try directories(at: path.dropLast()) {
             guard let entry = try Self.entry(path[path.count - 1], in: directory) else { continue }

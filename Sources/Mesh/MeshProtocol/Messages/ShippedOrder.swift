@@ -23,6 +23,9 @@ package struct ShippedOrder: Sendable {
     /// ignore them.
     package internal(set) var groups: [String]
 
+    /// With it, `order.parent` and `layers` lack their lowest layers.
+    package internal(set) var earlier: EarlierLayers?
+
     private static let groupsMax = 4
     /// Contexts of one order.
     package static let contextsMax = 1_000
@@ -81,6 +84,7 @@ extension ShippedOrder: Message {
         fields.text(7, buildClass)
         fields.messages(8, following)
         fields.texts(9, groups)
+        fields.message(10, earlier)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -97,6 +101,7 @@ extension ShippedOrder: Message {
         }
         groups = try fields.texts(9, "groups", max: Self.groupsMax)
         guard groups.allSatisfy(WireName.isBuild) else { throw MessageError("groups", .invalid("has an invalid name")) }
+        earlier = try fields.optionalMessage(10, "earlier")
     }
 }
 

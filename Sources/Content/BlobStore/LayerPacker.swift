@@ -1,0 +1,45 @@
+// Makes the blob of a stored layer from its files, and checks that they still give its diff ID.
+
+import Digests
+import Layers
+
+struct LayerPacker {
+    private let diffID: BlobDigest
+    private let record: LayerRecord
+    private let layers: LayerFolder
+    private let checkpoint: Checkpoint
+
+    init(of diffID: BlobDigest, _ record: LayerRecord, in layers: LayerFolder, checkpoint: @escaping Checkpoint) {
+        self.diffID = diffID
+        self.record = record
+        self.layers = layers
+        self.checkpoint = checkpoint
+    }
+
+    func blob(as setting: CompressionSetting, cores: Int) throws -> CompressedBlob {
+        let writer = LayerWriter(times: record.times, checkpoint: checkpoint)
+        func compress(_ files: LayerFiles) throws -> (summary: LayerSummary, blob: CompressedBlob) {
+            try ChunkCache(for: files, in: layers).compress(with: writer, as: setting, cores: cores, expecting: diffID)
+        }
+        if let listed = ListedLayer(diffID, in: layers) {
+            let list = try listed.list()
+            let (summary, blob) = try listed.reading(list, verifies: false) { try compress(.listed(list, $0)) }
+            guard summary.diffID == diffID else { throw listed.discard(list) }
+            return blob
+        }
+        let repair = LayerRepair(of: diffID, in: layers)
+        try repair.run(checkpoint)
+        let delta = DeltaLayer(diffID, in: layers)
+        if let delta { try layers.pins.leaseLayers([delta.base]) }
+        guard layers.contains(diffID), layers.hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
+        let (summary, blob) = try compress(delta?.source ?? .directory(layers.files(of: diffID)))
+        guard summary.diffID != diffID else { return blob }
+        // Damaged, or an earlier release changed a name as it packed it: its step runs again.
+        if record.origin == .built {
+            try? repair.setFilesAside()
+        } else {
+            try? LayerCheck(of: layers).runNow(on: diffID)
+        }
+        throw StoreError.notReproducible(expected: diffID, actual: summary.diffID)
+    }
+}
