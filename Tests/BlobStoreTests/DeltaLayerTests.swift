@@ -1,4 +1,4 @@
-// Layers that are stored as differences: between stores, after a crash, and under eviction.
+// Layers that 0.3.0 stored as differences: in use, after a crash, and under eviction.
 import Digests
 import Foundation
 import Layers
@@ -36,7 +36,14 @@ import Testing
         scratch = try Scratch()
         let other = try Store(root: scratch.store.root)
         base = try Self.adopt(Self.baseScript, in: other)
-        layer = try DeltaLayers(of: other.layers).adopt(Self.folder(in: other, Self.deltaScript), over: base).diffID
+        let folder = try Self.folder(in: other, Self.deltaScript)
+        let summary = try LayerWriter(times: .kept).summarize(
+            .delta(folder.appending("fs"), over: other.layers.path(base)))
+        let record = SealedRecord(kind: "delta", version: 1, bytesMax: 4_096) { _ in }
+        try Disk.write(record.sealed(Array("\(base.hex)\0d/gone\0file".utf8)), to: folder.appending("base"))
+        try Disk.rename(folder.appending("fs"), to: folder.appending("delta"))
+        try other.layers.adopt(folder, summary)
+        layer = summary.diffID
         try other.close()
     }
 
@@ -50,23 +57,9 @@ import Testing
         #expect(layers.contains(layer))
     }
 
-    @Test(arguments: [("touch d other", 3), ("mkdir -p d/gone", 2), ("mkdir file", 2)])
-    func `is mounted whole where it would hide a lower entry`(_ script: String, _ count: Int) throws {
-        #expect(try layers.lowerPaths([Self.adopt(script, in: scratch.store), layer]).count == count)
-    }
-
-    @Test func `is checked by the store that receives it`() throws {
-        let (other, sent) = (try Scratch(), try #require(try DeltaLayers(of: layers).export(layer)))
-        let (blob, deltas) = (sent.blob.digest, DeltaLayers(of: other.store.layers))
-        try other.store.blobs.write { try $0.append(scratch.store.blobs.read(blob, atMost: 4_096)) }
-        for script in [Self.baseScript + " more", "mkdir d", Self.baseScript + "; mknod d/w c 0 0"] {
-            let wrong = try Self.adopt(script, in: other.store)
-            #expect(throws: LayerError.self) { try deltas.add(blob, over: wrong, expecting: layer) }
-        }
-        #expect(try !other.store.layers.contains(layer) && other.unfinished().isEmpty)
-        #expect(try Self.adopt(Self.baseScript, in: other.store) == sent.base)
-        try deltas.add(blob, over: base, expecting: layer)
-        #expect(try other.store.layers.compressed(layer, cores: 1) == layers.compressed(layer, cores: 2))
+    @Test func `is mounted whole`() throws {
+        #expect(try layers.lowerPaths([layer]) == [layers.files(of: layer)])
+        #expect(try scratch.names(layers.files(of: layer).appending("d")) == ["edited", "kept"])
     }
 
     @Test(arguments: [nil, "delta/d/edited", "fs/d/kept"]) func `is verified after a reboot`(_ lost: String?) throws {

@@ -72,9 +72,18 @@ private func disk(free: Int64) -> DiskSpace { DiskSpace(totalBytes: 1 << 50, fre
     @Test func `measures a stale size again, in at most a tenth of the time`() {
         var schedule = EvictionSchedule(reserve: 100)
         schedule.finish(.init(disk: disk(free: 500)), startedAt: .zero, now: .seconds(2))
-        schedule.noteRelease(DiskSpace(totalBytes: 1, freeBytes: 1))
+        schedule.noteRelease(disk(free: 500))
         #expect(
             !schedule.isDue(disk(free: 500), now: .seconds(21)) && schedule.isDue(disk(free: 500), now: .seconds(22)))
+    }
+
+    @Test func `needs no run after a build while the store is far below its budget`() {
+        for (lost, isDue) in [(Int64(0), false), (5 << 30, false), (6 << 30, true)] {
+            var schedule = EvictionSchedule(reserve: 100)
+            schedule.finish(.init(disk: disk(free: 50 << 30), budgetLeft: 10 << 30), startedAt: .zero, now: .zero)
+            schedule.noteRelease(disk(free: 50 << 30 - lost))
+            #expect(schedule.isDue(disk(free: 50 << 30 - lost), now: .seconds(5)) == isDue)
+        }
     }
 
     @Test func `backs off after a run that could not help, until the reserve is reached`() {

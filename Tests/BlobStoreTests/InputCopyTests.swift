@@ -21,7 +21,7 @@ import Testing
         let entries = files.map {
             TreeManifest.Entry(path: Array($0.utf8), kind: .file, mode: 0o644, seconds: 1, content: Array($1.utf8))
         }
-        let snapshot = ContextSnapshot(TreeManifest(files: entries, times: [:], now: 1)) { indices, directory in
+        let snapshot = WritableTree(TreeManifest(files: entries, times: [:], now: 1)) { indices, directory in
             try Disk.makeDirectory(directory)
             for index in indices where index < files.count {
                 let bytes = index == 0 ? [UInt8](repeating: 1, count: 1 << 20) : Array(files[index].1.utf8)
@@ -29,7 +29,7 @@ import Testing
             }
             if text == "unreadable" { throw Unreadable() }
         }
-        return try Mirrors(scratch.store).open(
+        return try TreeMirrors(of: scratch.store.layers).open(
             snapshot, group: [group], scratch: scratch.store.work.temporaryPath("test"))
     }
 

@@ -117,3 +117,8 @@ func run(_ command: String...) throws -> String {
     }
     return String(decoding: data, as: UTF8.self)
 }
+
+extension LayerFolder {
+    /// Top first. Mirrors may change afterwards.
+    func lowerPaths(_ diffIDs: [BlobDigest]) throws -> [FilePath] { try MountedLayers(diffIDs, of: self).paths }
+}

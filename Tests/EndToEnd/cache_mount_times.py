@@ -385,6 +385,21 @@ def test_jobs_that_add_the_same_file_at_once_get_their_own_objects(world):
     assert [image['/program'].data for _, image in built] == [b'a', b'b']
 
 
+def test_many_inputs_get_their_times_in_a_mirror_and_are_not_copied(world):
+    def padded(texts):
+        return script_sources(texts) | {f'data/{number % 9}/{number}.txt': str(number) for number in range(300)}
+
+    for way in INPUTS:
+        builder = Builder(world).with_empty_store()
+        pipeline = Pipeline(builder, SCRIPT._replace(sources=padded), way)
+        check_edit_and_revert(pipeline.job)
+        # One has the checkout's times, and one those that the step saw.
+        mirrors = glob.glob(f'{builder.store}/contexts/*/fs/src/data/0/0.txt')
+        inodes = sorted(os.stat(path).st_ino for path in mirrors)
+        assert pipeline.job('3 4 1') == ('3 4 1', 'b') and sorted(os.stat(path).st_ino for path in mirrors) == inodes, way
+        assert len(mirrors) == 2, way
+
+
 def test_a_command_does_not_keep_the_objects_of_another(world):
     pipeline, found = Pipeline(Builder(world)), []
     for mode, setup in ('release', ''), ('debug', 'RUN true\n'), ('release', ''):

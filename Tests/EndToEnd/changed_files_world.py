@@ -1,5 +1,7 @@
-"""A context that is large enough for mirrors and delta layers, random edits of it, and the comparison with a clean build."""
+"""A context that is large enough for mirrors and listed layers, random edits of it, and the comparison with a clean build."""
+import contextlib
 import glob
+import hashlib
 import os
 import shutil
 from pathlib import Path
@@ -19,13 +21,39 @@ MOUNTS = (f'RUN --mount=target=/in,rw cd /in && ({LIST}) > /writable && rm -r sr
           f'RUN --mount=target=/in cd /in && ({LIST}) > /mounted && ! touch new\n')
 
 
-def deltas(store):
-    """The layers that are stored as differences only."""
-    return [path for path in glob.glob(f'{store}/layers/*/delta') if not os.path.exists(f'{path}/../fs')]
+def listed(store):
+    """The layers that are stored as lists of files."""
+    return glob.glob(f'{store}/layers/*/list')
+
+
+def _mirrors(store, of_layers):
+    summaries = [Path(path) for path in glob.glob(f'{store}/contexts/*/summary')]
+    with contextlib.suppress(FileNotFoundError):
+        return [str(path.with_name('fs')) for path in summaries if (b' layer ' in path.read_bytes()) == of_layers]
+    return []
 
 
 def mirrors(store):
-    return glob.glob(f'{store}/contexts/*/fs')
+    """Those of contexts."""
+    return _mirrors(store, of_layers=False)
+
+
+def layer_mirrors(store):
+    return _mirrors(store, of_layers=True)
+
+
+def blob_of(store, data):
+    return Path(store, 'blobs/sha256', hashlib.sha256(data).hexdigest())
+
+
+def stored_bytes(*stores):
+    """Without the blobs that were made for pushes, which are gzip."""
+    def is_gzip(path):
+        with open(path, 'rb') as file:
+            return file.read(2) == b'\x1f\x8b'
+
+    paths = [path for store in stores for path in Path(store).rglob('*') if 'run' not in path.relative_to(store).parts[:1]]
+    return sum(path.stat().st_size for path in paths if path.is_file() and not path.is_symlink() and not is_gzip(path))
 
 
 class Sources:

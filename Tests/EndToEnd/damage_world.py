@@ -13,7 +13,7 @@ from images import HandMade, entry, folder, shell_layer, tar
 from remote_cache_world import ran
 from world import busybox, image, werf
 
-# An input of 1 MiB gets a mirror, and delta layers.
+# An input of 1 MiB gets a mirror, and a listed layer.
 LARGE = b'large\n' * 200_000
 NUMBERS = b''.join(b'%d\n' % number for number in range(1, 1001))
 # Steps see a time in the future as the present, which differs in each build.
@@ -64,7 +64,7 @@ class Shop:
             os.utime(f'{self.project.folder}/{name}', (PAST + self.version,) * 2)
 
     def edit(self):
-        """All steps run in the next build, and COPY can store a delta."""
+        """All steps run in the next build."""
         self.version += 1
         self.project.write({'src/version': str(self.version)})
         self.date('src/version')

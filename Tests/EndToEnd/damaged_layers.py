@@ -58,18 +58,23 @@ PLACES = {
     'base': f'{LAYER}/fs/base/file',
     'flattened': 'layers/flat-*/fs/flat/file',
     'part of a flattened layer': f'{LAYER}/fs/flat/file',
-    'delta': f'{LAYER}/delta/app/version',
-    'base of a delta': f'{LAYER}/fs/app/file',
+    'mirror': 'contexts/*/fs/app/file',
+    'list': f'{LAYER}/list',
+    'segment': 'file-lists/*',
+    'content': f'blobs/sha256/{sha(NUMBERS.decode())}',
     'implied': f'{LAYER}/implied',
     'exact': f'{LAYER}/exact',
 }
+LISTED = ('list', 'segment', 'content')
 # Each place and each damage once.
 SOME_ROWS = [
     ('built', 'removed'), ('built', 'rewritten, mark touched'), ('base', 'rewritten'), ('base', 'rewritten, mark removed'),
     ('flattened', 'added'), ('part of a flattened layer', 'chmod'), ('implied', 'emptied'), ('exact', 'removed'),
-    ('delta', 'rewritten'), ('base of a delta', 'removed with its directory')]
-FEW_ROWS = [('built', 'rewritten'), ('base', 'removed'), ('flattened', 'removed')]
-ALL_ROWS = [*((place, damage) for place in list(PLACES)[:-2] for damage in DAMAGES),
+    ('mirror', 'removed with its directory'), ('list', 'emptied'), ('segment', 'removed'), ('content', 'rewritten')]
+FEW_ROWS = [('built', 'rewritten'), ('base', 'removed'), ('flattened', 'removed'), ('content', 'removed')]
+ALL_ROWS = [*((place, damage) for place in list(PLACES)[:4] for damage in DAMAGES),
+            *(('mirror', damage) for damage in list(DAMAGES)[:-2]),
+            *((place, damage) for place in LISTED for damage in ('removed', 'rewritten', 'emptied')),
             ('implied', 'removed'), ('implied', 'emptied'), ('implied', 'rewritten'), ('exact', 'removed')]
 
 
@@ -79,23 +84,14 @@ def harm(store, place, damage):
     # A flattened layer hides what it was made of until it is evicted.
     for path in Path(store).glob('layers/flat-*/') if place in ('implied', 'part of a flattened layer') else []:
         shutil.rmtree(path)
-
-
-def make_delta(shop, client, store):
-    """After damage to a base, the first edit may store a whole layer."""
-    for _ in range(2):
-        shop.edit()
-        shop.build(client)
-        if any(path.read_text() == str(shop.version) for path in Path(store).glob(PLACES['delta'])):
-            return
-    raise AssertionError('no delta layer was stored')
+    # So does a mirror.
+    for path in Path(store).glob('contexts/*/') if place in LISTED else []:
+        shutil.rmtree(path)
 
 
 def check_rows(shop, client, store, rows):
     shop.build(client)
     for place, damage in rows:
-        if 'delta' in place:
-            make_delta(shop, client, store)
         harm(store, place, damage)
         shop.build(client, says=f'{place}: {damage}')
     run = shop.build(client)
@@ -232,7 +228,6 @@ def test_a_copied_store_keeps_its_cache_hits_and_is_checked(world):
     builder = Builder(world)
     shop = Shop(world, builder.registry, WRITER, READS, {'kept': WRITTEN})
     shop.build(builder)
-    make_delta(shop, builder, world.store)
     run = shop.build(copied(builder), says='a copy')
     assert (states(run), ran(run)) == (['warm'], 'last'), run
     for place in 'built', 'base':

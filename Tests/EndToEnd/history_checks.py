@@ -1,7 +1,7 @@
 """What must hold after each job of a history, and the counts that show which shortcuts its builds took."""
 import re
 
-from changed_files_world import deltas, mirrors
+from changed_files_world import layer_mirrors, listed, mirrors
 from history_images import IDENTITY, Entry, differences
 
 CHECKS = []
@@ -82,7 +82,7 @@ def count_shortcuts(play, job):
         'files with attributes': sum(bool(entry.attributes) for entry in entries),
         'hard links': sum(bool(entry.names) for entry in entries)})
     stores = [node.store for node in play.hosts.mesh.nodes.values()] if on_mesh else [job.store]
-    for name, find in ('delta layers', deltas), ('mirrors', mirrors):
+    for name, find in ('listed layers', listed), ('mirrors of layers', layer_mirrors), ('mirrors', mirrors):
         found = {path for store in stores for path in find(store)} - play.counted
         counts.update({name: len(found), f'{name} on nodes': len(found) * on_mesh})
         play.counted |= found

@@ -39,7 +39,7 @@ class Generator:
         def steps(count):
             return list(dict.fromkeys(self.deal('steps', list(STEPS)) for _ in range(count)))
 
-        # A delta needs an earlier layer of its instruction on the same parent. Here that of either service can serve.
+        # Both services copy the same files, so their layers share contents and take over each other's mirrors.
         first = self.random.choice(['copy', 'copy', 'copy_owned', 'copy_linked', 'copy_excluding'])
         stages = self.random.sample(['copy_stage', 'mount_stage'], 2)
         others = self.random.sample(['mount', 'setuid', 'download', *steps(1)], 4)

@@ -50,6 +50,10 @@ STEPS = {
     'copy_owned': 'COPY --chown=7:8 --chmod=750 src/ /opt/owned/',
     'copy_linked': 'COPY --link ./src /opt/linked',
     'copy_excluding': 'COPY --exclude=**/skip src /opt/most',
+    'copy_several': 'COPY deps.txt src/ /opt/several/',
+    # Each of these finds the outline that the one before it has left.
+    'copy_small': ('COPY deps.txt /opt/base/\nCOPY --chown=7:8 config /opt/small/deep/\nCOPY deps.txt /opt/small/deep\n'
+                   'COPY config /opt/base/\nCOPY --chmod=600 deps.txt /opt/base/one'),
     'copy_context': 'COPY . /opt/new/context/',
     'mount': 'RUN --mount=target=/in list /in > /out/mounted',
     'mount_writable': 'RUN --mount=source=src,target=/in,rw list /in > /out/writable && rm -rf /in/a /in/bulk/1 && echo >/in/x',
@@ -77,7 +81,7 @@ STAMPED = f'RUN cat /proc/uptime > {STAMP}\nRUN touch /above'
 # The last command of the stage `build`. The idle ones do not change what is taken from that stage.
 IDLE_SCRIPTS = ['true', 'touch /unrelated', 'touch -d @5 a dir']
 SCRIPTS = [*EDITS, 'chmod 700 .', 'chmod 4755 a']
-# Files of unpacked layers, and of mirrors of contexts.
+# Files of unpacked layers, and of mirrors.
 STORED_PATHS = ['app/a0', 'app/bulk/3', 'app/out/dir/x', 'app/file', 'opt/lib/a0', 'opt/base/one', 'out/lib', 'etc/config',
                 'src/bulk/3', 'bulk/3']
 

@@ -14,7 +14,7 @@ File = collections.namedtuple('File', 'type mode data time')
 DIRECTORY = File('directory', 0o755, b'', None)
 # With a fraction of a second, without which a server never trusts a time.
 START_TIME = 1_600_000_000_004_000_000
-# Together over 1 MiB, from which weft uses context mirrors and delta layers.
+# Together over 1 MiB, from which weft uses mirrors and listed layers.
 BULK_FILES, BULK_BYTES = 20, 60_000
 GIT_CONFIG = '[user]\nname = Test\nemail = test@localhost\n[commit]\ngpgsign = false\n[maintenance]\nauto = false\n'
 

@@ -104,7 +104,7 @@ class Disk:
 def is_record(path):
     """Not the content of a layer, mirror, blob, clone, download or cache mount, but what may vouch for one."""
     is_download = path.parts[-3] == 'downloads' and path.name != 'record'
-    return not is_download and {'fs', 'delta', 'blobs', 'objects', 'packages'}.isdisjoint(path.parts)
+    return not is_download and {'fs', 'blobs', 'objects', 'packages'}.isdisjoint(path.parts)
 
 
 class Site:

@@ -75,10 +75,15 @@ extension GoldenMessages {
         ]
     }
 
-    static var deltaLayers: [(String, any Message)] {
+    static var listedLayers: [(String, any Message)] {
         var (query, answer) = (LayerQuery(diffIDs: [blob]), LayerBlob(diffID: blob, blob: blob, byteCount: 9))
-        (query.acceptsDelta, answer.base) = (true, BlobDigest(of: [2]))
-        return [("delta.query", query), ("delta.blob", answer)]
+        query.acceptsList = true
+        answer.list = [1, 2]
+        answer.largeContents = [SizedBlob(digest: blob, byteCount: 7)]
+        let whole = ShippedOrder(
+            build: "b", order: order.order, contexts: [], layers: order.layers, secrets: [], watcher: "w",
+            buildClass: "ci")
+        return [("list.query", query), ("list.blob", answer), ("short.order", RequestLayers(of: whole).shorten(whole))]
     }
 
     static var remoteCache: [(String, any Message)] {

@@ -2,6 +2,7 @@
 import Digests
 import Foundation
 import FuzzTargets
+import MeshProtocol
 import RPC
 import Testing
 
@@ -12,7 +13,7 @@ import Testing
     private static let messages =
         GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.offers
         + GoldenMessages.fingerprints
-        + GoldenMessages.remoteCache + GoldenMessages.deltaLayers + GoldenMessages.stepRecords
+        + GoldenMessages.remoteCache + GoldenMessages.listedLayers + GoldenMessages.stepRecords
         + GoldenMessages.cacheJobs + GoldenMessages.frames
 
     /// Name and bytes of each line.
@@ -33,7 +34,13 @@ import Testing
         for (name, message) in Self.messages {
             #expect(bytes[name] == message.encoded, "\(name) \(Hexadecimal.text(message.encoded))")
         }
-        #expect(bytes.count == Self.messages.count)
+        #expect(bytes.count == Self.messages.count + 2)
+    }
+
+    @Test func `about delta layers are read as those about whole layers`() throws {
+        let (bytes, blob) = (Dictionary(uniqueKeysWithValues: try Self.lines()), GoldenMessages.blob)
+        #expect(try LayerQuery(encoded: bytes["delta.query"] ?? []) == LayerQuery(diffIDs: [blob]))
+        #expect(try LayerBlob(encoded: bytes["delta.blob"] ?? []) == LayerBlob(diffID: blob, blob: blob, byteCount: 9))
     }
 
     @Test func `are read, and are written again as they were`() throws {

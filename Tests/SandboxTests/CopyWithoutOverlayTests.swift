@@ -16,7 +16,7 @@ import Testing
 private struct Stack {
 
     let world: World
-    private let lower: [String]
+    private(set) var lower: [String]
     private var copies = 0
 
     /// Entries are `file`, `directory/`, `link>target`, `whiteout!`, `opaque/!`, `fifo|`, and `file@` or `directory/@` with an
@@ -91,6 +91,26 @@ private struct Stack {
             try writer.summarize(FilePath(direct)) == writer.summarize(FilePath(upper)), "\(patterns) to \(destination)"
         )
         return true
+    }
+
+    /// Copies with an outline, first without the layers, and puts the result on top. Gives whether the outline was enough.
+    mutating func stack(_ pattern: String, to destination: String, _ outline: inout LowerOutline?) throws -> Bool {
+        copies += 1
+        let source = CopySource(root: try world.root("source"), origin: .context, patterns: [pattern])
+        let request = CopyRequest(sources: [source], destination: destination)
+        let (plain, outlined) = (try world.folder("plain\(copies)"), try world.folder("outlined\(copies)"))
+        let expected = try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: plain), over: lower)
+        let upper = try RootDirectory(path: outlined)
+        let isEnough = try FileCopier.copyWithoutOverlay(request, into: upper, over: nil, outline: &outline) == .done
+        let outcome =
+            isEnough ? .done : try FileCopier.copyWithoutOverlay(request, into: upper, over: lower, outline: &outline)
+        let writer = LayerWriter(times: .kept)
+        #expect(outcome == expected, "\(pattern) to \(destination)")
+        #expect(
+            try writer.summarize(FilePath(plain)) == writer.summarize(FilePath(outlined)),
+            "\(pattern) to \(destination)")
+        lower.insert(outlined, at: 0)
+        return isEnough
     }
 
     /// The same for a disposable source, which it uses up. Gives what is left of that.
@@ -223,5 +243,22 @@ private struct Stack {
             if result.outcome == .done, !result.left.contains("file") { moved += 1 }
         }
         #expect(moved > 20)
+        var outlined = 0
+        for _ in 0..<15 {
+            let layers = (0..<3).map { _ in tree("", depth: 3, isLayer: true) }
+            var stack = try Stack(layers: layers, source: ["file"] + tree("", depth: 2, isLayer: false))
+            var outline: LowerOutline? = LowerOutline()
+            for _ in 0..<20 {
+                let names = (0..<Int.random(in: 0...3, using: &random)).map { _ in
+                    ["a", "b", "c"][Int.random(in: 0..<3, using: &random)]
+                }
+                let destination =
+                    "/" + names.joined(separator: "/") + (Bool.random(using: &random) && !names.isEmpty ? "/" : "")
+                if try stack.stack(Bool.random(using: &random) ? "file" : ".", to: destination, &outline) {
+                    outlined += 1
+                }
+            }
+        }
+        #expect(outlined > 50)
     }
 }

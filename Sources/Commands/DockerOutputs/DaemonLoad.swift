@@ -28,13 +28,14 @@ struct DaemonLoad: Sendable {
     /// Sends the whole archive unless the daemon has the image after one without those layers.
     func run() async throws {
         let isLarge = image.layerBlobs.reduce(0) { $0 + $1.blob.size } >= Self.omittedBytesMin
-        guard isLarge, let storage = try await daemon.storage() else {
+        guard isLarge, let config = image.identity.config, let storage = try await daemon.storage() else {
             try await send(omitting: [])
             return
         }
         let ids = try await daemon.ids()
         let omitted = storage == .classic ? chainBlobs(in: try await daemon.layers(of: ids)) : loadedBlobs(in: Set(ids))
-        if !omitted.isEmpty, try await load(omitting: omitted, into: storage) { return noteLoad(in: storage) }
+        let id = storage == .classic ? config : image.identity.descriptor.digest
+        if !omitted.isEmpty, try await load(omitting: omitted, as: id) { return noteLoad(in: storage) }
         if Self.isUnpacked(try await send(omitting: [])) { noteLoad(in: storage) }
     }
 
@@ -45,13 +46,10 @@ struct DaemonLoad: Sendable {
         return try await unsafe loader.load { try await unsafe archive.write(to: $0) }
     }
 
-    private func load(omitting omitted: Set<BlobDigest>, into storage: DaemonImages.Storage) async throws -> Bool {
+    private func load(omitting omitted: Set<BlobDigest>, as id: BlobDigest) async throws -> Bool {
         do {
             guard Self.isUnpacked(try await send(omitting: omitted)) else { return false }
         } catch is PublishingError { return false }
-        guard let id = storage == .classic ? image.identity.config : image.identity.descriptor.digest else {
-            return false
-        }
         return try await daemon.layers(of: [id]) == [image.layerBlobs.map(\.diffID)]
     }
 

@@ -10,7 +10,7 @@ package struct InputCopies: Sendable {
 
     private static let contextPrefix = "sent-files"
     /// Their entries are named by digests.
-    private static let byDigest = [Mirrors.directoryName, ListSegments.directoryName, StoredDownload.directoryName]
+    private static let byDigest = [TreeMirrors.directoryName, ListSegments.directoryName, StoredDownload.directoryName]
     private static let callers = "callers"
     /// Where `CloneStore` keeps clones, below the root or a caller's home.
     private static let clones = "weft/remotes"

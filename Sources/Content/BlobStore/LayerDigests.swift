@@ -38,19 +38,19 @@ package struct LayerDigests: Sendable {
 
     /// The name of the layer, or of the flattened layers, whose files are at `path`.
     package func name(ofLayerAt path: FilePath) -> String {
-        Mirrors(of: folders).layer(at: path)?.hex ?? (path.removingLastComponent().lastComponent?.string ?? "")
+        TreeMirrors(of: folders).layer(at: path)?.hex ?? (path.removingLastComponent().lastComponent?.string ?? "")
     }
 
     private func path(of name: String, _ layers: [FilePath], in record: SealedRecord) -> FilePath? {
         // With the inode and its ctime: a damaged layer is replaced at the same path, and inodes are reused. A damaged mirror
         // is not, and a sound one may have held other layers in between.
         let identities = layers.compactMap { files -> String? in
-            if let layer = Mirrors(of: folders).layer(at: files) { return "\(layer) \(files)" }
+            if let layer = TreeMirrors(of: folders).layer(at: files) { return "\(layer) \(files)" }
             return Disk.status(files).map { "\($0.st_ino) \($0.st_ctim.tv_sec) \($0.st_ctim.tv_nsec) \(files)" }
         }
         guard let first = layers.first, identities.count == layers.count else { return nil }
         let key = JoinedHash.sha256([JoinedHash.sha256(identities), name])
-        let folder = Mirrors(of: folders).layer(at: first).map(folders.folder) ?? first.removingLastComponent()
+        let folder = TreeMirrors(of: folders).layer(at: first).map(folders.folder) ?? first.removingLastComponent()
         return folder.appending("\(record.kind)-\(key)")
     }
 

@@ -23,8 +23,14 @@ struct LayerPacker {
         }
         if let listed = ListedLayer(diffID, in: layers) {
             let list = try listed.list()
-            let (summary, blob) = try listed.reading(list, verifies: false) { try compress(.listed(list, $0)) }
-            guard summary.diffID == diffID else { throw listed.discard(list) }
+            func attempt() throws -> CompressedBlob? {
+                do {
+                    let made = try compress(.listed(list, ContentFiles(in: layers.blobs.path, verifies: false)))
+                    return made.summary.diffID == diffID ? made.blob : nil
+                } catch is DamagedContent { return nil }
+            }
+            if let blob = try attempt() { return blob }
+            guard try listed.restoreContents(of: list), let blob = try attempt() else { throw listed.discard(list) }
             return blob
         }
         let repair = LayerRepair(of: diffID, in: layers)

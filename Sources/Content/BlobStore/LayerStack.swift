@@ -17,7 +17,7 @@ struct LayerStack: Sendable {
     /// the layers below. An overlay shows the uppermost one's owner and mode, whatever it knows of them.
     private let flattened: [BlobDigest]
     /// `lowerPaths` opens these for the listed layers, and they stay unchanged while this value lives.
-    private(set) var mirrors: [BlobDigest: Mirror] = [:]
+    private(set) var mirrors: [BlobDigest: TreeMirror] = [:]
 
     /// - Parameter diffIDs: bottom first.
     init(_ diffIDs: [BlobDigest], in layers: LayerFolder) throws {
@@ -31,6 +31,15 @@ struct LayerStack: Sendable {
         self.layers = layers
         self.diffIDs = diffIDs
         self.listed = listed
+    }
+
+    /// Of one listed layer, whose files `mirror` has.
+    init(_ diffID: BlobDigest, as mirror: TreeMirror, in layers: LayerFolder) {
+        self.layers = layers
+        diffIDs = [diffID]
+        listed = [diffID]
+        flattened = []
+        mirrors = [diffID: mirror]
     }
 
     func hold() throws -> PinHold {

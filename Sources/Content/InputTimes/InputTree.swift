@@ -12,6 +12,8 @@ package struct InputTree: Sendable {
         package let pathInSource: [UInt8]
         /// Higher for a later layer, and for a later source.
         package let level: Int
+        /// The index of its layer in the call of `add`.
+        package let layer: Int
 
         /// Of its path and content. The hash of several entries is the sum of theirs.
         var hash: UInt64 { Mixing.spread(ShortHash.of(file.path) ^ file.content) }
@@ -43,7 +45,7 @@ package struct InputTree: Sendable {
         var isOpen: [[UInt8]: Bool] = [:]
         for (depth, layer) in layers.enumerated() {
             for file in Self.visible(in: layer, &isOpen) where file.path.isWithin(path) {
-                add(file, level: levelCount + layers.count - depth, moving: path, to: target)
+                add(file, level: levelCount + layers.count - depth, layer: depth, moving: path, to: target)
             }
         }
         (sourceCount, levelCount) = (sourceCount + 1, levelCount + layers.count)
@@ -62,12 +64,12 @@ package struct InputTree: Sendable {
         }
     }
 
-    private mutating func add(_ file: InputFile, level: Int, moving path: [UInt8], to target: [UInt8]) {
+    private mutating func add(_ file: InputFile, level: Int, layer: Int, moving path: [UInt8], to target: [UInt8]) {
         var seen = file
         let rest = file.path.dropFirst(path.count).drop { $0 == GoPath.slash }
         seen.path = target + (target.isEmpty || rest.isEmpty ? [] : [GoPath.slash]) + rest
         guard !seen.path.isEmpty else { return }
-        let entry = Entry(file: seen, source: sourceCount, pathInSource: file.path, level: level)
+        let entry = Entry(file: seen, source: sourceCount, pathInSource: file.path, level: level, layer: layer)
         if let covered = indices[seen.path] {
             count(entries[covered], times: .max)
             entries[covered] = entry

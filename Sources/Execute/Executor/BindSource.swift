@@ -16,7 +16,7 @@ struct BindSource {
     /// The directories behind `root`, top first.
     private var lower: [String] = []
     private var isOverlay = false
-    private var manifest: TreeManifest?
+    private var context: BoundContext?
 
     /// Nil for another kind of mount.
     init?(
@@ -29,18 +29,13 @@ struct BindSource {
             let stage = try await runner.mount(index, order, place, for: place.users, report: report)
             (root, lower, isOverlay) = (stage.root, stage.lower, !stage.lower.isEmpty)
         } else if let key = source.key(of: [PathText.relative(path)]) {
-            let tree = try runner.inputs.snapshot(of: order.stage, key).tree
-            var files = place.unusedPath("context")
-            if order.mayReuseFiles {
-                // Other steps read the same directory, so nothing may write to it.
-                let mirror = try Mirrors(of: runner.store.layers).open(
-                    tree, group: [runner.scope.buildClass] + key.encoded, scratch: files)
-                place.hold(mirror.hold)
-                files = mirror.files
-            } else {
-                try tree.write(into: files)
-            }
-            (root, lower, manifest) = (try RootDirectory(path: files.string), [files.string], tree.manifest)
+            let context = BoundContext(
+                tree: try runner.inputs.snapshot(of: order.stage, key).tree, place: place,
+                mirrors: order.mayReuseFiles ? TreeMirrors(of: runner.store.layers) : nil,
+                group: [runner.scope.buildClass] + key.encoded)
+            self.context = context
+            lower = [try context.directory()]
+            root = try RootDirectory(path: lower[0])
         } else {
             root = try RootDirectory(path: place.makeFolder("empty").string)
         }
@@ -48,8 +43,10 @@ struct BindSource {
 
     func add(to sources: inout StepSources, as mount: Int) throws {
         let real = Array(try root.hostPath(of: path).utf8.dropFirst(root.hostPath(of: "/").utf8.count + 1))
-        if let manifest {
-            sources.add(context: manifest, in: lower[0], at: real, as: target, mount: mount)
+        if let context {
+            sources.add(
+                context: context.tree.manifest, in: lower[0], at: real, as: target, mount: mount,
+                retime: context.retimed)
         } else if isOverlay {
             try sources.add(stage: lower, at: real, as: target, mount: mount)
         }
@@ -88,5 +85,30 @@ struct BindSource {
             try Task.checkCancellation()
         }
         return try target.openFile("/file")
+    }
+}
+
+private struct BoundContext {
+    let tree: WritableTree
+    let place: StagePlace
+    /// Nil if the step is to be built from nothing.
+    let mirrors: TreeMirrors?
+    let group: [String]
+
+    /// Other steps may read the same directory, so nothing may write to it. It stays until the stage ends.
+    func directory() throws -> String { try directory(of: tree) }
+
+    func retimed(to times: [[UInt8]: FileTime]) throws -> String? {
+        mirrors == nil ? nil : try directory(of: tree.retimed(to: times))
+    }
+
+    private func directory(of tree: WritableTree) throws -> String {
+        let scratch = place.unusedPath("context")
+        guard let mirror = try mirrors?.open(tree, group: group, scratch: scratch) else {
+            try tree.write(into: scratch)
+            return scratch.string
+        }
+        place.hold(mirror.hold)
+        return mirror.files.string
     }
 }

@@ -55,13 +55,17 @@ struct ListedCopy {
             let copied = try? entries(by: CopyRules(request, over: lower), without: request.excludes), !copied.isEmpty,
             let list = LayerList(parents + copied)
         else { return nil }
+        try context.verify()
         do {
             return try ListedLayerDraft(list, in: store.layers).finish { missing in
                 var (missing, sink) = (Set(missing), BlobSink(store.blobs))
                 guard !missing.isEmpty else { return }
                 try context.store(digests.indices.filter { missing.remove(digests[$0]) != nil }, &sink)
             }
-        } catch LayerError.unfit { return nil }
+        } catch LayerError.unfit, StoreError.absentBlob {
+            // A file of `contextAddFiles` may have changed since it was hashed.
+            return nil
+        }
     }
 
     private func entries(by rules: CopyRules, without excludes: IgnorePatterns) throws -> [LayerList.Entry] {
@@ -89,7 +93,7 @@ struct ListedCopy {
                 LayerList.Entry(
                     path: path, kind: isDirectory ? .directory : isLink ? .link(digests[index]) : .file(digests[index]),
                     permissions: isLink ? 0o777 : rules.permissions(for: entry.mode, isDirectory: isDirectory),
-                    owner: rules.owner, seconds: entry.seconds))
+                    owner: rules.owner, seconds: entry.modified.seconds))
         }
         return entries
     }

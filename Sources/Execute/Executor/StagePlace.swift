@@ -99,6 +99,15 @@ final class StagePlace: Sendable {
         return mounted.paths.map(\.string)
     }
 
+    /// One of those directories with other times for some of its files, until the stage ends. Nil unless it is a mirror.
+    func retimed(_ lower: String, to times: [[UInt8]: FileTime]) throws -> String? {
+        guard let mounted = try MountedLayers(retiming: FilePath(lower), to: times, of: store.layers) else {
+            return nil
+        }
+        layers.withLock { $0.append(mounted) }
+        return mounted.paths[0].string
+    }
+
     /// Throws `absentLayer` in place of what `body` gives or throws, if one of those layers was damaged while it ran.
     func confirmingLayers<Value>(_ body: () async throws -> Value) async throws -> Value {
         try await MountedLayers.confirming(layers.withLock { $0 }, after: body)

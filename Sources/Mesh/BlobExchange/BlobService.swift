@@ -89,8 +89,8 @@ package struct BlobService: Sendable {
     func takeFiles(_ request: ServedRequest) async -> ServedResponse {
         await withTaskExecutorPreference(threads) {
             do {
-                let taken = try await FileFrames.read(request.body, with: request.head.headerFields, into: store)
-                return .text(.created, "\(taken.fileCount) files")
+                let count = try await FileFrames.read(request.body, with: request.head.headerFields, into: store)
+                return .text(.created, "\(count) files")
             } catch { return Self.refusal(error) }
         }
     }

@@ -25,7 +25,7 @@ struct FileDownload {
 
     /// Gives the bytes that came. The node leaves out what it lacks.
     @discardableResult
-    func fetch(_ wanted: [BlobDigest]) async throws -> Int64 {
+    func fetch(_ wanted: [BlobDigest], progress: (Int64) -> Void = { _ in }) async throws -> Int64 {
         var byteCount: Int64 = 0
         for start in stride(from: 0, to: wanted.count, by: Self.batchCount) {
             let list = wanted[start...].prefix(Self.batchCount).map(\.description).joined(separator: "\n")
@@ -35,7 +35,10 @@ struct FileDownload {
                 request, body: Body(Array(list.utf8)), pace: PeerPatience.bytes)
             defer { body.abandon() }
             guard head.status == .ok else { break }
-            byteCount += try await FileFrames.read(body, with: head.headerFields, into: store).byteCount
+            _ = try await FileFrames.read(body, with: head.headerFields, into: store) {
+                byteCount += $0
+                progress($0)
+            }
         }
         return byteCount
     }

@@ -34,15 +34,16 @@ package struct FileFrames {
         return frames
     }
 
-    /// Takes all files of a body into the store.
-    static func read(_ body: Body, with fields: HTTPFields, into store: Store) async throws -> (
-        fileCount: Int, byteCount: Int64
-    ) {
+    /// Takes all files of a body into the store, and gives their number.
+    ///
+    /// - Parameter progress: gets the size of each piece that comes.
+    static func read(_ body: Body, with fields: HTTPFields, into store: Store, progress: (Int64) -> Void = { _ in })
+        async throws -> Int
+    {
         var reader = FileStreamReader(store.blobs)
         var decoder = isFramed(fields) ? FrameDecoder() : nil
-        var byteCount: Int64 = 0
         while let bytes = try await body.next() {
-            byteCount += Int64(bytes.count)
+            progress(Int64(bytes.count))
             var plain = decoder == nil ? bytes : nil
             decoder?.append(bytes)
             while let piece = try plain.take() ?? decoder?.next() {
@@ -51,6 +52,6 @@ package struct FileFrames {
             }
         }
         try decoder?.finish()
-        return (try reader.finish(), byteCount)
+        return try reader.finish()
     }
 }

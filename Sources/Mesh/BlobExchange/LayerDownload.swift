@@ -7,6 +7,8 @@ import Logging
 import MeshProtocol
 import NodeState
 import Reports
+import SystemPackage
+import Tasks
 
 struct LayerDownload {
     let peers: PeerLayers
@@ -15,50 +17,67 @@ struct LayerDownload {
     let isDoubted: Bool
     let report: @Sendable (BuildEvent) -> Void
 
+    /// Requests that need one listed layer at once wait for the first of them.
+    private static let lists = KeyedFlights<[String]>()
+
     private var store: Store { peers.store }
 
     /// False when the holder does not give it.
     func fetch(_ diffID: BlobDigest, acceptsList: Bool) async throws -> Bool {
         guard let blob = try await peers.blob(of: diffID, at: holder, isDoubted: isDoubted, acceptsList: acceptsList)
         else { return false }
-        if acceptsList, let list = blob.list {
-            if try await withTaskExecutorPreference(peers.threads, operation: { try await add(list, as: diffID) }) {
-                return true
+        if acceptsList, blob.list != nil {
+            let isAdded = try await Self.lists.run([store.root.string, diffID.hex]) {
+                try await withTaskExecutorPreference(peers.threads) {
+                    store.layers.contains(diffID) ? true : try await addList(of: blob)
+                }
             }
-            return try await fetch(diffID, acceptsList: false)
+            return isAdded ? true : try await fetch(diffID, acceptsList: false)
         }
-        guard try await download(blob) else { return false }
+        guard try await download(blob.blob, size: blob.byteCount) else { return false }
         try await withTaskExecutorPreference(peers.threads) {
             try store.layers.add(blob.blob, expecting: diffID) { try Task.checkCancellation() }
         }
         return true
     }
 
-    private func download(_ blob: LayerBlob) async throws -> Bool {
-        try store.pins.leaseBlobs([blob.blob])
-        await store.evictor?.makeSpace(forUnpacking: blob.byteCount)
-        let sources = isDoubted ? [holder] : await peers.sources(of: blob.blob, size: blob.byteCount, beside: holder)
-        return try await peers.fetch(blob.blob, size: blob.byteCount, from: sources, isWhole: isDoubted, report)
+    private func download(_ blob: BlobDigest, size: Int64) async throws -> Bool {
+        try store.pins.leaseBlobs([blob])
+        await store.evictor?.makeSpace(forUnpacking: size)
+        let sources = isDoubted ? [holder] : await peers.sources(of: blob, size: size, beside: holder)
+        return try await peers.fetch(blob, size: size, from: sources, isWhole: isDoubted, report)
     }
 
     /// False if the holder lacks a file, or the list and the files do not give the layer.
-    private func add(_ encoded: [UInt8], as diffID: BlobDigest) async throws -> Bool {
+    private func addList(of layer: LayerBlob) async throws -> Bool {
         do {
-            guard let list = LayerList(encoded: encoded) else {
+            guard let list = layer.list.flatMap(LayerList.init(encoded:)) else {
                 throw LayerError.damaged(reason: "its list is invalid")
             }
             let draft = try ListedLayerDraft(list, in: store.layers)
             // The second round fetches the files that were damaged here.
             for _ in 0..<2 {
-                let files = FileDownload(from: holder.address, over: peers.links, into: store)
-                peers.note(fetched: try await files.fetch(draft.missingContents))
-                if try draft.finish(expecting: diffID) != nil { return true }
+                guard try await download(draft.missingContents, of: layer) else { return false }
+                if try draft.finish(expecting: layer.diffID) != nil { return true }
             }
-        } catch let error as StoreError where error.isDiskFull {
-            throw error
-        } catch  where !(error is CancellationError) && !PeerLayers.isLostLink(error) {
+        } catch let error as LayerError where !error.isDiskFull {
             peers.logger.warning("listed layer rejected", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
         }
         return false
+    }
+
+    private func download(_ contents: [BlobDigest], of layer: LayerBlob) async throws -> Bool {
+        let sizes = Dictionary(layer.largeContents.map { ($0.digest, $0.byteCount) }) { first, _ in first }
+        for digest in contents {
+            if let size = sizes[digest], try await !download(digest, size: size) { return false }
+        }
+        let small = contents.filter { sizes[$0] == nil }
+        guard !small.isEmpty else { return true }
+        let files = FileDownload(from: holder.address, over: peers.links, into: store)
+        guard
+            let count = try await peers.turns.run("", { try await files.fetch(small, progress: peers.note(fetched:)) })
+        else { return false }
+        report(.transferred(Transfer(.pull, subject: holder.name, blob: layer.diffID), byteCount: count, total: count))
+        return true
     }
 }

@@ -13,7 +13,7 @@ import Transport
 
 extension PeerLayers {
     /// Blobs of fewer bytes come from one holder, in order.
-    static let splitBytesMin: Int64 = 16 << 20
+    package static let splitBytesMin: Int64 = 16 << 20
     /// Holders of a whole blob that are used at once.
     static let sourcesMax = 4
 

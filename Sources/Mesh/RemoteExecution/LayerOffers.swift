@@ -1,5 +1,6 @@
 // Answers a `LayerQuery`: in which blob this node serves each layer.
 
+import BlobExchange
 import BlobStore
 import Digests
 import Layers
@@ -67,11 +68,14 @@ struct LayerOffers {
     /// A client needs the blob, and a node only the files that it lacks.
     private func list(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
         guard query.acceptsList, query.diffIDs.count == 1, IncomingCall.current?.peer.role == .node,
-            let list = try? ListedLayer(diffID, in: store.layers)?.list().encoded, list.count <= LayerBlob.listBytesMax,
-            let record = store.layers.record(of: diffID)
+            let list = try? ListedLayer(diffID, in: store.layers)?.list(), let record = store.layers.record(of: diffID)
         else { return nil }
         var answer = LayerBlob(diffID: diffID, blob: diffID, byteCount: record.byteCount)
-        answer.list = list
-        return answer
+        answer.list = list.encoded
+        for digest in record.byteCount < PeerLayers.splitBytesMin ? [] : list.contents {
+            guard let size = store.blobs.size(digest), size >= PeerLayers.splitBytesMin else { continue }
+            answer.largeContents.append(SizedBlob(digest: digest, byteCount: size))
+        }
+        return answer.list?.count ?? 0 <= LayerBlob.listBytesMax ? answer : nil
     }
 }

@@ -37,7 +37,7 @@ extension NodeHost {
                 outcomes.append(.failed(message: "\(missing)", isRetryable: false))
                 break
             }
-            let outcome = await perform(alone: order, events)
+            let outcome = ReceivedRequests.outcome(await perform(alone: order, events), of: order, in: shard, store)
             work.note(outcome)
             outcomes.append(outcome)
             guard case .made(let result) = outcome else { break }

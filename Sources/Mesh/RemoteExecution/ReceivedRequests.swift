@@ -26,4 +26,14 @@ final class ReceivedRequests: Sendable {
         }
         return orders
     }
+
+    /// The client did not ask whether the node has the layers that it left out. If one is missing, it must ask and send again.
+    static func outcome(_ outcome: StageOutcome, of order: ShippedOrder, in shard: ShippedOrder, _ store: Store)
+        -> StageOutcome
+    {
+        guard shard.earlier != nil, case .failed(let message, isRetryable: true) = outcome,
+            !order.layers.allSatisfy({ store.layers.contains($0.diffID) })
+        else { return outcome }
+        return .unsupplied(message: message)
+    }
 }

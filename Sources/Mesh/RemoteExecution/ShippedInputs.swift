@@ -37,7 +37,9 @@ package struct ShippedInputs: StageInputs {
         let context = try context(key)
         let names = Dictionary(context.entries.map { ($0.path, $0.objectID) }) { first, _ in first }
         let files = StoredFiles(blobs: store.blobs, names: names)
-        return ContextSnapshot(context, from: files) { try files.verifyGitIDs(of: context.entries) }
+        var snapshot = ContextSnapshot(context, from: files)
+        snapshot.verify = { try files.verifyGitIDs(of: context.entries) }
+        return snapshot
     }
 
     package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {

@@ -5,15 +5,13 @@ package import Fetching
 package import FileTrees
 import Git
 import GoCompat
+import Linux
 package import Stages
 import SystemPackage
 
 extension ContextSnapshot {
-    /// - Parameters:
-    ///   - contents: is asked for each entry's `treeFile`.
-    ///   - verify: throws unless the entries' git IDs and digests name the same bytes.
-    package init(_ context: ShippedContext, from contents: some FileContents, verify: @escaping () throws -> Void = {})
-    {
+    /// - Parameter contents: is asked for each entry's `treeFile`.
+    package init(_ context: ShippedContext, from contents: some FileContents) {
         let now = CheckoutTimes.now
         // A node checks the git ID of a file only when it reads it, so both names count.
         let files = context.entries.map {
@@ -32,8 +30,7 @@ extension ContextSnapshot {
             try manifest.write(indices, reading: wanted, from: contents, into: directory)
         }
         self.init(tree) {
-            try verify()
-            return context.entries.map(\.digest)
+            context.entries.map(\.digest)
         } store: { indices, sink in
             try contents.read(indices.map { try context.entries[$0].treeFile() }, into: &sink)
         }
@@ -81,8 +78,8 @@ extension WritableTree {
             guard let source = added.source, !others.isEmpty else { return }
             try Materialiser.write(
                 others.map { added.files[$0 - files.count] }, of: source, into: directory,
-                times: others.map { entries[$0].seconds },
-                folders: manifest.directories(among: indices).mapValues(\.seconds))
+                times: others.map { entries[$0].modified.seconds },
+                folders: manifest.directories(among: indices).mapValues(\.modified.seconds))
         }
     }
 }
@@ -101,14 +98,14 @@ extension TreeManifest {
     ) throws {
         let written = zip(indices, files).map { index, file in
             let entry = entries[index]
-            var written = Materialiser.Entry(path: entry.path, kind: file.kind, seconds: entry.seconds)
+            var written = Materialiser.Entry(path: entry.path, kind: file.kind, seconds: entry.modified.seconds)
             if entry.kind == .fifo { written.kind = .fifo }
             written.mode = entry.mode
             return written
         }
         let directories = directories(among: indices)
         try Materialiser.write(
-            files, as: written, from: contents, into: directory, folders: directories.mapValues(\.seconds),
+            files, as: written, from: contents, into: directory, folders: directories.mapValues(\.modified.seconds),
             folderModes: directories.filter { !$0.key.isEmpty }.mapValues(\.mode))
     }
 }

@@ -9,6 +9,8 @@ package struct ContextSnapshot {
     package let digests: () throws -> [BlobDigest]
     /// Adds the contents of the entries with these indices, which ascend, to a store.
     package let store: (_ indices: [Int], _ sink: inout BlobSink) throws -> Void
+    /// Throws unless the digests name the files that step keys are made of. Writing a file checks that by itself.
+    package var verify: () throws -> Void = {}
 
     package init(
         _ tree: WritableTree, digests: @escaping () throws -> [BlobDigest],

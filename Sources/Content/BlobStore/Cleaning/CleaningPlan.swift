@@ -39,6 +39,15 @@ package struct CleaningPlan: Equatable, Sendable {
         self.total = total
         shortfall = max(0, wanted - selection.freed)
     }
+
+    /// The items, each with the last use of itself or of anything that needs it.
+    static func withUsesOfDependents(_ items: [StoredItem]) -> [StoredItem] {
+        zip(items, Selection(items, CleaningTarget(), 0).uses).map { item, use in
+            var item = item
+            item.lastUse = use
+            return item
+        }
+    }
 }
 
 /// Items by number, while the choice is made.
@@ -52,7 +61,7 @@ private struct Selection {
     private let useless: [Int]
     private var reasons: [KeepReason?]
     /// The last use of the item and of all that need it, in Unix seconds.
-    private let uses: [Int64]
+    let uses: [Int64]
     private var isTaken: [Bool]
     private(set) var groups: [CleaningPlan.Group] = []
     private(set) var freed: Int64 = 0

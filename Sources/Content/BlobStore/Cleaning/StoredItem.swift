@@ -12,7 +12,7 @@ package enum ItemKind: String, CaseIterable, Comparable, Sendable {
     case layer
     /// A cache mount.
     case cache
-    /// Files that a caller sent to a server, a `Mirror`, one of the `ListSegments`, or a `StoredDownload`.
+    /// Files that a caller sent to a server, a `TreeMirror`, one of the `ListSegments`, or a `StoredDownload`.
     case context
     /// A git repository that a Docker build fetched.
     case clone
@@ -50,7 +50,7 @@ package struct StoredItem: Hashable, Sendable {
     /// Those of a layer are counted only when inodes are scarce.
     var inodeCount: Int64 = 1
     /// Unix seconds.
-    package let lastUse: Int64
+    package internal(set) var lastUse: Int64
     /// What may not go while this stays.
     package let needs: [ItemName]
 

@@ -185,6 +185,9 @@ package final class Pins: Sendable {
         try shorten(&state, UnixTime.seconds)
     }
 
+    /// Returns once the deletions that a cleaner has begun are over.
+    func waitForCleaners() throws { _ = try FileLock.wait(Self.gatePath(root), .shared) {} }
+
     // MARK: The file
 
     private func write(_ lines: [PinLine], _ state: inout State) throws {

@@ -2,17 +2,22 @@
 
 struct SparedItems {
     private let segments: ListSegments
+    private var known: Set<ItemName>
     private var pinned: Set<ItemName> = []
     private var needed: Set<ItemName> = []
 
-    init(in store: Store) { segments = ListSegments(of: store.layers) }
+    /// - Parameter planned: all segments that the plan knows, whether they go or stay.
+    init(in store: Store, planned: some Sequence<ItemName>) {
+        segments = ListSegments(of: store.layers)
+        known = Set(planned)
+    }
 
     func contains(_ name: ItemName) -> Bool { pinned.contains(name) || needed.contains(name) }
 
-    /// A segment may be newer than the plan, which then does not know what it needs.
-    mutating func update(pinned new: Set<ItemName>) {
-        for name in new where !pinned.contains(name) { needed.formUnion(segments.needs(of: name)) }
-        pinned = new
+    /// Called before each batch of deletions. A segment that is newer than the plan may need what that has.
+    mutating func update(pinned: Set<ItemName>) {
+        self.pinned = pinned
+        for name in segments.items where known.insert(name).inserted { needed.formUnion(segments.needs(of: name)) }
     }
 
     /// A plan has each item before those that it needs.

@@ -51,7 +51,7 @@ package struct StoreCleaner: Sendable {
         var report = CleaningReport()
         var busy: Set<ItemName> = []
         for round in 0..<Self.roundsMax {
-            let (plan, owned) = try plan(request, keeping: busy, now, &report)
+            let (plan, owned, spared) = try plan(request, keeping: busy, now, &report)
             if round == 0 { report.bytesBefore = plan.total }
             (report.kept, report.shortfall) = (plan.kept, plan.shortfall)
             guard !request.isDryRun else {
@@ -60,7 +60,7 @@ package struct StoreCleaner: Sendable {
             }
             let before = report.freedBytes
             // Only its lock says that a cache mount or a download is in use: others have to go in its place.
-            let locked = try take(plan.groups, owned, request, now, &report, checkpoint)
+            let locked = try take(plan.groups, owned, spared, request, now, &report, checkpoint)
             busy.formUnion(locked)
             let isEnough = try Disk.availableBytes(store.root) >= request.reserve
             if locked.isEmpty, isEnough || report.freedBytes == before { break }
@@ -92,7 +92,7 @@ package struct StoreCleaner: Sendable {
 
     private func plan(
         _ request: CleaningRequest, keeping busy: Set<ItemName>, _ now: Int64, _ report: inout CleaningReport
-    ) throws -> (CleaningPlan, Owned) {
+    ) throws -> (CleaningPlan, Owned, SparedItems) {
         var kept: [ItemName: KeepReason] = [:]
         var owned: Owned = [:]
         // Before the claims, too: a build that ends meanwhile has claimed what it had pinned.
@@ -112,7 +112,7 @@ package struct StoreCleaner: Sendable {
             layersNeedBlobs: request.eviction != nil)
         let items = try inventory.items() + claimed
         let main = items.lazy.filter { !$0.name.kind.isAttached }
-        if request.listsItems, report.items == nil { report.items = Array(main) }
+        if request.listsItems, report.items == nil { report.items = CleaningPlan.withUsesOfDependents(Array(main)) }
         if let only = request.only {
             for item in main where !only.contains(item.name) && kept[item.name] == nil { kept[item.name] = .unasked }
         }
@@ -136,7 +136,8 @@ package struct StoreCleaner: Sendable {
         if try PinnedItems.areComplete(in: store.root, without: request.eviction == nil ? store.work : nil) {
             target.recentSeconds = 0
         }
-        return (CleaningPlan(of: items, keeping: kept, target: target, now: now), owned)
+        let spared = SparedItems(in: store, planned: items.map(\.name).filter { $0.kind == .context })
+        return (CleaningPlan(of: items, keeping: kept, target: target, now: now), owned, spared)
     }
 
     private static func stays(_ claim: StoreClaim, _ request: CleaningRequest) -> Bool {
@@ -163,11 +164,11 @@ package struct StoreCleaner: Sendable {
 
     /// Gives the items that stay because they are locked.
     private func take(
-        _ groups: [CleaningPlan.Group], _ owned: Owned, _ request: CleaningRequest, _ now: Int64,
+        _ groups: [CleaningPlan.Group], _ owned: Owned, _ spared: SparedItems, _ request: CleaningRequest, _ now: Int64,
         _ report: inout CleaningReport, _ checkpoint: () throws -> Void
     ) throws -> [ItemName] {
         var (rest, locked) = (groups[...], [ItemName]())
-        var spared = SparedItems(in: store)
+        var spared = spared
         let count = max(Self.groupsAtOnce, groups.count / Self.batchesMax)
         while !rest.isEmpty {
             try checkpoint()
@@ -205,7 +206,10 @@ package struct StoreCleaner: Sendable {
                     report.add(item)
                     moved.append(item.name)
                 }
-            } catch let error as StoreError { report.add(failure: error) }
+            } catch let error as StoreError {
+                report.add(failure: error)
+                spared.add(needsOf: group.items)
+            }
         }
         return (moved, locked)
     }

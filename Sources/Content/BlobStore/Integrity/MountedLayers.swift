@@ -1,6 +1,7 @@
 // The lower directories of one mount, and the check that they stayed right while a step ran on them.
 package import Digests
 import Glibc
+package import Linux
 package import SystemPackage
 
 package struct MountedLayers: Sendable {
@@ -23,6 +24,20 @@ package struct MountedLayers: Sendable {
         self.layers = layers
         self.diffIDs = diffIDs
         self.stack = stack
+        inodes = Self.inodes(of: paths)
+    }
+
+    /// The layer at `path` of another value, with other times for some of its files. Nil unless it is a listed layer.
+    package init?(retiming path: FilePath, to times: [[UInt8]: FileTime], of layers: LayerFolder) throws {
+        guard let diffID = TreeMirrors(of: layers).layer(at: path), let listed = ListedLayer(diffID, in: layers) else {
+            return nil
+        }
+        let mirror = try listed.mirror(at: times) { try Task.checkCancellation() }
+        self.layers = layers
+        diffIDs = [diffID]
+        stack = LayerStack(diffID, as: mirror, in: layers)
+        hold = try stack.hold()
+        paths = [mirror.files]
         inodes = Self.inodes(of: paths)
     }
 

@@ -4,7 +4,7 @@ import Digests
 import Layers
 import SystemPackage
 
-/// For eviction, a listed layer needs its segments, and a segment needs the blobs that it names. A pinned segment pins those.
+/// For eviction, a listed layer needs its segments, and a segment needs the blobs that it names.
 struct ListSegments {
     static let directoryName = "file-lists"
     private static let bytesMax = 1 << 30
@@ -18,6 +18,11 @@ struct ListSegments {
     }
 
     static func item(_ digest: BlobDigest) -> ItemName { ItemName(.context, directoryName + "/" + digest.hex) }
+
+    var items: [ItemName] {
+        let names = (try? Directory(path).names()) ?? []
+        return names.compactMap { BlobDigest(hex: String(decoding: $0, as: UTF8.self)) }.map(Self.item)
+    }
 
     /// Nil for a segment that is missing or damaged.
     func read(_ digest: BlobDigest) throws -> [UInt8]? {

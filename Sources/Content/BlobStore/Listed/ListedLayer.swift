@@ -1,6 +1,7 @@
 // A layer that the store has as a list of files, whose contents are blobs (Storage.md#copied-files).
 
 package import Digests
+import Glibc
 package import Layers
 import Linux
 import SystemPackage
@@ -60,14 +61,35 @@ package struct ListedLayer {
         layers.log("the files of the layer \(diffID) in the store are damaged: it will be fetched or built again")
         layers.blobs.removeDamaged(among: list?.contents ?? [])
         try? Disk.remove(path)
+        try? LayerRepair(of: diffID, in: layers).setFilesAside()
         return .absentLayer(diffID)
     }
 
+    /// Stores the damaged contents again from the layer's mirror. False if one is still missing.
+    func restoreContents(of list: LayerList) throws -> Bool {
+        guard let mirror = try lastMirror() else { return false }
+        defer { withExtendedLifetime(mirror) {} }
+        layers.blobs.removeDamaged(among: list.contents)
+        var missing = Set(layers.blobs.missing(of: list.contents))
+        let root = try Handle.open(path: mirror.files.string)
+        for entry in list.entries {
+            guard let digest = entry.content, missing.remove(digest) != nil else { continue }
+            let stored = try? layers.blobs.write(expecting: digest) { blob in
+                let name = try FileName(bytes: entry.path)
+                guard entry.kind == .file(digest) else { return try blob.append(Kernel.linkTarget(name, at: root)) }
+                let file = try Kernel.open(name, at: root, flags: O_RDONLY | O_NOFOLLOW)
+                while case let chunk = try Kernel.readChunk(file), !chunk.isEmpty { try blob.append(chunk) }
+            }
+            if stored == nil { return false }
+        }
+        return true
+    }
+
     /// Throws `absentLayer` if a content that `body` reads is damaged.
-    func reading<Value>(_ list: LayerList, verifies: Bool = true, _ body: (ContentFiles) throws -> Value) throws
+    private func reading<Value>(_ list: LayerList, _ body: (ContentFiles) throws -> Value) throws
         -> Value
     {
-        do { return try body(ContentFiles(in: layers.blobs.path, verifies: verifies)) } catch is DamagedContent {
+        do { return try body(ContentFiles(in: layers.blobs.path, verifies: true)) } catch is DamagedContent {
             throw discard(list)
         }
     }
@@ -87,14 +109,26 @@ package struct ListedLayer {
     }
 
     /// A directory with the layer's files, which stays as it is while the result lives.
-    func mirror(checkpoint: @escaping Checkpoint) throws -> Mirror {
-        // The name of the last mirror saves reading the list for each step.
-        let (mirrors, hint) = (Mirrors(of: layers), folder.appending("mirror"))
-        let name = (try? Disk.read(hint, atMost: 64)).flatMap { BlobDigest(hex: String(decoding: $0, as: UTF8.self)) }
-        if let name, let mirror = try mirrors.share(name, ofLayer: diffID) { return mirror }
-        let mirror = try mirrors.open(tree(checkpoint), ofLayer: diffID)
-        try? Disk.replace(hint, with: Array(mirror.name.hex.utf8), draft: layers.work.temporaryPath("mirror"))
+    func mirror(checkpoint: @escaping Checkpoint) throws -> TreeMirror {
+        if let mirror = try lastMirror() { return mirror }
+        let mirror = try TreeMirrors(of: layers).open(tree(checkpoint), ofLayer: diffID)
+        try? Disk.replace(mirrorHint, with: Array(mirror.name.hex.utf8), draft: layers.work.temporaryPath("mirror"))
         return mirror
+    }
+
+    /// This file names the layer's last mirror, which saves reading the list for each step.
+    private var mirrorHint: FilePath { folder.appending("mirror") }
+
+    private func lastMirror() throws -> TreeMirror? {
+        let name = (try? Disk.read(mirrorHint, atMost: 64)).flatMap {
+            BlobDigest(hex: String(decoding: $0, as: UTF8.self))
+        }
+        return try name.flatMap { try TreeMirrors(of: layers).share($0, ofLayer: diffID) }
+    }
+
+    /// A further mirror, in which the files at these paths have other times.
+    func mirror(at times: [[UInt8]: FileTime], checkpoint: @escaping Checkpoint) throws -> TreeMirror {
+        try TreeMirrors(of: layers).open(tree(checkpoint).retimed(to: times), ofLayer: nil)
     }
 
     private func tree(_ checkpoint: @escaping Checkpoint) throws -> WritableTree {
@@ -107,7 +141,7 @@ package struct ListedLayer {
                 try ListWriter(list, reading: $0, checkpoint: checkpoint).write(indices.dropLast(), into: directory)
             }
             let root = try Handle.open(path: directory.string)
-            let time = FileTime(seconds: manifest.entries[list.entries.count].seconds)
+            let time = manifest.entries[list.entries.count].modified
             try Kernel.changeMode(of: root, 0o755)
             try Kernel.setTimes(of: root, accessed: time, modified: time)
         }
@@ -128,7 +162,7 @@ extension TreeManifest {
                 path: entry.path, kind: kind, mode: entry.permissions, owner: entry.owner, seconds: entry.seconds,
                 content: entry.content?.rawBytes ?? [])
         }
-        let root = Entry(path: [], kind: .directory, mode: 0o755, seconds: entries.map(\.seconds).max() ?? 0)
+        let root = Entry(path: [], kind: .directory, mode: 0o755, seconds: list.entries.map(\.seconds).max() ?? 0)
         self.init(entries: entries + [root])
     }
 }

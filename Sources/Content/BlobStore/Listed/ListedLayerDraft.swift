@@ -20,10 +20,10 @@ package struct ListedLayerDraft {
         self.layers = layers
         let parts = list.segments
         segments = parts.map { BlobDigest(of: $0) }
-        for (part, digest) in zip(parts, segments) { try ListSegments(of: layers).add(part, as: digest) }
-        // A cleaner reads a pinned segment to learn what it must keep, and may have deleted one just before the pin.
         hold = try layers.pins.hold(segments.map(ListSegments.item), settlingOnRelease: true)
         for (part, digest) in zip(parts, segments) { try ListSegments(of: layers).add(part, as: digest) }
+        // A cleaner deletes in batches, and looks for new segments before each. This waits for one that began earlier.
+        try layers.pins.waitForCleaners()
     }
 
     /// Lists the layer of an upper directory, and moves its files into the store.
@@ -75,13 +75,15 @@ package struct ListedLayerDraft {
 
     /// Hashes the layer's tar, and places the layer.
     ///
+    /// - Parameter diffID: is given for a list from another node.
     /// - Returns: nil if contents are missing. That includes damaged ones, which are removed.
     package func finish(expecting diffID: BlobDigest?) throws -> LayerSummary? {
         defer { withExtendedLifetime(hold) {} }
         let summary: LayerSummary
         do {
+            let bytesMax = diffID == nil ? .max : LayerLimits.standard.archiveBytes
             summary = try LayerWriter(times: .kept, checkpoint: Self.checkpoint)
-                .summarize(.listed(list, ContentFiles(in: layers.blobs.path, verifies: true)))
+                .summarize(.listed(list, ContentFiles(in: layers.blobs.path, verifies: true, bytesMax: bytesMax)))
         } catch is DamagedContent {
             layers.blobs.removeDamaged(among: list.contents)
             return nil

@@ -14,8 +14,7 @@ package struct TreeManifest: Equatable, Sendable {
         package let kind: Kind
         package let mode: UInt32
         let owner: FileOwner
-        /// The modification time in Unix seconds.
-        package let seconds: Int64
+        package fileprivate(set) var modified: FileTime
         /// Equal only for equal contents; empty for a directory.
         package let content: [UInt8]
 
@@ -26,7 +25,7 @@ package struct TreeManifest: Equatable, Sendable {
             self.kind = kind
             self.mode = mode
             self.owner = owner
-            self.seconds = seconds
+            modified = FileTime(seconds: seconds)
             self.content = content
         }
     }
@@ -45,8 +44,8 @@ package struct TreeManifest: Equatable, Sendable {
 
     private static let record = SealedRecord(kind: "context", version: 1, bytesMax: 1 << 30) { _ in }
 
-    /// In the kind's byte: a user and a group follow the mode.
-    private static let ownerFlag: UInt8 = 0x80
+    /// In the kind's byte: a user and a group follow the mode, and nanoseconds follow the content.
+    private static let (ownerFlag, fractionFlag): (UInt8, UInt8) = (0x80, 0x40)
 
     /// One of them is the root.
     package let entries: [Entry]
@@ -65,6 +64,13 @@ package struct TreeManifest: Equatable, Sendable {
             + directories.sorted { $0.lexicographicallyPrecedes($1) }.map {
                 Entry(path: $0, kind: .directory, mode: modes[$0] ?? 0o755, seconds: times[$0] ?? now)
             }
+    }
+
+    /// - Parameter times: by path.
+    func retimed(to times: [[UInt8]: FileTime]) -> TreeManifest {
+        var entries = entries
+        for index in entries.indices { entries[index].modified = times[entries[index].path] ?? entries[index].modified }
+        return TreeManifest(entries: entries)
     }
 
     /// Nil when this version has a path twice, so that it cannot be written.
@@ -105,12 +111,16 @@ extension TreeManifest {
     func sealed() throws -> [UInt8] {
         var bytes: [UInt8] = []
         for entry in entries {
-            bytes.append(entry.kind.rawValue | (entry.owner == .root ? 0 : Self.ownerFlag))
+            let hasFraction = entry.modified.nanoseconds != 0
+            bytes.append(
+                entry.kind.rawValue | (entry.owner == .root ? 0 : Self.ownerFlag)
+                    | (hasFraction ? Self.fractionFlag : 0))
             bytes.append(varint: UInt64(entry.mode))
             if entry.owner != .root { bytes.append(varint: UInt64(entry.owner.uid) << 32 | UInt64(entry.owner.gid)) }
-            bytes.append(varint: entry.seconds.zigzag)
+            bytes.append(varint: entry.modified.seconds.zigzag)
             bytes.append(lengthPrefixed: entry.path)
             bytes.append(lengthPrefixed: entry.content)
+            if hasFraction { bytes.append(varint: UInt64(entry.modified.nanoseconds)) }
         }
         return try Self.record.sealed(bytes)
     }
@@ -120,11 +130,13 @@ extension TreeManifest {
         guard let bytes = Self.record.read(path) else { return nil }
         var (reader, entries) = (ByteReader(bytes[...], varints: .canonical), [Entry]())
         while !reader.isAtEnd {
-            guard let code = try? reader.byte(), let kind = Entry.Kind(rawValue: code & ~Self.ownerFlag),
+            guard let code = try? reader.byte(),
+                let kind = Entry.Kind(rawValue: code & ~(Self.ownerFlag | Self.fractionFlag)),
                 let mode = try? UInt32(exactly: reader.varint()),
                 let ids = code & Self.ownerFlag == 0 ? 0 : try? reader.varint(),
                 let time = try? reader.varint(), let path = try? reader.lengthPrefixed(),
-                let content = try? reader.lengthPrefixed()
+                let content = try? reader.lengthPrefixed(),
+                let fraction = code & Self.fractionFlag == 0 ? 0 : try? reader.varint()
             else { return nil }
             entries.append(
                 Entry(
@@ -132,6 +144,7 @@ extension TreeManifest {
                     owner: FileOwner(uid: UInt32(ids >> 32), gid: UInt32(truncatingIfNeeded: ids)),
                     seconds: Int64(zigzag: time),
                     content: Array(reader[content])))
+            entries[entries.count - 1].modified.nanoseconds = Int64(clamping: fraction)
         }
         self.entries = entries
     }

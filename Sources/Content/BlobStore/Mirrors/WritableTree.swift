@@ -1,5 +1,6 @@
 // One version of a tree of files, of which any part can be written to a directory.
 
+package import Linux
 package import SystemPackage
 
 package struct WritableTree {
@@ -14,4 +15,24 @@ package struct WritableTree {
 
     /// `directory` is created.
     package func write(into directory: FilePath) throws { try write(Array(manifest.entries.indices), directory) }
+
+    /// The same tree with other times at these paths.
+    package func retimed(to times: [[UInt8]: FileTime]) -> WritableTree {
+        let retimed = manifest.retimed(to: times)
+        return WritableTree(retimed) { indices, directory in
+            try write(indices, directory)
+            try retimed.setTimes(of: indices, in: Handle.open(path: directory.string))
+        }
+    }
+}
+
+extension TreeManifest {
+    /// - Parameter root: has these entries, so no path leads through a link.
+    func setTimes(of indices: [Int], in root: Handle) throws {
+        for index in indices {
+            let (path, time) = (entries[index].path, entries[index].modified)
+            try Kernel.setTimes(
+                path.isEmpty ? .itself : FileName(bytes: path), at: root, accessed: time, modified: time)
+        }
+    }
 }

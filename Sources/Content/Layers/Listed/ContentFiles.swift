@@ -14,11 +14,16 @@ package struct DamagedContent: Error {
 @safe package final class ContentFiles {
     private let directory: Directory
     private let verifies: Bool
+    private let bytesMax: Int64
+    private var byteCount: Int64 = 0
     private var hasher = Digests.Hasher(.sha256)
     private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 4096)
 
-    /// - Parameter verifies: false if the caller checks a hash of all that it has read.
-    package init(in path: FilePath, verifies: Bool) throws {
+    /// - Parameters:
+    ///   - verifies: false if the caller checks a hash of all that it has read.
+    ///   - bytesMax: of all that is read. A short list can name one large content many times.
+    package init(in path: FilePath, verifies: Bool, bytesMax: Int64 = .max) throws {
+        self.bytesMax = bytesMax
         directory = try Directory(path)
         self.verifies = verifies
     }
@@ -37,6 +42,10 @@ package struct DamagedContent: Error {
             throw DamagedContent(digest: digest)
         }
         var rest = try file.status().size
+        byteCount += rest
+        guard byteCount <= bytesMax else {
+            throw LayerError.exceeded(limit: "the size of a layer", allowed: bytesMax, entry: digest.description)
+        }
         try begin(rest)
         if verifies { hasher.restart() }
         while rest > 0 {

@@ -49,8 +49,10 @@ extension LayerList {
     package init?(segments: ArraySlice<UInt8>, times: ArraySlice<UInt8>) {
         var (reader, clock) = (ByteReader(segments, varints: .canonical), ByteReader(times, varints: .canonical))
         var (entries, prefixes, seconds) = ([Entry](), [[UInt8]()], Int64(0))
+        var pathBytes = 0
         while !reader.isAtEnd {
-            guard let fields = try? Self.fields(from: &reader), fields.depth < prefixes.count,
+            guard pathBytes <= Self.pathBytesMax, let fields = try? Self.fields(from: &reader),
+                fields.depth < prefixes.count,
                 let step = try? clock.varint(), entries.count < LayerLimits.standard.entries,
                 prefixes[fields.depth].count <= LayerLimits.standard.pathBytes, !fields.name.contains(Directory.slash)
             else { return nil }
@@ -61,6 +63,7 @@ extension LayerList {
             prefixes.removeLast(prefixes.count - fields.depth - 1)
             if entry.kind == .directory { prefixes.append(entry.archivePath) }
             entries.append(entry)
+            pathBytes += entry.path.count
         }
         guard clock.isAtEnd else { return nil }
         self.init(sorted: entries)

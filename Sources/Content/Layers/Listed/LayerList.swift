@@ -48,6 +48,8 @@ package struct LayerList: Equatable, Sendable {
 
     /// A writer keeps a descriptor for each level.
     package static let depthMax = 200
+    /// Of all paths together. A short encoding can stand for long paths.
+    static let pathBytesMax = 256 << 20
 
     package let entries: [Entry]
 
@@ -58,7 +60,9 @@ package struct LayerList: Equatable, Sendable {
     }
 
     init?(sorted entries: [Entry]) {
-        guard entries.count <= LayerLimits.standard.entries else { return nil }
+        guard entries.count <= LayerLimits.standard.entries,
+            entries.reduce(0, { $0 + $1.path.count }) <= Self.pathBytesMax
+        else { return nil }
         // The directories that lead to the last entry, each with the names of its other entries so far.
         var open: [(prefix: [UInt8], files: Set<ArraySlice<UInt8>>)] = [([], [])]
         var last: [UInt8] = []

@@ -9,8 +9,8 @@ import Sandbox
 import Stages
 import SystemPackage
 
-/// A time can't be set in a layer that other steps use, and must not reach the step's own. So an overlay copies the files that
-/// need one into a further directory, which is then mounted above the others.
+/// A time can't be set in a layer that other steps use, and must not reach the step's own. So a mirror in which many files
+/// need one is replaced by another mirror. An overlay copies any other such files into a directory that is mounted above the rest.
 struct StepSources {
     /// The step's root, or what it bind-mounts.
     private struct Source {
@@ -18,7 +18,12 @@ struct StepSources {
         let lower: [String]
         /// The index of the mount; nil for the root.
         let mount: Int?
+        /// Gives a directory of `lower` with other times, by path, if that is possible without copying its files.
+        let retime: (_ lower: String, [[UInt8]: FileTime]) throws -> String?
     }
+
+    /// Fewer files are copied faster than a mirror is updated.
+    private static let retimedMin = 64
 
     private(set) var tree = InputTree()
     /// The names of the layers that `LayerInputs` takes for toolchains.
@@ -40,26 +45,29 @@ struct StepSources {
         let below = try layers(lower, keeping: kept)
         tree.add([own] + below)
         layerCount = below.count
-        sources = [Source(lower: lower, mount: nil)]
+        sources = [Source(lower: lower, mount: nil, retime: place.retimed)]
     }
 
     /// - Parameter path: in the stage, without links.
     mutating func add(stage lower: [String], at path: [UInt8], as target: String, mount: Int) throws {
         let layers = try layers(lower, keeping: LayerInputs.isInstalled(path) ? [path] : [])
         tree.add(layers, at: path, as: Self.path(target))
-        sources.append(Source(lower: lower, mount: mount))
+        sources.append(Source(lower: lower, mount: mount, retime: place.retimed))
     }
 
-    mutating func add(context: TreeManifest, in directory: String, at path: [UInt8], as target: String, mount: Int) {
+    mutating func add(
+        context: TreeManifest, in directory: String, at path: [UInt8], as target: String, mount: Int,
+        retime: @escaping ([[UInt8]: FileTime]) throws -> String?
+    ) {
         let files = context.entries.filter { !$0.path.isEmpty }.map { entry in
             InputFile(
                 path: entry.path,
                 kind: entry.kind == .directory ? .directory : entry.kind == .link ? .symbolicLink : .file,
                 content: ShortHash.of(entry.content + Array("\(entry.kind.rawValue) \(entry.mode)".utf8)),
-                modified: FileTime(seconds: entry.seconds))
+                modified: entry.modified)
         }
         tree.add([LayerInputs(files: files)], at: path, as: Self.path(target))
-        sources.append(Source(lower: [directory], mount: mount))
+        sources.append(Source(lower: [directory], mount: mount) { try retime($1) })
     }
 
     /// Nil unless the entry is a regular file. One directory is open at a time, since a step may have hundreds of layers.
@@ -98,7 +106,18 @@ struct StepSources {
         for index in changed where isOwn(index) { try own.set(times[index], of: tree.entries[index].pathInSource) }
         var lower: [Int?: [String]] = [:]
         for (number, indices) in Dictionary(grouping: changed.filter { !isOwn($0) }, by: { tree.entries[$0].source }) {
-            lower[sources[number].mount] = try await layer(of: indices, times, on: sources[number].lower)
+            var (directories, rest) = (sources[number].lower, [Int]())
+            // The first layer of the root is the step's own.
+            for (depth, part) in Dictionary(grouping: indices, by: { tree.entries[$0].layer - (number == 0 ? 1 : 0) }) {
+                let wanted = Dictionary(uniqueKeysWithValues: part.map { (tree.entries[$0].pathInSource, times[$0]) })
+                if part.count >= Self.retimedMin, let mirror = try sources[number].retime(directories[depth], wanted) {
+                    directories[depth] = mirror
+                } else {
+                    rest += part
+                }
+            }
+            lower[sources[number].mount] =
+                rest.isEmpty ? directories : try await layer(of: rest.sorted(), times, on: directories)
         }
         return lower
     }

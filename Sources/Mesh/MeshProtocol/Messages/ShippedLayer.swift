@@ -55,6 +55,8 @@ package struct LayerBlob: Hashable, Sendable {
     package let compression: String?
     /// An encoded `LayerList`. With it, `blob` and `byteCount` describe the layer's tar, which the node does not serve.
     package var list: [UInt8]?
+    /// The list's contents that are worth fetching one by one, in parts that survive a broken link.
+    package var largeContents: [SizedBlob] = []
 
     /// A layer with a longer list travels as a blob.
     package static let listBytesMax = 32 << 20
@@ -63,6 +65,16 @@ package struct LayerBlob: Hashable, Sendable {
         self.compression = compression
         self.diffID = diffID
         self.blob = blob
+        self.byteCount = byteCount
+    }
+}
+
+package struct SizedBlob: Hashable, Sendable {
+    package let digest: BlobDigest
+    package let byteCount: Int64
+
+    package init(digest: BlobDigest, byteCount: Int64) {
+        self.digest = digest
         self.byteCount = byteCount
     }
 }
@@ -117,6 +129,7 @@ extension LayerBlob: Message {
         fields.text(4, present: compression)
         // Nodes of 0.3.0 name the base of a delta layer in field 5.
         fields.data(6, present: list)
+        fields.messages(7, largeContents)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -125,6 +138,18 @@ extension LayerBlob: Message {
             byteCount: try fields.count(3, "byteCount"),
             compression: try fields.optionalText(4, "compression", max: LayerQuery.compressionBytesMax))
         list = try fields.optionalData(6, "list", max: Self.listBytesMax)
+        largeContents = try fields.messages(7, "largeContents")
+    }
+}
+
+extension SizedBlob: Message {
+    package func write(to fields: inout FieldWriter) {
+        fields.digest(1, digest)
+        fields.count(2, byteCount)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        self.init(digest: try fields.blobDigest(1, "digest"), byteCount: try fields.count(2, "byteCount"))
     }
 }
 

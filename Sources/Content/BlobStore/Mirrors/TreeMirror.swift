@@ -7,7 +7,7 @@ import SystemPackage
 
 /// Readers share the lock of its directory, and an update holds it alone. The summary is removed before the first change
 /// and written after the last.
-final class Mirror: Sendable {
+final class TreeMirror: Sendable {
     struct Version {
         let summary: MirrorSummary
         private let manifest: [UInt8]
@@ -17,9 +17,10 @@ final class Mirror: Sendable {
             summary = MirrorSummary(manifest, digest: BlobDigest(of: self.manifest), group: group)
         }
 
-        init(ofLayer diffID: BlobDigest, _ manifest: TreeManifest) throws {
+        /// - Parameter diffID: nil for a layer with other times than its own.
+        init(ofLayer diffID: BlobDigest?, _ manifest: TreeManifest) throws {
             self.manifest = try manifest.sealed()
-            summary = MirrorSummary(manifest, digest: diffID, group: nil)
+            summary = MirrorSummary(manifest, digest: diffID ?? BlobDigest(of: self.manifest), group: nil)
         }
 
         fileprivate func write(in mirror: FilePath) throws {
@@ -30,6 +31,8 @@ final class Mirror: Sendable {
     }
 
     private static let manifestName = "manifest"
+    /// Fewer bytes are replaced in any case.
+    private static let keptBytesMin: Int64 = 8 << 20
 
     /// No other mirror ever has it.
     let name: BlobDigest
@@ -45,7 +48,7 @@ final class Mirror: Sendable {
     /// Nil when it was evicted.
     init?(_ name: BlobDigest, in layers: LayerFolder) throws {
         self.name = name
-        path = Mirrors(of: layers).path(of: name)
+        path = TreeMirrors(of: layers).path(of: name)
         checks = layers.checks
         use = try InputCopies(of: layers).use(.context, at: [path])
         guard let lock = try? Flock(directory: path) else { return nil }
@@ -55,7 +58,7 @@ final class Mirror: Sendable {
     /// Moves `draft`, which has the files, into the store, and shares it.
     init(adopting draft: FilePath, as version: Version, in layers: LayerFolder) throws {
         name = BlobDigest(of: Array(draft.string.utf8))
-        path = Mirrors(of: layers).path(of: name)
+        path = TreeMirrors(of: layers).path(of: name)
         checks = layers.checks
         use = try InputCopies(of: layers).use(.context, at: [path])
         lock = try Flock(directory: draft)
@@ -85,19 +88,27 @@ final class Mirror: Sendable {
         if (try? lock.take()) == true, MirrorSummary(in: path) == nil { try? TreeRemoval.remove(path) }
     }
 
-    /// False when it is in use or damaged. Throws what reading and writing the tree throws.
+    /// False when it is in use, damaged, or mostly has other contents. Throws what reading and writing the tree throws.
     func update(to version: Version, from tree: WritableTree) throws -> Bool {
         // The new summary would hide earlier damage, so the check is always made.
         guard try lock.take(), MirrorSummary(in: path) != nil, try verify() else { return false }
+        let difference = TreeManifest(at: path.appending(Self.manifestName)).flatMap(tree.manifest.difference)
+        if let difference, losesMostBytes(by: difference) { return false }
         try Disk.remove(MirrorSummary.path(in: path))
         defer { removeIfInvalid() }
-        guard let old = TreeManifest(at: path.appending(Self.manifestName)),
-            let difference = tree.manifest.difference(from: old),
-            (try? prepare(for: difference, of: tree.manifest)) != nil
-        else { return false }
+        guard let difference, (try? prepare(for: difference, of: tree.manifest)) != nil else { return false }
         try tree.write(difference.written, files)
         try version.write(in: path)
         return true
+    }
+
+    /// Trees with the same paths and other contents would otherwise take one mirror from each other in turn.
+    private func losesMostBytes(by difference: TreeManifest.Difference) -> Bool {
+        guard let root = try? Handle.open(path: files.string) else { return false }
+        let lost = difference.replaced.reduce(0) {
+            $0 + ((try? Kernel.status(FileName(bytes: $1), at: root))?.size ?? 0)
+        }
+        return lost >= Self.keptBytesMin && lost * 2 > TreeUsages.walk(files).bytes
     }
 
     /// All these paths are in the old manifest, which was written, so none leads through a link or out of the mirror.
@@ -108,9 +119,6 @@ final class Mirror: Sendable {
             let parent = try Kernel.openDirectory(FileName(bytes: Array(path[..<start]) + ".".utf8), at: root)
             try TreeRemoval.remove(Array(path[start...]), in: parent)
         }
-        for entry in difference.retimed.lazy.map({ manifest.entries[$0] }) {
-            let time = FileTime(seconds: entry.seconds)
-            try Kernel.setTimes(FileName(bytes: entry.path), at: root, accessed: time, modified: time)
-        }
+        try manifest.setTimes(of: difference.retimed, in: root)
     }
 }

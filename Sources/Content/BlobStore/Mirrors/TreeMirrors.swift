@@ -7,10 +7,12 @@ package import SystemPackage
 
 /// Steps that mount the same version share a mirror. Another version takes over a similar mirror that no step uses, so a
 /// tree has as many mirrors as versions of it were mounted at once.
-package struct Mirrors {
+package struct TreeMirrors {
     static let directoryName = "contexts"
     /// So many mirrors, the latest, are found under one key of their summaries.
     private static let namesMax = 48
+    /// So many of the best are tried.
+    private static let candidatesMax = 8
 
     private let layers: LayerFolder
     private var root: FilePath { layers.storeRoot.appending(Self.directoryName) }
@@ -32,7 +34,7 @@ package struct Mirrors {
     package func open(_ tree: WritableTree, group: [String], scratch: FilePath) throws -> (
         files: FilePath, hold: (any Sendable)?
     ) {
-        let version = try Mirror.Version(ofContext: tree.manifest, group: group)
+        let version = try TreeMirror.Version(ofContext: tree.manifest, group: group)
         let turn = try waitForTurn(of: version)
         defer { turn.removeFile() }
         // Through a shared FIFO, steps would read each other's data.
@@ -47,8 +49,8 @@ package struct Mirrors {
         return (mirror.files, mirror)
     }
 
-    func open(_ tree: WritableTree, ofLayer diffID: BlobDigest) throws -> Mirror {
-        let version = try Mirror.Version(ofLayer: diffID, tree.manifest)
+    func open(_ tree: WritableTree, ofLayer diffID: BlobDigest?) throws -> TreeMirror {
+        let version = try TreeMirror.Version(ofLayer: diffID, tree.manifest)
         let turn = try waitForTurn(of: version)
         defer { turn.removeFile() }
         if let mirror = try reuse(as: version, from: tree) { return mirror }
@@ -59,20 +61,20 @@ package struct Mirrors {
     }
 
     /// Nil unless the mirror still has this layer.
-    func share(_ name: BlobDigest, ofLayer diffID: BlobDigest) throws -> Mirror? {
-        guard let mirror = try Mirror(name, in: layers), mirror.share()?.layer == diffID else { return nil }
+    func share(_ name: BlobDigest, ofLayer diffID: BlobDigest) throws -> TreeMirror? {
+        guard let mirror = try TreeMirror(name, in: layers), mirror.share()?.layer == diffID else { return nil }
         return try mirror.verifyIfDue() ? mirror : nil
     }
 
     /// Steps with the same version wait for the first of them.
-    private func waitForTurn(of version: Mirror.Version) throws -> FileLock {
+    private func waitForTurn(of version: TreeMirror.Version) throws -> FileLock {
         try Disk.makeDirectory(root)
         return try FileLock.wait(root.appending(version.summary.digest + ".lock")) { try Task.checkCancellation() }
     }
 
-    private func reuse(as version: Mirror.Version, from tree: WritableTree) throws -> Mirror? {
+    private func reuse(as version: TreeMirror.Version, from tree: WritableTree) throws -> TreeMirror? {
         for (name, summary) in try candidates(for: version.summary) {
-            guard let mirror = try Mirror(name, in: layers) else { continue }
+            guard let mirror = try TreeMirror(name, in: layers) else { continue }
             let needsUpdate = summary != version.summary
             if needsUpdate, try !mirror.update(to: version, from: tree) { continue }
             guard mirror.share() == version.summary, try needsUpdate || mirror.verifyIfDue() else { continue }
@@ -84,12 +86,12 @@ package struct Mirrors {
 
     private func write(_ tree: WritableTree, in scratch: FilePath) throws -> FilePath {
         try Disk.makeDirectory(scratch)
-        try tree.write(into: Mirror.files(in: scratch))
-        return Mirror.files(in: scratch)
+        try tree.write(into: TreeMirror.files(in: scratch))
+        return TreeMirror.files(in: scratch)
     }
 
-    private func adopt(_ scratch: FilePath, as version: Mirror.Version) throws -> Mirror {
-        let mirror = try Mirror(adopting: scratch, as: version, in: layers)
+    private func adopt(_ scratch: FilePath, as version: TreeMirror.Version) throws -> TreeMirror {
+        let mirror = try TreeMirror(adopting: scratch, as: version, in: layers)
         index(mirror.name, under: version.summary)
         return mirror
     }
@@ -113,7 +115,7 @@ package struct Mirrors {
             if let summary = MirrorSummary(in: path(of: name)) {
                 index(name, under: summary)
             } else {
-                try Mirror(name, in: layers)?.removeIfInvalid()
+                try TreeMirror(name, in: layers)?.removeIfInvalid()
             }
         }
         _ = try? layers.similar.update(key) { _ in "yes" }
@@ -130,12 +132,14 @@ package struct Mirrors {
         for name in Set(wanted.keys.flatMap { Self.names(in: layers.similar.text(for: $0)) }) {
             guard let used = Disk.lastWrite(path(of: name)) else { continue }
             guard let summary = MirrorSummary(in: path(of: name)) else {
-                try Mirror(name, in: layers)?.removeIfInvalid()
+                try TreeMirror(name, in: layers)?.removeIfInvalid()
                 continue
             }
             let score = summary == wanted ? .infinity : summary.similarity(to: wanted)
             if score >= 0.5 { found.append((name, summary, score, used)) }
         }
-        return found.sorted { ($0.score, $0.used) > ($1.score, $1.used) }.map { ($0.name, $0.summary) }
+        return found.sorted { ($0.score, $0.used) > ($1.score, $1.used) }.prefix(Self.candidatesMax).map {
+            ($0.name, $0.summary)
+        }
     }
 }

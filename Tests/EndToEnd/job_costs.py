@@ -1,0 +1,164 @@
+"""A job's cost in bytes and system calls follows what it changed, and not its context, its steps or what Docker has."""
+import hashlib
+import os
+import shutil
+import time
+from pathlib import Path
+
+from buildx_world import Buildx, Server
+from changed_files_world import COPY, FILE_BYTES, FILE_COUNT, Sources, listed, stored_bytes
+from docker_mesh import on_nodes
+from docker_world import Builder, build_at_once, contents
+from mesh_world import Mesh
+from other_tools import Docker
+from released_world import older_binary, running
+from step_keys import only_on
+from tiers import long, slow
+
+CONTEXT_BYTES = FILE_BYTES * FILE_COUNT
+TEXT = {f'src/{number}': ''.join(f'const item{number} = lookup({line});\n' for line in range(500)) for number in range(200)}
+
+
+def chain(builder, count):
+    steps = ''.join(f'COPY f{number} /app/d{number % 3}/\n' for number in range(count))
+    return builder.directory(f'FROM BASE\n{steps}RUN cat /app/*/* | wc -l > /count\n',
+                             {f'f{number}': f'{count} {number}\n' for number in range(count)})
+
+
+def test_fresh_checkouts_of_several_clients_add_little_to_the_nodes(world):
+    mesh = Mesh(world, 'ab')
+    builder = on_nodes(world, mesh, mesh.registry())
+    alone = Builder(world, builder.registry, ['--insecure-registry'])
+    sources, stores = Sources(builder, COPY.format('src /app'), world.random), [node.store for node in mesh.nodes.values()]
+    for round_number in range(3):
+        clones = [builder.directory('') for _ in range(3)]
+        for number, clone in enumerate(clones):
+            sources.write(f'{round_number} {number}')
+            sources.settle(everything=True)
+            shutil.copytree(sources.root, clone.folder, dirs_exist_ok=True)
+        built = build_at_once([(builder.with_empty_store(), clone) for clone in clones])
+        assert [found for _, found in built] == [alone.image(clone, '--no-cache') for clone in clones]
+    for store in stores:
+        assert len(list(Path(store).glob('contexts/*/fs'))) <= 3
+        assert stored_bytes(f'{store}/blobs', f'{store}/file-lists') < CONTEXT_BYTES * 1.2
+        assert not list(Path(store).glob('layers/*/fs/app/1/1'))
+
+
+@slow
+def test_a_large_file_of_a_listed_layer_reaches_another_node_once(world):
+    mesh = Mesh(world, 'ab')
+    builder, large = on_nodes(world, mesh, mesh.registry()), world.random.randbytes(17 << 20)
+    received = []
+    for version in '12':
+        steps = 'FROM BASE AS copy\nCOPY src /app\nFROM copy AS sum\nRUN cat /app/* | sha256sum > /sum\n'
+        directory = builder.directory(f'{steps}FROM scratch\nCOPY --from=sum /sum /\n', {'src/a': large, 'src/b': version})
+        only_on(mesh, 'a')
+        builder.with_empty_store().build(directory, '--target=copy', '-o', 'type=cacheonly')
+        only_on(mesh, 'b')
+        before = mesh.traffic('b')[0]
+        found = builder.with_empty_store().image(directory)['/sum'].data.split()[0].decode()
+        assert found == hashlib.sha256(large + version.encode()).hexdigest()
+        received.append(mesh.traffic('b')[0] - before)
+    assert received[0] > len(large) > received[1] * 20 and len(listed(mesh['b'].store)) == 2, received
+
+
+def received_for_text(world, mesh):
+    builder = on_nodes(world, mesh, mesh.registry())
+    directory = builder.directory('FROM scratch\nCOPY src /app\n', TEXT)
+    before = mesh.traffic('a')[0]
+    builder.with_empty_store().build(directory, '-o', 'type=cacheonly')
+    received = mesh.traffic('a')[0] - before
+    assert contents(builder.image(directory), '/app') == {name[4:]: text.encode() for name, text in TEXT.items()}
+    return received / sum(map(len, TEXT.values()))
+
+
+def test_a_context_travels_compressed(world):
+    assert received_for_text(world, Mesh(world, 'a')) < 0.3
+
+
+def received_for_each_step(world, mesh, counts):
+    builder, received = on_nodes(world, mesh, mesh.registry()), []
+    builder.build(chain(builder, 1), '-o', 'type=cacheonly')
+    for count in counts:
+        before = mesh.traffic('a')[0]
+        assert builder.with_empty_store().image(chain(builder, count))['/count'].data == b'%d\n' % count
+        received.append((mesh.traffic('a')[0] - before) / count)
+    return received
+
+
+@slow
+def test_the_request_for_a_step_does_not_grow_with_the_steps_below(world):
+    few, many = received_for_each_step(world, Mesh(world, 'a'), [40, 200])
+    assert many < few * 1.2, (few, many)
+
+
+@long
+def test_a_released_node_gets_plain_files_and_whole_requests(world):
+    with running(world, older_binary()):
+        mesh = Mesh(world, 'a')
+    assert received_for_text(world, mesh) > 1
+    few, many = received_for_each_step(world, mesh, [20, 120])
+    assert many > few * 1.2, (few, many)
+
+
+def test_a_chain_of_small_copies_gives_the_layers_of_a_clean_build(world):
+    """Without the cache, each copy looks into the layers themselves."""
+    builder = Builder(world)
+    steps = ('FROM BASE\nRUN mkdir -p /a/gone /a/kept && busybox chmod 2750 /a && ln -s a /link && echo app:x:7:8::/:/ > /etc/passwd\n'
+             'RUN rmdir /a/gone\nCOPY f /one\nCOPY f /two\nCOPY f /a/\nCOPY --chown=app f /a/gone\nCOPY --chown=app d /a/kept/\n'
+             'COPY passwd /etc/\nCOPY --chown=app f /a/kept/sub\nCOPY f /new/deep/\nCOPY d /new\nCOPY f /new/deep\nCOPY f /link/\n'
+             'COPY d /a/\nCOPY f /a/sub\n')
+    directory = builder.directory(steps, {'f': 'f', 'd/sub/x': 'x', 'passwd': 'app:x:9:10::/:/\n'})
+    for path in Path(directory.folder).rglob('*'):
+        os.utime(path, (1_600_000_000,) * 2)
+    assert builder.image(directory) == builder.with_empty_store().image(directory, '--no-cache')
+    directory.write({'Dockerfile': builder.dockerfile(steps + 'COPY d /one\n')})
+    builder.with_empty_store().fails(directory, '-o', 'type=cacheonly', says=['/one', 'not a directory'])
+
+
+def read_calls(process):
+    return int(Path(f'/proc/{process.pid}/io').read_text().split('syscr:')[1].split()[0])
+
+
+@slow
+def test_a_build_far_below_the_budget_starts_no_scan_of_the_store(world):
+    server = Server(world, '--store-budget=500GiB', '--store-reserve=1MiB')
+    buildx = Buildx(world, server.create)
+    buildx.build(chain(buildx, 200), '-o', 'type=cacheonly')
+    calls = []
+    for number in range(3):
+        before = read_calls(server.process)
+        buildx.build(buildx.directory('FROM scratch\nCOPY f /\n', {'f': str(number)}), '-o', 'type=cacheonly')
+        # A scan that is due starts within two samples of the disk.
+        time.sleep(2.5)
+        calls.append(read_calls(server.process) - before)
+    # A scan reads each step and layer. The one of every minute may fall into one of the builds.
+    assert sorted(calls)[1] < 400, calls
+
+
+def test_load_sends_only_the_layers_that_docker_lacks(world):
+    builder, docker = Builder(world), Docker(world)
+    world.services.append(docker)
+    docker.start()
+    # This program keeps each archive, and can make the daemon lose an image just before it gets one.
+    program, archives = Path(world.path('bin/docker')), Path(world.path('archives'))
+    for directory in program.parent, archives:
+        directory.mkdir()
+    program.write_text(f'#!/bin/sh\n[ "$1" = load ] || exec {docker.client} "$@"\n'
+                       f'[ -z "$LOSES" ] || {docker.client} rmi -f $LOSES >/dev/null 2>&1\n'
+                       f'tee {archives}/$(ls {archives} | wc -l) | {docker.client} load\n')
+    program.chmod(0o755)
+    large = world.random.randbytes(2_000_000)
+    directory = builder.directory('FROM BASE\nCOPY large /\nCOPY small /\nCMD sha256sum /large && cat /small\n', {'large': large})
+
+    def sent(tag, loses=''):
+        directory.write({'small': tag})
+        builder.build(directory, '--load', '-t', f'app:{tag}',
+                      env={'DOCKER_HOST': docker.socket, 'PATH': f'{program.parent}:{os.environ["PATH"]}', 'LOSES': loses})
+        assert docker('run', '--rm', '--pull=never', '--network=none', f'app:{tag}').endswith(f'/large\n{tag}')
+        are_whole = [path.stat().st_size > len(large) for path in sorted(archives.iterdir())]
+        for path in archives.iterdir():
+            path.unlink()
+        return are_whole
+
+    assert (sent('1'), sent('2'), sent('3', loses='app:1 app:2')) == ([True], [False], [False, True])
