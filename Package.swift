@@ -410,7 +410,8 @@ let modules: [Target] = [
     tests(
         of: "DockerfileFrontend",
         with: [
-            "BlobStore", "BuildInputs", "Digests", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox",
+            "BlobStore", "BuildInputs", "Digests", "Fetching", "FileTrees", "Git", "GoCompat", "Linux", "Projects",
+            "Sandbox",
             "Stages", .system,
         ]),
     tests(of: "SSH", with: ["Linux", .system]),

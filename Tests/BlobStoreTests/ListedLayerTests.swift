@@ -78,7 +78,8 @@ import Testing
 
     @Test func `is checked by the store that receives it`() throws {
         let (layer, other) = (try add(), try Scratch())
-        let list = try #require(LayerList(encoded: #require(ListedLayer(layer, in: layers)).list().encoded))
+        let sent = try #require(ListedLayer(layer, in: layers)).list().encoded
+        let list = try #require(LayerList(encoded: sent))
         let draft = try ListedLayerDraft(list, in: other.store.layers)
         #expect(try draft.finish(expecting: layer) == nil)
         for digest in draft.missingContents {

@@ -1,5 +1,6 @@
 // The name of what an instruction reads changes whenever the copier's result does, and is the same on every host.
 import BlobStore
+import Fetching
 import Glibc
 import Linux
 import Stages
@@ -31,7 +32,7 @@ import Testing
         return SelectionProperty.Selected(
             name: try context.contentName(patterns: patterns),
             shipped: ShippedContext(key: .sources(patterns), entries: try selected.shipped().files.map(\.entry)),
-            write: selected.snapshot.write)
+            write: selected.snapshot.tree.write(into:))
     }
 
     @Test func `stays when a file changes that the sources do not take`() throws {

@@ -1,5 +1,6 @@
 // A context with Docker's rules: the selected files give what the whole directory would, and their name tells results apart.
 import BlobStore
+import Fetching
 import FileTrees
 import Glibc
 import GoCompat

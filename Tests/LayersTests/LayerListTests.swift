@@ -74,8 +74,10 @@ import Testing
     @Test func `is refused when it is truncated, damaged or too long`() throws {
         let frame = try FrameEncoder().frames(of: Array(repeating: 7, count: 1 << 20), compressing: true)
         let twice = frame.dropFirst(4) + frame.dropFirst(4)
-        let bomb = [0x80, 0, UInt8(twice.count >> 8), UInt8(twice.count & 255)] + twice
-        for bytes in [Array(frame.dropLast()), frame.dropLast(8) + [1, 2, 3, 4, 5, 6, 7, 8], [0, 0x10, 0, 1], bomb] {
+        let bomb: [UInt8] = [0x80, 0, UInt8(twice.count >> 8), UInt8(twice.count & 255)] + Array(twice)
+        let damaged: [UInt8] = Array(frame.dropLast(8)) + Array(1...8)
+        let streams: [[UInt8]] = [Array(frame.dropLast()), damaged, [0, 0x10, 0, 1], bomb]
+        for bytes in streams {
             #expect(throws: LayerError.self) { try decoded(bytes, cut: 100) }
         }
     }

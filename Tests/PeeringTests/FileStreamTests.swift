@@ -3,6 +3,7 @@ import BlobStore
 import Digests
 import Foundation
 import HTTPMessages
+import HTTPTypes
 import NodeState
 import Registry
 import SystemPackage
@@ -48,9 +49,8 @@ final class TemporaryStore {
                 return nil
             }
             group.addTask {
-                var reader = FileStreamReader(store.blobs)
                 defer { body.abandon() }
-                return try await reader.read(body)
+                return try await FileFrames.read(body, with: [:], into: store)
             }
             var count = 0
             while let result = try await group.next() { count = result ?? count }
@@ -67,6 +67,15 @@ final class TemporaryStore {
             let isSame = try temporary.store.blobs.read(BlobDigest(of: file), atMost: 1 << 20) == file
             #expect(isSame)
         }
+    }
+
+    @Test func `is compressed at its start, and later only after the link made the sender wait`() throws {
+        var frames = FileFrames(isFramed: true)
+        let piece = [UInt8](repeating: 7, count: 1 << 20)
+        func isCompressed() throws -> Bool { try frames.encode(piece).count < piece.count }
+        #expect(try (0..<34).map { _ in try isCompressed() } == Array(repeating: true, count: 32) + [false, false])
+        frames.noteWait(.nanoseconds(1))
+        #expect(try [isCompressed(), isCompressed()] == [true, false])
     }
 
     @Test func `cut anywhere is an error, and what came whole before stays`() async throws {

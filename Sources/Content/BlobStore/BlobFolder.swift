@@ -36,8 +36,11 @@ package struct BlobFolder: Sendable {
 
     /// Sets that time to now. This changes the ctime too, which must not cost a verified blob another hash.
     func noteUse(_ digest: BlobDigest) {
-        guard let before = Disk.status(of: digest.hex, in: path), Disk.noteUse(path(of: digest)),
-            verified.contains(digest, before), let after = Disk.status(of: digest.hex, in: path),
+        let name = digest.hex
+        // Cleaners compare whole seconds, and the requests of one job name the same files many times.
+        guard let before = Disk.status(of: name, in: path), Disk.modified(before) != UnixTime.seconds,
+            unsafe utimensat(AT_FDCWD, path.string + "/" + name, nil, AT_SYMLINK_NOFOLLOW) == 0,
+            verified.contains(digest, before), let after = Disk.status(of: name, in: path),
             after.st_ino == before.st_ino
         else { return }
         if verified.isHashedHere(digest, before) {

@@ -26,9 +26,7 @@ extension NodeHost {
             return ShardOutcome([.unsupplied(message: "\(facts.name) no longer knows the layers of an earlier request")]
             )
         }
-        if !shard.following.isEmpty {
-            logger.info("received a batch of stages", metadata: ["count": "\(shard.following.count + 1)"])
-        }
+        if orders.count > 1 { logger.info("received a batch of stages", metadata: ["count": "\(orders.count)"]) }
         for order in orders {
             var filled = order.order.filled(by: layers)
             if filled.introspection != nil { filled.terminal = { try await events.askTerminal($0) } }

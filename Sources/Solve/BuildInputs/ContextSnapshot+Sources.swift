@@ -123,7 +123,9 @@ extension TreeManifest.Entry {
 extension ContextEntry {
     /// With its digest as the id.
     package func treeFile() throws -> TreeFile {
-        guard let id = ObjectID(digest.hex) else { throw BuildingError("\(GoPath.text(path)) has no digest") }
+        guard let id = ObjectID(bytes: digest.rawBytes) else {
+            throw BuildingError("\(GoPath.text(path)) has no digest")
+        }
         let fileKind: FileKind =
             switch kind {
             case .file, .fifo: .file

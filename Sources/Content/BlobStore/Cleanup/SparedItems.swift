@@ -20,6 +20,9 @@ struct SparedItems {
         for name in segments.items where known.insert(name).inserted { needed.formUnion(segments.needs(of: name)) }
     }
 
+    /// A segment that has their name later is a new one.
+    mutating func noteDeleted(_ names: [ItemName]) { known.subtract(names) }
+
     /// A plan has each item before those that it needs.
     mutating func add(needsOf items: some Sequence<StoredItem>) { for item in items { needed.formUnion(item.needs) } }
 }

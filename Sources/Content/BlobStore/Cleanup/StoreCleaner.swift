@@ -177,6 +177,7 @@ package struct StoreCleaner: Sendable {
                 return try moveAway(rest.prefix(count), owned, &spared, &report, checkpoint)
             }
             store.pins.forgetLeases(batch.moved)
+            spared.noteDeleted(batch.moved)
             locked += batch.locked
             rest = rest.dropFirst(count)
             try emptyTrash(checkpoint)

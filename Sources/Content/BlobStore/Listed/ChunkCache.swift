@@ -19,7 +19,7 @@ struct ChunkCache {
         self.layers = layers
         self.files = files
         guard case .listed(let list, _) = files else { return }
-        let hashes = list.entries.lazy.compactMap { entry in
+        let hashes = list.entries.compactMap { entry in
             entry.content.map { Mixing.hash(entry.path) ^ UInt64(leading: $0.rawBytes) &+ entry.seconds.zigzag }
         }
         keys = MinHash.sample(Self.sampleCount, of: hashes).map { BlobDigest(of: Array("chunks \($0)".utf8)) }
