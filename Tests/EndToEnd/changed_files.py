@@ -200,8 +200,8 @@ def test_a_mirror_does_not_change_under_a_running_step(world):
 @slow
 def test_damaged_and_missing_parts_of_the_store_cost_only_time(world):
     builder, sources = started(world)
-    patterns = ['contexts/*/manifest', 'contexts/*/summary', 'layers/*/chunks', 'layers/*/list', 'layers/*/mirror', 'file-lists/*',
-                'similar-trees/*/*', 'blobs/sha256/{}']
+    patterns = ['contexts/*/manifest', 'contexts/*/summary', 'layers/*/chunks', 'layers/*/list', 'layers/*/mirror',
+                'file-lists/*', 'similar-trees/*/*', 'blobs/sha256/{}']
     for pattern in patterns:
         paths = list(Path(world.store).glob(pattern.format(sources.build(builder)[0].removeprefix('sha256:'))))
         assert paths, pattern

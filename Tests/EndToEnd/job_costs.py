@@ -104,10 +104,10 @@ def test_a_released_node_gets_plain_files_and_whole_requests(world):
 def test_a_chain_of_small_copies_gives_the_layers_of_a_clean_build(world):
     """Without the cache, each copy looks into the layers themselves."""
     builder = Builder(world)
-    steps = ('FROM BASE\nRUN mkdir -p /a/gone /a/kept && busybox chmod 2750 /a && ln -s a /link && echo app:x:7:8::/:/ > /etc/passwd\n'
-             'RUN rmdir /a/gone\nCOPY f /one\nCOPY f /two\nCOPY f /a/\nCOPY --chown=app f /a/gone\nCOPY --chown=app d /a/kept/\n'
-             'COPY passwd /etc/\nCOPY --chown=app f /a/kept/sub\nCOPY f /new/deep/\nCOPY d /new\nCOPY f /new/deep\nCOPY f /link/\n'
-             'COPY d /a/\nCOPY f /a/sub\n')
+    copies = ['f /one', 'f /two', 'f /a/', '--chown=app f /a/gone', '--chown=app d /a/kept/', 'passwd /etc/',
+              '--chown=app f /a/kept/sub', 'f /new/deep/', 'd /new', 'f /new/deep', 'f /link/', 'd /a/', 'f /a/sub']
+    steps = ('FROM BASE\nRUN mkdir -p /a/gone /a/kept && busybox chmod 2750 /a && ln -s a /link\n'
+             'RUN rmdir /a/gone && echo app:x:7:8::/:/ > /etc/passwd\n' + ''.join(f'COPY {copy}\n' for copy in copies))
     directory = builder.directory(steps, {'f': 'f', 'd/sub/x': 'x', 'passwd': 'app:x:9:10::/:/\n'})
     for path in Path(directory.folder).rglob('*'):
         os.utime(path, (1_600_000_000,) * 2)

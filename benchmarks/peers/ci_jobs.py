@@ -31,6 +31,7 @@ import hashlib
 import json
 import os
 import pathlib
+import random
 import shlex
 import subprocess
 import sys
@@ -100,12 +101,36 @@ def watching_memory(program: str) -> Iterator[list[int]]:
         thread.join()
 
 
+def generated_sources(world: World, count: int) -> Project:
+    """Files of about 7 kB. No two are equal, and git stores none as a delta."""
+    texts = docker_peer.source_texts()
+    parts, chance = [next(texts) for _ in range(4000)], random.Random(0)
+    sources: Project = world.project({}, name='sources')
+    # It would go on in the background, during a build.
+    sources.git('config', 'gc.auto', '0')
+    sources.write({f'services/{name}/package{number // FILES_PER_DIRECTORY}/file{number}.js':
+                   f'// {name} {number}\n' + ''.join(chance.choices(parts, k=4))
+                   for name in SERVICES for number in range(count // len(SERVICES))})
+    sources.git('config', 'core.compression', '1')
+    sources.commit()
+    sources.git('repack', '-qad', '--window=0')
+    return sources
+
+
+def commit(project: Project, files: dict[str, str]) -> None:
+    """The work tree needs no other file."""
+    project.write(files)
+    project.git('add', *files)
+    project.git('commit', '-qm', 'Change')
+
+
 class Bench:
     """One round of one engine."""
 
-    def __init__(self, world: World, engine: str, options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
+    def __init__(self, world: World, engine: str, sources: Project, options: argparse.Namespace,
+                 stack: contextlib.ExitStack) -> None:
         self.world, self.engine, self.jobs, self.registry = world, engine, 0, world.registry()
-        self.origin = self.repository(options)
+        self.origin = self.repository(sources, options.with_sources)
         self.create, self.stores = '', [world.store]
         self.flags: list[str] = []
         if engine == 'BuildKit':
@@ -121,21 +146,19 @@ class Bench:
             self.stores = [world.path('mesh/stores'), world.path('client-stores')]
             os.mkdir(self.stores[1])
 
-    def repository(self, options: argparse.Namespace) -> Project:
-        base, texts = images.push_shell(self.registry, busybox()), docker_peer.source_texts()
-        files = {f'services/{name}/package{number // FILES_PER_DIRECTORY}/file{number}.js': ''.join(next(texts) for _ in 'abcd')
-                 for name in SERVICES for number in range(options.files // len(SERVICES))}
-        targets = {name: {'dockerfile': f'{name}.Dockerfile', 'network': 'none', 'tags': [self.name(name)]} for name in SERVICES}
-        files |= {f'{name}.Dockerfile': DOCKERFILE.format(base=base, name=name, final='build' if options.with_sources else base)
-                  for name in SERVICES}
-        files |= {'.dockerignore': '.git\n', 'werf.yaml': werf(*(image(name, f'{name}.Dockerfile', network='none') for name in SERVICES)),
-                  'docker-bake.json': json.dumps({'group': {'default': {'targets': SERVICES}}, 'target': targets})}
+    def repository(self, sources: Project, with_sources: bool) -> Project:
+        """The sources, and the files that name this round's registry."""
         origin: Project = self.world.project({})
-        # It would go on in the background, during a build.
         origin.git('config', 'gc.auto', '0')
-        origin.write(files)
-        origin.commit()
-        origin.git('repack', '-qad')
+        origin.git('fetch', '-q', '--keep', sources.folder)
+        origin.git('reset', '-q', 'FETCH_HEAD')
+        base = images.push_shell(self.registry, busybox())
+        targets = {name: {'dockerfile': f'{name}.Dockerfile', 'network': 'none', 'tags': [self.name(name)]} for name in SERVICES}
+        files = {f'{name}.Dockerfile': DOCKERFILE.format(base=base, name=name, final='build' if with_sources else base)
+                 for name in SERVICES}
+        files['werf.yaml'] = werf(*(image(name, f'{name}.Dockerfile', network='none') for name in SERVICES))
+        files['docker-bake.json'] = json.dumps({'group': {'default': {'targets': SERVICES}}, 'target': targets})
+        commit(origin, files | {'.dockerignore': '.git\n'})
         return origin
 
     def name(self, service: str) -> str:
@@ -151,21 +174,23 @@ class Bench:
         if self.create:
             environment |= docker_variables(str(job / 'docker'))
             add_builder(self.create, environment)
-            return rounds.Command(['docker', 'buildx', 'bake', '--push', '--provenance=false'], folder=clone, environment=environment)
+            bake = ['docker', 'buildx', 'bake', '--push', '--provenance=false']
+            return rounds.Command(bake, folder=clone, environment=environment)
         if self.engine == 'werf':
             words = weft('build', f'--repo={self.registry.host}/shop', '--add-custom-tag=%image%', '--insecure-registry')
             return rounds.Command(words, folder=clone, environment=environment)
         builds = [weft('docker', 'build', '--push', '--provenance=false', '--network=none', '--insecure-registry',
                        f'--file={name}.Dockerfile', f'--tag={self.name(name)}', '.') for name in SERVICES]
-        script = ''.join(f'{shlex.join(words)} & pids+=($!); ' for words in builds) + 'for p in ${pids[@]}; do wait $p || exit; done'
-        return rounds.Command(script, shell=True, folder=clone, environment=environment)
+        script = ''.join(f'{shlex.join(words)} & pids+=($!); ' for words in builds)
+        return rounds.Command(script + 'for p in ${pids[@]}; do wait $p || exit; done',
+                              shell=True, folder=clone, environment=environment)
 
     def job(self, case: str) -> Sample:
         self.jobs += 1
         job, name = pathlib.Path(self.world.path(f'job-{self.jobs}')), f'{case}, {self.engine}'
         if case == 'one file':
-            self.origin.write({f'services/{SERVICES[self.jobs % len(SERVICES)]}/package0/file0.js': f'// {self.jobs}\n' * 800})
-            self.origin.commit()
+            commit(self.origin,
+                   {f'services/{SERVICES[self.jobs % len(SERVICES)]}/package0/file0.js': f'// {self.jobs}\n' * 800})
         (job / 'user').mkdir(parents=True)
         self.origin.git('clone', '-q', '.', str(job / 'clone'))
         command, before = self.command(job), self.stored_bytes()
@@ -175,7 +200,8 @@ class Bench:
         # Daemons remove their temporary files after the answer.
         time.sleep(1)
         print(f'{name}: {run.wall:.2f} s, {run.cpu:.2f} s of CPU', file=sys.stderr, flush=True)
-        return {'wall': run.wall, 'cpu': run.cpu, 'growth': (self.stored_bytes() - before) / 1e6, 'memory': max(peaks) * 1024 / 1e6}
+        return {'wall': run.wall, 'cpu': run.cpu, 'growth': (self.stored_bytes() - before) / 1e6,
+                'memory': max(peaks) * 1024 / 1e6}
 
     def stored_bytes(self) -> int:
         return disk_bytes(*self.stores) - disk_bytes(self.registry.folder)
@@ -194,12 +220,13 @@ def measure(options: argparse.Namespace) -> Samples:
     count = rounds.round_count(options)
     # Stores are removed at the end, so that no build follows the removal of many files.
     with contextlib.ExitStack() as worlds:
+        sources = generated_sources(worlds.enter_context(chains.new_world(options.weft)), options.files)
         for number in range(count):
             rounds.say_round(number, count)
             for engine in rounds.rotated(options.only, number):
                 world = worlds.enter_context(chains.new_world(options.weft))
                 with contextlib.ExitStack() as stack:
-                    bench = Bench(world, engine, options, stack)
+                    bench = Bench(world, engine, sources, options, stack)
                     for case in ['cold', *['one file'] * options.jobs, 'unchanged']:
                         samples[case, engine].append(bench.job(case))
                 while world.services:
@@ -225,7 +252,8 @@ def table(samples: Samples) -> str:
 
 def goals(samples: Samples) -> str:
     results = [(f'{case}, {engine}: at least {goal} times as fast as BuildKit', speed >= goal, speed)
-               for (case, engine), goal in SPEED_GOALS.items() if (speed := ratio(samples, (case, 'BuildKit'), (case, engine), 'wall'))]
+               for (case, engine), goal in SPEED_GOALS.items()
+               if (speed := ratio(samples, (case, 'BuildKit'), (case, engine), 'wall'))]
     for (case, engine), found in samples.items():
         if case == 'one file' and engine != 'BuildKit':
             growth = rounds.median(found, 'growth')
@@ -250,7 +278,9 @@ def main() -> None:
     if options.files < len(SERVICES):
         parser.error(f'--files is at least {len(SERVICES)}')
     options.weft = os.path.realpath(rounds.weft_program(options.weft))
-    programs = {'weft': options.weft} | ({'BuildKit': installed_buildkit.programs(options)[0]} if 'BuildKit' in options.only else {})
+    programs = {'weft': options.weft}
+    if 'BuildKit' in options.only:
+        programs['BuildKit'] = installed_buildkit.programs(options)[0]
     if os.geteuid() != 0:
         sys.exit('ci_jobs: only root may build: sudo benchmarks/peers/ci_jobs.py')
     rounds.need_programs({'git': 'git', 'runc': 'runc', 'docker-registry': 'docker-registry'})
