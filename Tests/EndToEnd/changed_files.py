@@ -160,16 +160,21 @@ def test_a_listed_copy_meets_lower_entries_as_a_written_one_does(world):
         assert image or warm.errors.splitlines()[-1] == clean.errors.splitlines()[-1], (warm, clean)
 
 
-def test_versions_of_a_layer_that_are_mounted_at_once_keep_their_files(world):
+def check_versions_at_once(world, steps, find_mirrors):
+    """Two builds meet in their RUN, at {url}, and each must still see its own version of the file."""
     builder, both = Builder(world), threading.Barrier(2)
     web = WebServer(world, {'meet': lambda: b'%d' % both.wait(30)})
-    steps = f'COPY src /app\nRUN --network=host busybox wget -qO- {web.url}/meet && cp /app/a0 /seen\n'
-    pair = [Sources(builder, steps, world.random) for _ in range(2)]
+    pair = [Sources(builder, steps.format(url=f'{web.url}/meet'), world.random) for _ in range(2)]
     for texts in ['a', 'b'], ['c', 'd']:
         for sources, text in zip(pair, texts, strict=True):
             sources.write(text)
         built = build_at_once([(builder, sources.directory) for sources in pair])
-        assert [found['/seen'].data.decode() for _, found in built] == texts and len(layer_mirrors(world.store)) == 2
+        assert [found['/seen'].data.decode() for _, found in built] == texts and len(find_mirrors(world.store)) == 2
+
+
+def test_versions_of_a_layer_that_are_mounted_at_once_keep_their_files(world):
+    steps = 'COPY src /app\nRUN --network=host busybox wget -qO- {url} && cp /app/a0 /seen\n'
+    check_versions_at_once(world, steps, layer_mirrors)
 
 
 def test_digests_of_a_mirror_are_those_of_its_present_layer(world):
@@ -186,15 +191,8 @@ def test_digests_of_a_mirror_are_those_of_its_present_layer(world):
 
 
 def test_a_mirror_does_not_change_under_a_running_step(world):
-    builder, both = Builder(world), threading.Barrier(2)
-    web = WebServer(world, {'meet': lambda: b'%d' % both.wait(30)})
-    steps = f'RUN --network=host --mount=target=/in busybox wget -qO- {web.url}/meet && cp /in/src/a0 /seen\n'
-    pair = [Sources(builder, steps, world.random) for _ in range(2)]
-    for texts in ['a', 'b'], ['c', 'd']:
-        for sources, text in zip(pair, texts, strict=True):
-            sources.write(text)
-        built = build_at_once([(builder, sources.directory) for sources in pair])
-        assert [found['/seen'].data.decode() for _, found in built] == texts and len(mirrors(world.store)) == 2
+    steps = 'RUN --network=host --mount=target=/in busybox wget -qO- {url} && cp /in/src/a0 /seen\n'
+    check_versions_at_once(world, steps, mirrors)
 
 
 @slow
