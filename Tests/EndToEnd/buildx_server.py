@@ -30,6 +30,16 @@ def start_blocked(buildx, directory, *flags, **options):
     return build
 
 
+def test_buildx_closes_its_sessions_without_a_protocol_error(world):
+    """Such an error costs a build one second. It is a race, which was lost in about one build of ten."""
+    _, buildx = served(world)
+    directory = buildx.directory('FROM scratch\nCOPY f /\n', {'f': 'f'})
+    for _ in range(30):
+        run = buildx.run(directory, '-o', 'type=cacheonly', env={'GODEBUG': 'http2debug=2'})
+        assert run.code == 0 and 'http2: server connection from' in run.errors, run
+        assert not re.findall('.*wrote GOAWAY.*ErrCode=(?!NO_ERROR).*', run.errors)
+
+
 def test_the_socket_has_one_owner_and_goes_with_the_server(world):
     server, buildx = served(world)
     assert server.create == f'{CREATE}unix://{server.socket}'

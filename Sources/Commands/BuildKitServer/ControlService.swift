@@ -7,10 +7,12 @@ import HTTPMessages
 import Sandbox
 import Stages
 import Synchronization
+import Tasks
 
 final class ControlService: GRPCHandler {
     private static let control = "/moby.buildkit.v1.Control/"
     private static let gateway = "/moby.buildkit.v1.frontend.LLBBridge/"
+    private static let drainTimeout = Duration.milliseconds(500)
 
     let log: RequestLog
     private let admit: @Sendable (Caller) throws -> CallerRights
@@ -145,8 +147,18 @@ final class ControlService: GRPCHandler {
             let start = ContinuousClock.now
             let result = await build.run(on: host)
             log.note(build, of: rights, hasFailed: (try? result.get()) == nil, took: start.duration(to: .now))
+            await drain(session: request.session, of: rights)
             let response = try result.get()
             try await call.stream.send(ProtoWriter.message { $0.map(1, response) })
+        }
+    }
+
+    /// BuildKit's client closes its session when `Solve` is answered. It misreads any message that is still on its way then
+    /// (session/grpchijack/dial.go), and waits a second for that error. A round trip leaves no such message.
+    private func drain(session id: String, of rights: CallerRights) async {
+        guard !id.isEmpty else { return }
+        try? await Deadline.within(Self.drainTimeout, otherwise: CancellationError()) { [sessions] in
+            try await sessions.arrived(id, of: rights.name).checkHealth()
         }
     }
 }

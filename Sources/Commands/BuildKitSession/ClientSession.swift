@@ -15,6 +15,11 @@ package final class ClientSession: Sendable {
         static let forwardAgent = "/moby.sshforward.v1.SSH/ForwardAgent"
         static let upload = "/moby.upload.v1.Upload/Pull"
         static let send = "/moby.filesync.v1.FileSend/DiffCopy"
+        static let health = "/grpc.health.v1.Health/Check"
+    }
+
+    private struct UnreadReply: ProtoMessage {
+        func take(_ field: ProtoField) {}
     }
 
     private static let uploadHost = "buildkit-session"
@@ -54,6 +59,9 @@ package final class ClientSession: Sendable {
     }
 
     package var layouts: ClientLayouts { ClientLayouts(channel: channel) }
+
+    /// Returns once the client has read all that was sent to it before.
+    package func checkHealth() async throws { _ = try await channel.unary(Method.health, [], reply: UnreadReply.self) }
 
     // MARK: Inputs
 

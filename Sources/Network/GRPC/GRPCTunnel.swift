@@ -32,7 +32,12 @@ package final class GRPCTunnel: GRPCChannel {
                 connection = try await .tunnel(tls: nil, deadline: handshakeTimeMax, limits: limits) { outgoing in
                     let incoming = Body()
                     group.addTask { end.give(await send(outgoing, to: stream)) }
-                    group.addTask { end.give(await receive(incoming, from: stream)) }
+                    group.addTask {
+                        await receive(incoming, from: stream)
+                        // A peer that has closed its direction gets no GOAWAY, which BuildKit's client would misread.
+                        outgoing.abandon()
+                        end.give(())
+                    }
                     return incoming
                 }
             } catch let failure as TransportFailure {
