@@ -271,6 +271,7 @@ enum GoldenMessages {
             ),
             ("needs", NeedsQuery(objects: [blob], layers: [shipped])),
             ("needs.takers", NeedsQuery(objects: [blob], layers: [shipped], takers: ["n1"])),
+            ("needs.sender", NeedsQuery(objects: [], layers: [], sender: "b")),
             ("lacking", Lacking(objects: [BlobDigest(of: [6])], layers: [blob])),
             ("query", LayerQuery(diffIDs: [blob])),
             ("blobs", LayerBlobs(blobs: [LayerBlob(diffID: blob, blob: BlobDigest(of: [2]), byteCount: 9)])),

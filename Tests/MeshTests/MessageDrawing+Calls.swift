@@ -106,7 +106,8 @@ extension MessageDrawing {
             content(), change(), base(), layer(), title(), stage(), source(), result(), outcome(), rememberedStep(),
             rememberedSteps(), StepQuery(steps: list { $0.digest() }, buildClass: word()),
             NeedsQuery(
-                objects: list { $0.object() }, layers: list { $0.shippedLayer() }, takers: list { $0.word() }),
+                objects: list { $0.object() }, layers: list { $0.shippedLayer() }, takers: list { $0.word() },
+                sender: word()),
             Lacking(objects: list { $0.object() }, layers: list { $0.blob() }), LayerQuery(diffIDs: list { $0.blob() }),
             LayerBlobs(blobs: list { LayerBlob(diffID: $0.blob(), blob: $0.blob(), byteCount: $0.count()) }), card(),
             ledgerQuery(), ledgerAnswer(), ledgerRecord(),

@@ -18,8 +18,12 @@ import Testing
         "2cf8d83d9ee29543b34a87727421fdecb7e3f3a183d337639025de576db9ebb4",
     ]
 
-    private func write(_ objectID: [UInt8]?) throws -> [UInt8] {
-        let temporary = try TemporaryStore()
+    private let temporary: TemporaryStore
+    private let gitIDs = VerifiedGitIDs()
+
+    init() throws { temporary = try TemporaryStore() }
+
+    private func snapshot(_ objectID: [UInt8]?) throws -> ContextSnapshot {
         let store = temporary.store
         let writer = try store.blobs.begin()
         try writer.append(Self.text)
@@ -33,9 +37,12 @@ import Testing
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil),
             contexts: [ShippedContext(key: .sources(["a"]), entries: [entry])], layers: [], secrets: [], watcher: "ear",
             buildClass: "default")
-        let folder = store.work.temporaryPath("context")
-        try ShippedInputs(order, store: store).snapshot(of: order.order.stage, .sources(["a"])).tree.write(into: folder)
-        defer { withExtendedLifetime(temporary) {} }
+        return try ShippedInputs(order, store: store, gitIDs: gitIDs).snapshot(of: order.order.stage, .sources(["a"]))
+    }
+
+    private func write(_ objectID: [UInt8]?) throws -> [UInt8] {
+        let folder = temporary.store.work.temporaryPath("context")
+        try snapshot(objectID).tree.write(into: folder)
         return [UInt8](try Data(contentsOf: URL(filePath: folder.appending("a").string)))
     }
 
@@ -52,6 +59,17 @@ import Testing
         wrong[0] ^= 1
         let error = #expect(throws: BuildingError.self) { try write(wrong) }
         #expect(error?.description.contains("does not match its digest") == true)
+    }
+
+    @Test func `are hashed for a git ID once, and again for any other`() throws {
+        let (right, wrong) = (Self.bytes(Self.names[0]), [UInt8](repeating: 1, count: 20))
+        for _ in 0..<2 {
+            #expect(throws: BuildingError.self) { try snapshot(wrong).verify() }
+            try snapshot(right).verify()
+        }
+        let verified = try snapshot(right)
+        try temporary.store.blobs.remove(BlobDigest(of: Self.text))
+        try verified.verify()
     }
 
     @Test func `that are not git's have none`() throws { #expect(try write(nil) == Self.text) }

@@ -13,6 +13,7 @@ package struct PeerContexts: Sendable {
     private let store: Store
     private let links: PeerLinks
     private let nodes: @Sendable () -> [PeerLayers.Holder]
+    private let expected: ExpectedFiles
 
     /// Peers that are asked beside those of whom it is known that they have something.
     private static let askedMax = 8
@@ -24,15 +25,18 @@ package struct PeerContexts: Sendable {
         self.store = store
         self.links = links
         self.nodes = nodes
+        expected = ExpectedFiles(in: store.blobs)
     }
 
-    /// Fetches what peers have. Answers the rest; a peer that fails has nothing.
+    /// Fetches what peers have, and gives the rest. A peer that fails counts as having nothing.
     ///
-    /// - Parameter takers: names of those who were sent some of it; they are asked first.
-    package func bring(_ wanted: [BlobDigest], takers: [String]) async -> [BlobDigest] {
+    /// - Parameters:
+    ///   - takers: the nodes that were sent some of the files. They are asked first.
+    ///   - sender: the build that sends the rest, if it is known.
+    package func bring(_ wanted: [BlobDigest], takers: [String], sender: String = "") async -> [BlobDigest] {
+        var missing = sender.isEmpty ? wanted : await expected.claim(wanted, for: sender)
         let all = nodes()
         let others = all.filter { !takers.contains($0.name) }.prefix(Self.askedMax)
-        var missing = wanted
         for holder in all.filter({ takers.contains($0.name) }) + others where !missing.isEmpty {
             guard let lacked = try? await ask(holder, for: missing), lacked.count < missing.count else { continue }
             let there = Set(missing).subtracting(lacked)

@@ -28,7 +28,9 @@ extension NodeHost {
         try? store.pins.leaseBlobs(query.objects + query.layers.compactMap(\.blob))
         try? store.pins.leaseLayers(query.layers.map(\.diffID))
         var objects = store.blobs.missing(of: query.objects)
-        if isCoordinator, !objects.isEmpty { objects = await contexts.bring(objects, takers: query.takers) }
+        if isCoordinator, !objects.isEmpty {
+            objects = await contexts.bring(objects, takers: query.takers, sender: query.sender)
+        }
         var layers: [BlobDigest] = []
         // Peers are asked for layers one by one, and by coordinators only: nobody asks for another who asks.
         for layer in isCoordinator ? query.layers : [] where await !bring(layer) { layers.append(layer.diffID) }

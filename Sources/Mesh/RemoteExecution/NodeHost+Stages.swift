@@ -85,8 +85,8 @@ extension NodeHost {
         guard facts.slots > 0 else { return .refused(reason: "\(facts.name) has no slots") }
         if let fault = health.history.fault { return .refused(reason: "\(facts.name) is unhealthy: \(fault)") }
         let runner = runner.taking(
-            ShippedInputs(order, store: store, voice: voice), under: policy, scope: surroundings.scope(order.buildClass)
-        )
+            ShippedInputs(order, store: store, gitIDs: gitIDs, voice: voice), under: policy,
+            scope: surroundings.scope(order.buildClass))
         let cache = await runner.cache(for: order.order)
         let peers = surroundings.claims.map { PeerSteps(host: self, claims: $0, shipped: order, voice: voice) }
         cache.add(peers, order.order.skipsRemoteCache ? nil : surroundings.remoteCache?.source())

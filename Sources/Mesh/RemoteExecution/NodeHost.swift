@@ -153,6 +153,7 @@ package final class NodeHost: NodeServices {
     let temporaryUsers = Mutex<[TemporaryDirectories.Key: IncomingCall]>([:])
     let clients = ClientTable()
     let requests = ReceivedRequests()
+    let gitIDs = VerifiedGitIDs()
     let isDraining = Mutex(false)
     /// It drains for good.
     let isEnding = Mutex(false)

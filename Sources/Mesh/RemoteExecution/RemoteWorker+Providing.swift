@@ -57,7 +57,8 @@ extension RemoteWorker {
     func provide(_ shipment: OrderShipment, _ desk: NodeDesk) async throws {
         func lacking(_ objects: [BlobDigest]) async throws -> [BlobDigest] {
             let takers = build.claims.takers(of: objects)
-            return try await desk.lacking(NeedsQuery(objects: objects, layers: [], takers: takers)).objects
+            let query = NeedsQuery(objects: objects, layers: [], takers: takers, sender: build.name)
+            return try await desk.lacking(query).objects
         }
         for part in shipment.files.parts(of: Self.queryMax) {
             try await supply(try await lacking(part), mayBeSent: { !build.claims.takers(of: $0).isEmpty }, lacking) {

@@ -16,8 +16,10 @@ package struct ShippedInputs: StageInputs {
     private let secrets: [ShippedSecret]
     /// Leads to the client, which has the SSH agents.
     private let voice: StageVoice?
+    private let gitIDs: VerifiedGitIDs
 
-    package init(_ order: ShippedOrder, store: Store, voice: StageVoice? = nil) {
+    package init(_ order: ShippedOrder, store: Store, gitIDs: VerifiedGitIDs, voice: StageVoice? = nil) {
+        self.gitIDs = gitIDs
         self.voice = voice
         self.store = store
         contexts = order.contexts
@@ -38,7 +40,7 @@ package struct ShippedInputs: StageInputs {
         let names = Dictionary(context.entries.map { ($0.path, $0.objectID) }) { first, _ in first }
         let files = StoredFiles(blobs: store.blobs, names: names)
         var snapshot = ContextSnapshot(context, from: files)
-        snapshot.verify = { try files.verifyGitIDs(of: context.entries) }
+        snapshot.verify = { try gitIDs.verify(context.entries, with: files.verifyGitIDs) }
         return snapshot
     }
 
@@ -93,7 +95,7 @@ private struct StoredFiles: FileContents {
 
     func verifyGitIDs(of entries: [ContextEntry]) throws {
         var sink = DiscardingSink()
-        try read(entries.filter { $0.objectID != nil }.map { try $0.treeFile() }, into: &sink)
+        try read(entries.map { try $0.treeFile() }, into: &sink)
     }
 
     private struct DiscardingSink: FileSink {

@@ -8,14 +8,17 @@ package struct NeedsQuery: Hashable, Sendable {
     package let layers: [ShippedLayer]
     /// Names of nodes that have some of the objects, as the one who asks has sent them there.
     package let takers: [String]
+    /// The build that is going to send the objects that the node lacks. Empty from nodes and from older clients.
+    package let sender: String
 
     /// Names of takers in one message: each is asked.
     package static let takersMax = 8
 
-    package init(objects: [BlobDigest], layers: [ShippedLayer], takers: [String] = []) {
+    package init(objects: [BlobDigest], layers: [ShippedLayer], takers: [String] = [], sender: String = "") {
         self.objects = objects
         self.layers = layers
         self.takers = takers
+        self.sender = sender
     }
 }
 
@@ -34,12 +37,14 @@ extension NeedsQuery: Message {
         fields.digests(1, objects)
         fields.messages(2, layers)
         fields.texts(3, takers)
+        fields.text(4, sender)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         objects = try fields.blobDigests(1, "objects")
         layers = try fields.messages(2, "layers")
         takers = try fields.nodeNames(3, "takers", max: Self.takersMax)
+        sender = try fields.text(4, "sender", max: WireName.buildBytesMax)
     }
 }
 
