@@ -188,6 +188,16 @@ def test_the_owner_of_a_server_without_a_mesh_prunes_its_build_cache(world):
     assert buildx.image(directory)['/stamp'] != stamp
 
 
+def test_copied_files_are_counted_and_pruned_with_their_layer(world):
+    _, buildx = served(world)
+    files = {f'src/{number}': world.random.randbytes(8192) for number in range(400)}
+    buildx.build(buildx.directory('FROM scratch\nCOPY src /app\n', files), '-o', 'type=cacheonly')
+    wait_until(lambda: all(row['Reclaimable'] for row in usage(buildx).values()), 'the build has ended')
+    [(name, row)] = usage(buildx).items()
+    assert row['Size'].startswith('3.') and row['Size'].endswith('MB'), row
+    assert name in prune(buildx, f'--filter=id={name}') and not usage(buildx)
+
+
 @slow
 def test_sigterm_lets_a_bake_finish_until_the_timeout(world):
     mesh = Mesh(world, 'a', clients=CLIENTS)

@@ -26,7 +26,7 @@ struct StoreUsage: Sendable {
     func list(for caller: String, over stream: any GRPCStream) async throws {
         let filter = try await stream.receive(DiskUsageRequest.self).filter
         let found = try await filter.select(records(of: caller), now: Clock.seconds)
-        let largest = found.sorted { $0.item.byteCount > $1.item.byteCount }.prefix(Self.recordsMax)
+        let largest = found.sorted { $0.byteCount > $1.byteCount }.prefix(Self.recordsMax)
         try await stream.send(ProtoWriter.message { for record in largest { $0.message(1, record.write) } })
     }
 
@@ -34,7 +34,8 @@ struct StoreUsage: Sendable {
         let request = try await stream.receive(PruneRequest.self)
         let victims = try await request.victims(in: records(of: caller), freeBytes: store.freeBytes, now: Clock.seconds)
         guard !victims.isEmpty else { return }
-        let freed = try await clean(removing: Set(victims.map(\.item.name))).freedNames
+        let names = victims.flatMap { [$0.item] + $0.parts }.map(\.name)
+        let freed = try await clean(removing: Set(names)).freedNames
         for record in victims where freed.contains(record.item.name) {
             try await stream.send(ProtoWriter.message(record.write))
         }
@@ -43,13 +44,25 @@ struct StoreUsage: Sendable {
     private func records(of caller: String) async throws -> [UsageRecord] {
         let report = try await clean(removing: nil)
         let home = InputCopies(store).home(of: caller)
-        return (report.items ?? []).compactMap { item in
+        return Self.grouped(report.items ?? []).compactMap { item, parts in
             let path = store.root.appending(item.name.text)
             guard coversBuildCache || path.starts(with: home) else { return nil }
             return UsageRecord(
-                item: item, description: "\(item.name.kind) \(path.lastComponent?.string ?? "")",
+                item, parts: parts, description: "\(item.name.kind) \(path.lastComponent?.string ?? "")",
                 isInUse: !report.freedNames.contains(item.name))
         }
+    }
+
+    /// Each segment and content of listed layers becomes a part of the most recently used layer that needs it.
+    private static func grouped(_ items: [StoredItem]) -> [(item: StoredItem, parts: [StoredItem])] {
+        var rest = Dictionary(items.map { ($0.name, $0) }) { first, _ in first }
+        let layers = items.filter { $0.name.kind == .layer }.sorted { ($0.lastUse, $0.name) > ($1.lastUse, $1.name) }
+        let groups = layers.map { layer in
+            rest[layer.name] = nil
+            let segments = layer.needs.filter { $0.kind == .context }.compactMap { rest.removeValue(forKey: $0) }
+            return (layer, segments + segments.flatMap(\.needs).compactMap { rest.removeValue(forKey: $0) })
+        }
+        return groups + rest.values.map { ($0, []) }
     }
 
     /// - Parameter names: nil only finds out what could go.

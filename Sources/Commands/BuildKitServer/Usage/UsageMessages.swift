@@ -7,8 +7,19 @@ import GRPC
 
 struct UsageRecord: Sendable {
     let item: StoredItem
+    /// The segments and contents that are counted with a listed layer.
+    let parts: [StoredItem]
+    let byteCount: Int64
     let description: String
     let isInUse: Bool
+
+    init(_ item: StoredItem, parts: [StoredItem], description: String, isInUse: Bool) {
+        self.item = item
+        self.parts = parts
+        byteCount = parts.reduce(item.byteCount) { $0 + $1.byteCount }
+        self.description = description
+        self.isInUse = isInUse
+    }
 
     var id: String { String(BlobDigest(of: Array(item.name.description.utf8)).hex.prefix(25)) }
 
@@ -25,7 +36,7 @@ struct UsageRecord: Sendable {
     func write(to fields: inout ProtoWriter) {
         fields.text(1, id)
         fields.flag(3, isInUse)
-        fields.number(4, item.byteCount)
+        fields.number(4, byteCount)
         for tag: UInt64 in [6, 7] { fields.message(tag) { $0.number(1, item.lastUse) } }
         fields.text(9, description)
         fields.text(10, type)
@@ -100,11 +111,11 @@ struct PruneRequest: ProtoMessage, Sendable {
     func victims(in records: [UsageRecord], freeBytes: Int64, now: Int64) throws -> [UsageRecord] {
         let unused = try filter.select(records, now: now).filter { !$0.isInUse }
         guard reserved > 0 || usedMax > 0 || freeMin > 0 else { return unused }
-        var total = records.reduce(0) { $0 + $1.item.byteCount }
+        var total = records.reduce(0) { $0 + $1.byteCount }
         let goals = (usedMax > 0 ? [usedMax] : []) + (freeMin > 0 ? [total - max(freeMin - freeBytes, 0)] : [])
         let kept = max(goals.min() ?? 0, reserved)
         return unused.prefix { record in
-            defer { total -= record.item.byteCount }
+            defer { total -= record.byteCount }
             return total > kept
         }
     }
