@@ -11,7 +11,7 @@ struct DaemonImages: Sendable {
         case containerd
     }
 
-    /// The newest images, whose layers are compared.
+    /// Only the newest images are inspected.
     private static let inspectedMax = 200
     private static let outputBytesMax = 16 << 20
     private static let timeout = Duration.seconds(20)
@@ -43,12 +43,23 @@ struct DaemonImages: Sendable {
         return ids.filter { seen.insert($0).inserted }
     }
 
+    /// A digest for each image that changes when the image is removed and comes back, and also when it gets a tag.
+    func versions(of images: [BlobDigest]) async throws -> [BlobDigest] {
+        let found = try await inspect(images, format: "{{.Id}} {{json .Metadata.LastTagTime}}")
+        // Go's zero time is in the year 1.
+        return found.filter { $0.contains(" \"2") }.map { BlobDigest(of: Array($0.utf8)) }
+    }
+
     /// The diff IDs of each image, lowest first.
     func layers(of images: [BlobDigest]) async throws -> [[BlobDigest]] {
+        try await inspect(images, format: "{{range .RootFS.Layers}}{{.}} {{end}}").map {
+            $0.split(separator: " ").compactMap { BlobDigest($0) }
+        }
+    }
+
+    private func inspect(_ images: [BlobDigest], format: String) async throws -> [Substring] {
         guard !images.isEmpty else { return [] }
-        let format = "{{range .RootFS.Layers}}{{.}} {{end}}"
-        let found = try await lines(
-            "image", "inspect", "--format", format, about: Array(images.prefix(Self.inspectedMax)))
-        return found?.map { $0.split(separator: " ").compactMap { BlobDigest($0) } } ?? []
+        return try await lines("image", "inspect", "--format", format, about: Array(images.prefix(Self.inspectedMax)))
+            ?? []
     }
 }

@@ -33,10 +33,13 @@ struct DaemonLoad: Sendable {
             return
         }
         let ids = try await daemon.ids()
-        let omitted = storage == .classic ? chainBlobs(in: try await daemon.layers(of: ids)) : loadedBlobs(in: Set(ids))
+        let omitted =
+            storage == .classic
+            ? chainBlobs(in: try await daemon.layers(of: ids))
+            : loadedBlobs(in: Set(try await daemon.versions(of: ids)))
         let id = storage == .classic ? config : image.identity.descriptor.digest
-        if !omitted.isEmpty, try await load(omitting: omitted, as: id) { return noteLoad(in: storage) }
-        if Self.isUnpacked(try await send(omitting: [])) { noteLoad(in: storage) }
+        if !omitted.isEmpty, try await load(omitting: omitted, as: id) { return try await noteLoad(in: storage) }
+        if Self.isUnpacked(try await send(omitting: [])) { try await noteLoad(in: storage) }
     }
 
     /// Gives what `docker load` has printed.
@@ -64,7 +67,9 @@ struct DaemonLoad: Sendable {
     }
 
     /// containerd may have a layer in another compression, and Docker does not name an image's blobs. So only the blobs of images
-    /// that this store has loaded count.
+    /// that this store has loaded count. An image that was pulled again does not: a pull skips the blobs of unpacked layers.
+    ///
+    /// - Parameter images: as `DaemonImages.versions` gives them.
     private func loadedBlobs(in images: Set<BlobDigest>) -> Set<BlobDigest> {
         let blobs = image.layerBlobs.map(\.blob.digest)
         return Set(blobs.filter { !images.isDisjoint(with: Self.images(in: export.store.loadedBlobs.text(for: $0))) })
@@ -74,9 +79,9 @@ struct DaemonLoad: Sendable {
         record?.split(separator: " ").compactMap { BlobDigest(hex: $0) } ?? []
     }
 
-    private func noteLoad(in storage: DaemonImages.Storage) {
-        guard storage == .containerd else { return }
-        let id = image.identity.descriptor.digest
+    private func noteLoad(in storage: DaemonImages.Storage) async throws {
+        guard storage == .containerd, let id = try await daemon.versions(of: [image.identity.descriptor.digest]).first
+        else { return }
         for (blob, _) in image.layerBlobs {
             _ = try? export.store.loadedBlobs.update(blob.digest) { record in
                 ([id] + Self.images(in: record).filter { $0 != id }).prefix(Self.rememberedMax).map(\.hex).joined(
