@@ -72,7 +72,7 @@ private struct Stack {
         var request = CopyRequest(sources: [source], destination: destination)
         try change(&request)
         let direct = try world.folder("direct\(copies)")
-        guard try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: direct), over: lower) == .done else {
+        guard try copyWithoutOutline(request, into: direct, over: lower) == .done else {
             #expect(try world.tree("direct\(copies)") == [])
             return false
         }
@@ -99,7 +99,7 @@ private struct Stack {
         let source = CopySource(root: try world.root("source"), origin: .context, patterns: [pattern])
         let request = CopyRequest(sources: [source], destination: destination)
         let (plain, outlined) = (try world.folder("plain\(copies)"), try world.folder("outlined\(copies)"))
-        let expected = try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: plain), over: lower)
+        let expected = try copyWithoutOutline(request, into: plain, over: lower)
         let upper = try RootDirectory(path: outlined)
         let isEnough = try FileCopier.copyWithoutOverlay(request, into: upper, over: nil, outline: &outline) == .done
         let outcome =
@@ -129,7 +129,7 @@ private struct Stack {
         try Overlay(lower: lower, writable: .init(upper: upper, work: world.folder("work"))).mount(at: merged)
         let result = Result { try FileCopier.copy(request, into: RootDirectory(path: merged)) }
         try Overlay.unmount(merged)
-        let outcome = try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: direct), over: lower)
+        let outcome = try copyWithoutOutline(request, into: direct, over: lower)
         let (left, writer) = (try world.tree("source"), LayerWriter(times: .kept))
         if outcome == .done {
             _ = try result.get()
@@ -261,4 +261,9 @@ private struct Stack {
         }
         #expect(outlined > 50)
     }
+}
+
+private func copyWithoutOutline(_ request: CopyRequest, into upper: String, over lower: [String]) throws -> DirectCopy {
+    var outline: LowerOutline?
+    return try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: upper), over: lower, outline: &outline)
 }

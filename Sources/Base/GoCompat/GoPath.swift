@@ -110,6 +110,9 @@ package enum GoPath {
     /// The directory of a formatted, relative path. That of the root is the root.
     package static func parent(of path: [UInt8]) -> [UInt8] { Array(path[..<(path.lastIndex(of: slash) ?? 0)]) }
 
+    /// The last element of a formatted path.
+    package static func name(of path: [UInt8]) -> ArraySlice<UInt8> { path[((path.lastIndex(of: slash) ?? -1) + 1)...] }
+
     /// All directories above formatted, relative paths, and always the root.
     package static func ancestors(of paths: [[UInt8]]) -> Set<[UInt8]> {
         var found: Set<[UInt8]> = [[]]

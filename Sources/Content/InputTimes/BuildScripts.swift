@@ -45,7 +45,7 @@ package struct BuildScripts {
     ) throws {
         wanted = Set(variables.map { Array($0.utf8)[...] })
         for entry in tree.entries where entry.file.kind == .file {
-            let name = Self.name(of: entry.file.path)
+            let name = GoPath.name(of: entry.file.path)
             if Self.isMakefile(name) {
                 unusedMakefiles.append(entry)
             } else if case let ending = Self.ending(of: name), ending.isEmpty || Self.scriptEndings.contains(ending) {
@@ -61,7 +61,7 @@ package struct BuildScripts {
     }
 
     private mutating func read(_ file: OpenFile, of entry: InputTree.Entry, with buffer: FileBuffer) throws {
-        let name = Self.name(of: entry.file.path)
+        let name = GoPath.name(of: entry.file.path)
         var text: [UInt8] = []
         _ = try buffer.read(file, atMost: 2, into: &text)
         guard Self.isMakefile(name) || !Self.ending(of: name).isEmpty || text.elementsEqual("#!".utf8) else { return }
@@ -96,7 +96,7 @@ package struct BuildScripts {
         let top = makefiles.map(\.depth).min()
         let tracked = Set(makefiles.filter(\.tracksHeaders).map(\.directory))
         guard makefiles.contains(where: { $0.depth == top && !tracked.contains($0.directory) }) else { return }
-        for entry in tree.entries where Self.headerEndings.contains(Self.ending(of: Self.name(of: entry.file.path))) {
+        for entry in tree.entries where Self.headerEndings.contains(Self.ending(of: GoPath.name(of: entry.file.path))) {
             if !entry.file.path.ancestry.contains(where: tracked.contains) { hash &+= entry.hash }
         }
     }
@@ -104,8 +104,6 @@ package struct BuildScripts {
     private static func isMakefile(_ name: Word) -> Bool {
         makefileStems.contains(name.prefix { $0 != UInt8(ascii: ".") }) || makefileEndings.contains(ending(of: name))
     }
-
-    private static func name(of path: [UInt8]) -> Word { path[((path.lastIndex(of: GoPath.slash) ?? -1) + 1)...] }
 
     private static func ending(of name: Word) -> Word {
         name.lastIndex(of: UInt8(ascii: ".")).map { name[($0 + 1)...] } ?? []

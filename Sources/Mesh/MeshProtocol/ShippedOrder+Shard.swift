@@ -23,10 +23,8 @@ extension ShippedOrder {
 
     /// Handed over together with the next orders of its shard.
     package func followed(by following: [ShippedOrder]) -> ShippedOrder {
-        var first = ShippedOrder(
-            build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
-            buildClass: buildClass, following: following, groups: groups)
-        first.earlier = earlier
+        var first = self
+        first.following = following
         return first
     }
 }

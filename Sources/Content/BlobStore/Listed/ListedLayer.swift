@@ -104,8 +104,7 @@ package struct ListedLayer {
 
     /// Writes all files into a new directory.
     func write(into directory: FilePath, checkpoint: @escaping Checkpoint) throws {
-        let tree = try tree(checkpoint)
-        try tree.write(Array(tree.manifest.entries.indices), directory)
+        try tree(checkpoint).write(into: directory)
     }
 
     /// A directory with the layer's files, which stays as it is while the result lives.

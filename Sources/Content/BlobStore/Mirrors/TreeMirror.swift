@@ -115,9 +115,9 @@ final class TreeMirror: Sendable {
     private func prepare(for difference: TreeManifest.Difference, of manifest: TreeManifest) throws {
         let root = try Handle.open(path: files.string)
         for path in difference.removed + difference.replaced {
-            let start = path.lastIndex(of: GoPath.slash).map { $0 + 1 } ?? 0
-            let parent = try Kernel.openDirectory(FileName(bytes: Array(path[..<start]) + ".".utf8), at: root)
-            try TreeRemoval.remove(Array(path[start...]), in: parent)
+            let name = GoPath.name(of: path)
+            let parent = try Kernel.openDirectory(FileName(bytes: Array(path[..<name.startIndex]) + ".".utf8), at: root)
+            try TreeRemoval.remove(Array(name), in: parent)
         }
         try manifest.setTimes(of: difference.retimed, in: root)
     }

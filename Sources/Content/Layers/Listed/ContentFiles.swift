@@ -1,15 +1,13 @@
 // Reads the contents of a `LayerList` from a directory in which each is named by its SHA-256.
 
-package import Digests
+import Digests
 import Linux
 package import SystemPackage
 
 // Safety: the buffer belongs to one object, which frees it once; its bytes are lent for the length of a call.
 
 /// A content that is missing, or has other bytes than its name says.
-package struct DamagedContent: Error {
-    package let digest: BlobDigest
-}
+package struct DamagedContent: Error {}
 
 @safe package final class ContentFiles {
     private let directory: Directory
@@ -39,7 +37,7 @@ package struct DamagedContent: Error {
         let file: OpenFile
         do { file = try directory.openFile(Array(digest.hex.utf8)) } catch {
             guard case .system(_, _, .noSuchFileOrDirectory) = error else { throw error }
-            throw DamagedContent(digest: digest)
+            throw DamagedContent()
         }
         var rest = try file.status().size
         byteCount += rest
@@ -51,13 +49,13 @@ package struct DamagedContent: Error {
         while rest > 0 {
             let room = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[..<Int(min(rest, Int64(buffer.count)))])
             let count = try unsafe file.read(into: room)
-            guard count > 0 else { throw DamagedContent(digest: digest) }
+            guard count > 0 else { throw DamagedContent() }
             let bytes = unsafe UnsafeRawBufferPointer(rebasing: buffer[..<count])
             if verifies { unsafe hasher.update(bytes) }
             try unsafe take(bytes)
             rest -= Int64(count)
         }
-        if verifies, BlobDigest(finishing: &hasher) != digest { throw DamagedContent(digest: digest) }
+        if verifies, BlobDigest(finishing: &hasher) != digest { throw DamagedContent() }
     }
 
     /// The target of the link at `path`.
@@ -65,7 +63,7 @@ package struct DamagedContent: Error {
         var target: [UInt8] = []
         let bytesMax = LayerLimits.standard.pathBytes
         try unsafe read(digest, begin: { _ in }, take: { if target.count <= bytesMax { unsafe target += $0 } })
-        guard BlobDigest(of: target) == digest || target.count > bytesMax else { throw DamagedContent(digest: digest) }
+        guard BlobDigest(of: target) == digest || target.count > bytesMax else { throw DamagedContent() }
         guard (1...bytesMax).contains(target.count), !target.contains(0) else {
             throw LayerError.unfit(path: PathText.printable(path), reason: "no link can have its target")
         }

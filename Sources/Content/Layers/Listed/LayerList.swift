@@ -1,6 +1,7 @@
 // A layer as a list of its entries, with a digest in place of each content (Storage.md#copied-files).
 
 package import Digests
+import GoCompat
 package import Linux
 
 /// The entries are in the order of the layer's tar, and form a tree: no path occurs twice, leads through a link or leaves the
@@ -37,7 +38,7 @@ package struct LayerList: Equatable, Sendable {
             }
         }
 
-        package var name: ArraySlice<UInt8> { path[(path.lastIndex(of: Directory.slash).map { $0 + 1 } ?? 0)...] }
+        package var name: ArraySlice<UInt8> { GoPath.name(of: path) }
 
         /// The number of directories above the entry, without the root.
         package var depth: Int { path.count { $0 == Directory.slash } }

@@ -25,15 +25,7 @@ package struct FileCopier {
 
     /// Writes into the empty directory `upper` what the same copy into an overlay of it on `lower` (top first) would.
     /// `upper` is empty again where that takes the overlay; also after an error, which the overlay then reports.
-    package static func copyWithoutOverlay(
-        _ request: CopyRequest, into upper: RootDirectory, over lower: [String],
-        checkpoint: @escaping () throws -> Void = {}
-    ) throws -> DirectCopy {
-        var outline: LowerOutline?
-        return try copyWithoutOverlay(request, into: upper, over: lower, outline: &outline, checkpoint: checkpoint)
-    }
-
-    /// The same with what earlier copies have learned of the layers. When the copy is done, `outline` has `upper` on top.
+    /// When the copy is done, `outline`, which has what earlier copies learned of the layers, has `upper` on top.
     ///
     /// - Parameter lower: nil asks only `outline`, and the copy then also stops where that has no answer.
     package static func copyWithoutOverlay(

@@ -55,9 +55,9 @@ extension ShippedOrder {
     fileprivate func replacing(parent: [LayerName], shipped: [ShippedLayer]) -> ShippedOrder {
         var order = order
         order.parent = StageContent(root: order.parent.root, layers: parent, changes: order.parent.changes)
-        return ShippedOrder(
-            build: build, order: order, contexts: contexts, layers: shipped, secrets: secrets, watcher: watcher,
-            buildClass: buildClass, groups: groups)
+        var replaced = replacing(order)
+        replaced.layers = shipped
+        return replaced
     }
 }
 

@@ -10,7 +10,7 @@ package struct ShippedOrder: Sendable {
     package let build: String
     package let order: StageOrder
     package let contexts: [ShippedContext]
-    package let layers: [ShippedLayer]
+    package internal(set) var layers: [ShippedLayer]
     package let secrets: [ShippedSecret]
     /// Name of the actor at the other end of the link that hears what the stage says.
     package let watcher: String
@@ -18,7 +18,7 @@ package struct ShippedOrder: Sendable {
     package let buildClass: String
     /// The rest of the shard: the node makes them after this one, on what it made. A node of a version that does not know of
     /// them makes this one only, and is asked again.
-    package let following: [ShippedOrder]
+    package internal(set) var following: [ShippedOrder]
     /// The groups whose builds share slots as one, the widest first: a server's caller, and that caller's command. Older nodes
     /// ignore them.
     package internal(set) var groups: [String]
