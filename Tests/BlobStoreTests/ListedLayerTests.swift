@@ -27,7 +27,7 @@ import Testing
         let store = store ?? scratch.store
         let upper = try upper(edit, at: time, in: store)
         let whole = try LayerWriter(times: .kept).summarize(upper)
-        #expect(try ListedLayerDraft.adopt(upper, into: store.layers) == whole)
+        #expect(try ListedDirectory(upper)?.move(into: store.layers) == whole)
         return whole.diffID
     }
 
@@ -68,11 +68,26 @@ import Testing
         #expect(try LayerWriter(times: .kept).summarize(layers.checkedPath(layer)).diffID == layer)
     }
 
-    @Test(arguments: ["ln a0 hard", "mkfifo fifo", "mknod gone c 0 0", "rm -r large a", "setcap cap_kill+ep large"])
+    @Test func `gets its blob at once only while outputs ask for those of similar layers`() throws {
+        func hasBlob(_ layer: BlobDigest) -> Bool { layers.record(of: layer)?.blobs.isEmpty == false }
+        _ = try layers.compressed(add(), cores: 1)
+        #expect(try !hasBlob(add(at: 6)))
+        let second = try add("echo 2 > a/1")
+        #expect(hasBlob(second))
+        let other = try Scratch()
+        let whole = try other.store.layers.compress(upper("echo 2 > a/1", in: other.store), times: .kept, cores: 1)
+        #expect(try layers.compressed(second, cores: 1) == whole?.blob)
+        #expect(try [add("echo 3 > a/1"), add("echo 4 > a/1")].map(hasBlob) == [true, false])
+    }
+
+    @Test(arguments: [
+        "ln a0 hard", "mkfifo fifo", "mknod gone c 0 0", "rm -r large a", "setcap cap_kill+ep large",
+        "truncate -s 80M sparse",
+    ])
     func `is not made of a directory that a list can't describe, or of a small one`(_ edit: String) throws {
         let upper = try upper(edit, in: scratch.store)
         let before = try LayerWriter(times: .kept).summarize(upper)
-        #expect(try ListedLayerDraft.adopt(upper, into: layers) == nil)
+        #expect(try ListedDirectory(upper) == nil)
         #expect(try LayerWriter(times: .kept).summarize(upper) == before)
     }
 

@@ -67,6 +67,7 @@ STEPS = {
              f'COPY config deps.txt /opt/pass/\nRUN {PASSED} cp /passed/IMAGE /out/passed'),
     'inherit': 'COPY --from=heir /inherited /out/',
     'copy_stage': 'COPY --from=build /app/out /app/file /opt/built/',
+    'copy_large_stage': 'COPY --from=sources /src /opt/staged/',
     'mount_stage': 'RUN --mount=from=build,source=/app/out,target=/in list /in > /out/stage',
     'setuid': 'RUN cd /opt/base && echo 2 >> setuid && cp setgid copied && cp -p setgid patched && echo 3 >> patched',
     'links': 'RUN cd /opt/base && ln one three && ln -s one soft && busybox chown -h 7:8 soft two && mkfifo fifo',
@@ -120,6 +121,8 @@ def dockerfile(name, recipe, base):
     lines = [f'ARG PARENT={base}', 'FROM $PARENT AS parent', f'FROM {base} AS stamped', STAMPED]
     if any('from=build' in step for step in steps):
         lines += [f'FROM {base} AS build', 'COPY deps.txt /', f'RUN {TREE}', f'RUN cd /app/out && {recipe["script"]}; true']
+    if any('from=sources' in step for step in steps):
+        lines += [f'FROM {base} AS sources', 'COPY src /src', 'RUN list /src > /listed && mv /listed /src/']
     lines += [INHERIT] * ('inherit' in recipe['steps'])
     lines += ['FROM parent'] if IMAGES[name].parent == 'lib' else [f'FROM {base}', 'COPY --from=parent /out /opt/parent']
     return '\n'.join([*lines, *steps, 'COPY config /etc/', 'ARG VERSION',

@@ -1,7 +1,9 @@
 """A job's cost in bytes and system calls follows what it changed, and not its context, its steps or what Docker has."""
+import concurrent.futures
 import hashlib
 import os
 import shutil
+import sys
 import time
 from pathlib import Path
 
@@ -42,6 +44,40 @@ def test_fresh_checkouts_of_several_clients_add_little_to_the_nodes(world):
         assert len(list(Path(store).glob('contexts/*/fs'))) <= 3
         assert stored_bytes(f'{store}/blobs', f'{store}/file-lists') < CONTEXT_BYTES * 1.2
         assert not list(Path(store).glob('layers/*/fs/app/1/1'))
+
+
+def test_clients_that_start_at_once_send_their_context_once(world):
+    mesh = Mesh(world, 'a')
+    builder = on_nodes(world, mesh, mesh.registry())
+    files = {f'src/{number}': world.random.randbytes(20_000) for number in range(1000)}
+    jobs = [(builder.with_empty_store(), builder.directory(f'FROM scratch\nCOPY src /{number}\n', files)) for number in range(4)]
+    before = mesh.traffic('a')[0]
+    with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
+        list(pool.map(lambda job: job[0].build(job[1], '-o', 'type=cacheonly'), jobs))
+    assert mesh.traffic('a')[0] - before < 1.5 * sum(map(len, files.values()))
+    assert contents(builder.image(jobs[3][1]), '/3') == {name[4:]: data for name, data in files.items()}
+
+
+def test_a_copy_from_a_stage_adds_only_the_contents_that_changed(world):
+    builder = Builder(world)
+    first = 'FROM BASE AS built\nCOPY src /src\nRUN cat /src/a0 /src/a0 > /src/twice\nFROM BASE\n'
+    sources = Sources(builder, first + COPY.format('--from=built /src /app'), world.random)
+    # The first copy is stored whole, and the second gets a mirror.
+    for text in 'zero', 'first':
+        sources.write(text)
+        sources.build(builder)
+    for text in 'second', 'third':
+        before = stored_bytes(world.store)
+        sources.write(text)
+        sources.settle(everything=True)
+        found = builder.image(sources.directory)
+        assert stored_bytes(world.store) - before < CONTEXT_BYTES / 10
+        clean = builder.with_empty_store().image(sources.directory, '--no-cache')
+        assert contents(found, '/app') == contents(clean, '/app') and found['/app/twice'].data == text.encode() * 2
+    # The stage is rebuilt and gives the same files, so the step above the copy is a cache hit.
+    steps = sources.root.joinpath('Dockerfile').read_text()
+    sources.directory.write({'Dockerfile': steps.replace('/src/twice', '/src/twice && touch /src/twice /other')})
+    assert builder.image(sources.directory)['/copied'] == found['/copied'] and len(listed(world.store)) == 7
 
 
 @slow
@@ -134,6 +170,43 @@ def test_a_build_far_below_the_budget_starts_no_scan_of_the_store(world):
         calls.append(read_calls(server.process) - before)
     # A scan reads each step and layer. The one of every minute may fall into one of the builds.
     assert sorted(calls)[1] < 400, calls
+
+
+CONTAINERD_DOCKER = '''#!/bin/bash
+cd "$(dirname "$0")"
+case "$1 $2" in
+'info '*) echo 'overlayfs [[driver-type io.containerd.snapshotter.v1]]' ;;
+'image ls') ls images ;;
+'image inspect') for id in "${@:5}"; do [[ $4 = *LastTagTime* ]] && echo "$id $(<images/$id)" || cat "layers/$id"; done ;;
+'load '*) cat >"archive$(ls -d archive* 2>/dev/null | wc -l)" && exec "$PYTHON" load.py ;;
+esac
+'''
+CONTAINERD_LOAD = '''import json, pathlib, tarfile
+with tarfile.open(max(pathlib.Path().glob('archive*'))) as archive:
+    image = json.load(archive.extractfile('index.json'))['manifests'][0]['digest']
+    config = json.load(archive.extractfile(json.load(archive.extractfile('manifest.json'))[0]['Config']))
+pathlib.Path('images', image).write_text('"2027-01-01T00:00:00Z"')
+pathlib.Path('layers', image).write_text(' '.join(config['rootfs']['diff_ids']))
+'''
+
+
+def test_load_into_containerd_does_not_count_on_an_image_that_was_pulled_again(world):
+    """Debian 12's Docker has no containerd store, so a script stands for it."""
+    builder, daemon = Builder(world), Path(world.path('daemon'))
+    for name in 'images', 'layers':
+        (daemon / name).mkdir(parents=True)
+    (daemon / 'docker').write_text(CONTAINERD_DOCKER)
+    (daemon / 'docker').chmod(0o755)
+    (daemon / 'load.py').write_text(CONTAINERD_LOAD)
+    large = world.random.randbytes(2_000_000)
+    directory = builder.directory('FROM scratch\nCOPY large /\nCOPY small /\n', {'large': large})
+    for tag in '123':
+        directory.write({'small': tag})
+        builder.build(directory, '--load', '-t', f'app:{tag}',
+                      env={'PATH': f'{daemon}:{os.environ["PATH"]}', 'PYTHON': sys.executable})
+        for image in (daemon / 'images').iterdir() if tag == '2' else []:
+            image.write_text('"2027-01-02T00:00:00Z"')
+    assert [path.stat().st_size > len(large) for path in sorted(daemon.glob('archive*'))] == [True, False, True]
 
 
 def test_load_sends_only_the_layers_that_docker_lacks(world):

@@ -19,7 +19,17 @@ package struct LayerDigests: Sendable {
     /// - Parameter layers: as `MountedLayers` gives them. The first one keeps the result.
     package func digest(_ name: String, of layers: [FilePath], compute: () throws -> BlobDigest) rethrows -> BlobDigest
     {
-        let path = path(of: name, layers, in: digests)
+        try digest(at: path(of: name, layers, in: digests), compute)
+    }
+
+    /// The same for a listed layer, which needs no directory.
+    package func digest(_ name: String, ofListed diffID: BlobDigest, compute: () throws -> BlobDigest) rethrows
+        -> BlobDigest
+    {
+        try digest(at: folders.folder(of: diffID).appending("\(digests.kind)-\(JoinedHash.sha256([name]))"), compute)
+    }
+
+    private func digest(at path: FilePath?, _ compute: () throws -> BlobDigest) rethrows -> BlobDigest {
         let known = path.flatMap(digests.read).flatMap { BlobDigest(String(decoding: $0, as: UTF8.self)) }
         if let known { return known }
         let digest = try compute()
@@ -44,13 +54,14 @@ package struct LayerDigests: Sendable {
     private func path(of name: String, _ layers: [FilePath], in record: SealedRecord) -> FilePath? {
         // With the inode and its ctime: a damaged layer is replaced at the same path, and inodes are reused. A damaged mirror
         // is not, and a sound one may have held other layers in between.
-        let identities = layers.compactMap { files -> String? in
-            if let layer = TreeMirrors(of: folders).layer(at: files) { return "\(layer) \(files)" }
+        let mirrored = layers.map(TreeMirrors(of: folders).layer(at:))
+        let identities = zip(layers, mirrored).compactMap { files, layer -> String? in
+            if let layer { return "\(layer) \(files)" }
             return Disk.status(files).map { "\($0.st_ino) \($0.st_ctim.tv_sec) \($0.st_ctim.tv_nsec) \(files)" }
         }
         guard let first = layers.first, identities.count == layers.count else { return nil }
         let key = JoinedHash.sha256([JoinedHash.sha256(identities), name])
-        let folder = TreeMirrors(of: folders).layer(at: first).map(folders.folder) ?? first.removingLastComponent()
+        let folder = mirrored[0].map(folders.folder) ?? first.removingLastComponent()
         return folder.appending("\(record.kind)-\(key)")
     }
 

@@ -11,7 +11,7 @@ extension LayerFolder {
     ) throws -> (summary: LayerSummary, blob: CompressedBlob)? {
         let writer = LayerWriter(times: times, checkpoint: checkpoint)
         let made = try ChunkCache(for: .directory(upper), in: self).compress(with: writer, as: .standard, cores: cores)
-        return made.summary.isEmpty ? nil : made
+        return made.summary.isEmpty ? nil : (made.summary, made.blob)
     }
 
     /// A verified blob of the store that holds the layer in the format of `setting`, made now if there is none.
@@ -28,7 +28,10 @@ extension LayerFolder {
             return fetched
         }
         let setting = setting ?? .standard
-        if let blob = try stored.last(for: setting) { return blob }
+        if let blob = try stored.last(for: setting) {
+            ChunkCache.noteRequest(for: diffID, in: self)
+            return blob
+        }
         // The files of a fetched layer seldom give its tar again.
         if known.origin == .base || !hasFiles(diffID), let source = try stored.last() {
             return try recompress(source.digest, holding: diffID, as: setting, cores: cores, checkpoint: checkpoint)

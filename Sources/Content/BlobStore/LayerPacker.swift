@@ -18,7 +18,7 @@ struct LayerPacker {
 
     func blob(as setting: CompressionSetting, cores: Int) throws -> CompressedBlob {
         let writer = LayerWriter(times: record.times, checkpoint: checkpoint)
-        func compress(_ files: LayerFiles) throws -> (summary: LayerSummary, blob: CompressedBlob) {
+        func compress(_ files: LayerFiles) throws -> ChunkCache.Made {
             try ChunkCache(for: files, in: layers).compress(with: writer, as: setting, cores: cores, expecting: diffID)
         }
         if let listed = ListedLayer(diffID, in: layers) {
@@ -38,14 +38,14 @@ struct LayerPacker {
         let delta = DeltaLayer(diffID, in: layers)
         if let delta { try layers.pins.leaseLayers([delta.base]) }
         guard layers.contains(diffID), layers.hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
-        let (summary, blob) = try compress(delta?.source ?? .directory(layers.files(of: diffID)))
-        guard summary.diffID != diffID else { return blob }
+        let made = try compress(delta?.source ?? .directory(layers.files(of: diffID)))
+        guard made.summary.diffID != diffID else { return made.blob }
         // Damaged, or an earlier release changed a name as it packed it: its step runs again.
         if record.origin == .built {
             try? repair.setFilesAside()
         } else {
             try? LayerCheck(of: layers).runNow(on: diffID)
         }
-        throw StoreError.notReproducible(expected: diffID, actual: summary.diffID)
+        throw StoreError.notReproducible(expected: diffID, actual: made.summary.diffID)
     }
 }

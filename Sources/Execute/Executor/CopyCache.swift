@@ -65,9 +65,10 @@ struct CopyCache {
 
     private func output(of layer: LayerName, known: BlobDigest? = nil) -> BlobDigest? {
         let layers = cache.store.store.layers
-        // A COPY of a context may have given the same layer.
         if let listed = ListedLayer(layer.diffID, in: layers) {
-            return try? known ?? listed.digest(times: .fixed(0)) { try Task.checkCancellation() }
+            return try? LayerDigests(of: layers).digest("output", ofListed: layer.diffID) {
+                try known ?? listed.digest(times: .fixed(0)) { try Task.checkCancellation() }
+            }
         }
         guard let files = try? layers.checkedPath(layer.diffID) else { return nil }
         return try? LayerDigests(of: layers).digest("output", of: [files]) { try known ?? Self.output(of: files) }

@@ -23,7 +23,7 @@ struct CopyStep {
         if mayReuse, let context, let layer = try await list(context, on: below) { return layer }
         let isSmall = context?.tree.manifest.entries.count ?? 0 < ListedLayerDraft.entriesMin
         try await write(context, on: below, usesOutline: mayReuse && isSmall)
-        return mayReuse ? try ListedLayerDraft.adopt(place.upper, into: runner.store.layers) : nil
+        return nil
     }
 
     private func list(_ context: ContextSnapshot, on below: LayersBelow) async throws -> LayerSummary? {

@@ -7,6 +7,11 @@ import Stages
 import SystemPackage
 
 struct StepLayer {
+    private enum Scanned {
+        case listed(ListedDirectory)
+        case whole(LayerSummary)
+    }
+
     private let cache: StepCache
     private let place: StagePlace
     private let base: StepBase
@@ -26,14 +31,31 @@ struct StepLayer {
         var more = [mountKey].compactMap(\.self)
         if let stored { return (cache.record(of: LayerName(stored), on: base, more: more), false) }
         let upper = place.upper
-        async let summary = LayerWriter(times: .kept) { try Task.checkCancellation() }.summarize(upper)
+        let order = cache.order
+        let layers = cache.store.store.layers
+        async let scanned = Self.scan(upper, of: order, for: layers)
         let output = copies == nil ? nil : try CopyCache.output(of: upper)
         if let output, let found = await copies?.result(for: output) { return (found, true) }
-        let made = try await summary
-        guard !made.isEmpty else { return (cache.record(of: nil, on: base, more: more), false) }
-        try cache.store.store.layers.adopt(place.path, made)
+        let made: LayerSummary
+        switch try await scanned {
+        case .listed(let directory): made = try directory.move(into: layers)
+        case .whole(let summary):
+            guard !summary.isEmpty else { return (cache.record(of: nil, on: base, more: more), false) }
+            try layers.adopt(place.path, summary)
+            made = summary
+        }
         if let output, let key = copies?.noteOutput(output, of: LayerName(made)) { more.append(key) }
         return (cache.record(of: LayerName(made), on: base, more: more), false)
+    }
+
+    /// Listing the copy of a stage takes about half as long again, and saves space only if further versions follow.
+    private static func scan(_ upper: FilePath, of order: StageOrder, for layers: LayerFolder) throws -> Scanned {
+        if case .copy = order.work, order.mayReuseFiles,
+            let directory = try ListedDirectory(upper, onlyIfSeenIn: order.copiesFromStage ? layers : nil)
+        {
+            return .listed(directory)
+        }
+        return .whole(try LayerWriter(times: .kept) { try Task.checkCancellation() }.summarize(upper))
     }
 }
 

@@ -92,6 +92,8 @@ package struct FileStatus: Sendable {
     package let owner: UInt32
     package let group: UInt32
     package let size: Int64
+    /// The bytes that it takes on the disk.
+    package let storedBytes: Int64
     package let accessed: FileTime
     package let modified: FileTime
     /// The ctime, which no program can set.
@@ -111,6 +113,7 @@ package struct FileStatus: Sendable {
         owner = status.st_uid
         group = status.st_gid
         size = Int64(status.st_size)
+        storedBytes = Int64(status.st_blocks) * 512
         accessed = FileTime(seconds: Int64(status.st_atim.tv_sec), nanoseconds: Int64(status.st_atim.tv_nsec))
         modified = FileTime(seconds: Int64(status.st_mtim.tv_sec), nanoseconds: Int64(status.st_mtim.tv_nsec))
         changed = FileTime(seconds: Int64(status.st_ctim.tv_sec), nanoseconds: Int64(status.st_ctim.tv_nsec))

@@ -3,7 +3,7 @@
 package import Digests
 package import Layers
 import Linux
-package import SystemPackage
+import SystemPackage
 
 /// No cleaner deletes the list's contents while this value lives.
 package struct ListedLayerDraft {
@@ -11,12 +11,14 @@ package struct ListedLayerDraft {
     package static let (entriesMin, bytesMin) = (256, Int64(1) << 20)
 
     private let list: LayerList
+    private let contents: [BlobDigest]
     private let layers: LayerFolder
     private let segments: [BlobDigest]
     private let hold: PinHold
 
     package init(_ list: LayerList, in layers: LayerFolder) throws {
         self.list = list
+        contents = list.contents
         self.layers = layers
         let parts = list.segments
         segments = parts.map { BlobDigest(of: $0) }
@@ -26,32 +28,9 @@ package struct ListedLayerDraft {
         try layers.pins.waitForCleaners()
     }
 
-    /// Lists the layer of an upper directory, and moves its files into the store.
-    ///
-    /// - Returns: nil, with the directory unchanged, for a layer that is too small or that no list can describe.
-    package static func adopt(_ upper: FilePath, into layers: LayerFolder) throws -> LayerSummary? {
-        var targets: [BlobDigest: [UInt8]] = [:]
-        guard let scan = try ListScan(upper), scan.entryCount >= entriesMin || scan.byteCount >= bytesMin,
-            let entries = try scan.entries(checkpoint: checkpoint, noteTarget: { targets[BlobDigest(of: $0)] = $0 }),
-            let list = LayerList(entries)
-        else { return nil }
-        let root = try Directory(upper)
-        return try Self(list, in: layers).finish { missing in
-            var missing = Set(missing)
-            for entry in list.entries {
-                guard let digest = entry.content, missing.remove(digest) != nil else { continue }
-                if let target = targets[digest] {
-                    try layers.blobs.write { try $0.append(target) }
-                } else {
-                    try layers.blobs.adopt(entry.path, in: root, as: digest)
-                }
-            }
-        }
-    }
-
     private static func checkpoint() throws { try Task.checkCancellation() }
 
-    package var missingContents: [BlobDigest] { layers.blobs.missing(of: list.contents) }
+    package var missingContents: [BlobDigest] { layers.blobs.missing(of: contents) }
 
     /// Places the layer.
     ///
@@ -59,7 +38,7 @@ package struct ListedLayerDraft {
     package func finish(supply: ([BlobDigest]) throws -> Void) throws -> LayerSummary {
         if !missingContents.isEmpty {
             // The images of one job often copy the same files at the same time. One of them writes those.
-            let name = String(list.contents.reduce(0) { $0 &+ UInt64(leading: $1.rawBytes) }, radix: 16)
+            let name = String(contents.reduce(0) { $0 &+ UInt64(leading: $1.rawBytes) }, radix: 16)
             let turn = try FileLock.wait(layers.path.appending("contents-\(name).lock"), checkpoint: Self.checkpoint)
             defer { turn.removeFile() }
             try supply(missingContents)
@@ -79,13 +58,20 @@ package struct ListedLayerDraft {
     /// - Returns: nil if contents are missing. That includes damaged ones, which are removed.
     package func finish(expecting diffID: BlobDigest?) throws -> LayerSummary? {
         defer { withExtendedLifetime(hold) {} }
+        let bytesMax = diffID == nil ? .max : LayerLimits.standard.archiveBytes
+        let files = LayerFiles.listed(list, try ContentFiles(in: layers.blobs.path, verifies: true, bytesMax: bytesMax))
+        let writer = LayerWriter(times: .kept, checkpoint: Self.checkpoint)
+        let chunks = ChunkCache(for: files, in: layers)
         let summary: LayerSummary
+        var made: ChunkCache.Made?
         do {
-            let bytesMax = diffID == nil ? .max : LayerLimits.standard.archiveBytes
-            summary = try LayerWriter(times: .kept, checkpoint: Self.checkpoint)
-                .summarize(.listed(list, ContentFiles(in: layers.blobs.path, verifies: true, bytesMax: bytesMax)))
+            // An output needed the blob of a similar layer, so it probably needs this one's, which costs little in this pass.
+            if diffID == nil, let setting = chunks.expectedSetting {
+                made = try chunks.compress(with: writer, as: setting, cores: setting.threads)
+            }
+            summary = try made?.summary ?? writer.summarize(files)
         } catch is DamagedContent {
-            layers.blobs.removeDamaged(among: list.contents)
+            layers.blobs.removeDamaged(among: contents)
             return nil
         }
         if let diffID, diffID != summary.diffID {
@@ -94,7 +80,8 @@ package struct ListedLayerDraft {
         let folder = layers.work.temporaryPath("layer")
         try Disk.makeDirectory(folder)
         try ListedLayer.write(segments, times: list.times, in: folder)
-        try layers.adopt(folder, summary)
+        try layers.adopt(folder, summary, blob: made?.blob)
+        if let made { chunks.keepIndex(of: made, isRequested: false) }
         // A cleaner that listed the store before this layer existed spares what was used since.
         try layers.pins.lease(segments.map(ListSegments.item))
         return summary

@@ -10,11 +10,19 @@ package import SystemPackage
 package struct ListScan {
     private struct NotListable: Error {}
 
+    /// Of a file that is mostly holes, which a mirror would fill.
+    private static let holeBytesMax: Int64 = 64 << 20
+
     private let root: Directory
     private var found: [(path: [UInt8], status: FileStatus)] = []
 
     package var entryCount: Int { found.count }
     package var byteCount: Int64 { found.reduce(0) { $0 + ($1.status.kind == .regular ? $1.status.size : 0) } }
+
+    /// For each file, a hash of its path and size.
+    package var fileHashes: [UInt64] {
+        found.compactMap { $1.kind == .regular ? Mixing.hash($0) &+ UInt64($1.size) : nil }
+    }
 
     /// Nil if the directory has an entry of a kind that no list has.
     package init?(_ path: FilePath) throws {
@@ -29,6 +37,9 @@ package struct ListScan {
             let isPlain = (status.kind == .regular || status.kind == .symbolicLink) && status.linkCount == 1
             guard isPlain || status.kind == .directory, prefix.count + name.count < LayerLimits.standard.pathBytes
             else { throw NotListable() }
+            guard status.size - status.storedBytes < max(Self.holeBytesMax, status.storedBytes) else {
+                throw NotListable()
+            }
             found.append((prefix + name, status))
             guard status.kind == .directory else { continue }
             try add(directory.child(name), prefix: prefix + name + [Directory.slash], depth: depth + 1)
