@@ -38,7 +38,7 @@ import Testing
     private func pruned(_ change: (inout PruneRequest) -> Void) throws -> String {
         let records = (0..<Int64(5)).reversed().map {
             UsageRecord(
-                item: StoredItem(ItemName($0 == 4 ? .clone : .context, "\($0)"), byteCount: 10, lastUse: $0),
+                StoredItem(ItemName($0 == 4 ? .clone : .context, "\($0)"), byteCount: 10, lastUse: $0), parts: [],
                 description: "item \($0)", isInUse: $0 == 0)
         }
         var request = PruneRequest()

@@ -176,8 +176,7 @@ CONTAINERD_DOCKER = '''#!/bin/bash
 cd "$(dirname "$0")"
 case "$1 $2" in
 'info '*) echo 'overlayfs [[driver-type io.containerd.snapshotter.v1]]' ;;
-'image ls') ls images ;;
-'image inspect') for id in "${@:5}"; do [[ $4 = *LastTagTime* ]] && echo "$id $(<images/$id)" || cat "layers/$id"; done ;;
+'image inspect') for id in "${@:5}"; do [[ $4 = *LastTagTime* ]] && echo "$id@$(<images/$id)" || cat "layers/$id"; done ;;
 'load '*) cat >"archive$(ls -d archive* 2>/dev/null | wc -l)" && exec "$PYTHON" load.py ;;
 esac
 '''

@@ -11,7 +11,21 @@ struct DaemonImages: Sendable {
         case containerd
     }
 
-    /// Only the newest images are inspected.
+    /// An image gets another version when it is removed and comes back, and also when it gets a tag.
+    struct Version: Hashable, Sendable {
+        let id: BlobDigest
+        /// One word: the ID, `@`, and the time of the last tag.
+        let text: String
+
+        init?(_ text: Substring) {
+            let words = text.split(separator: "@")
+            // Go's zero time is in the year 1.
+            guard words.count == 2, let id = BlobDigest(words[0]), !words[1].hasPrefix("\"0001-") else { return nil }
+            self.id = id
+            self.text = String(text)
+        }
+    }
+
     private static let inspectedMax = 200
     private static let outputBytesMax = 16 << 20
     private static let timeout = Duration.seconds(20)
@@ -36,18 +50,16 @@ struct DaemonImages: Sendable {
         return line.contains("io.containerd.snapshotter") ? .containerd : .classic
     }
 
-    /// The newest first. An ID is the digest of the config in the classic storage, and of the manifest in containerd.
+    /// The newest first.
     func ids() async throws -> [BlobDigest] {
         var seen: Set<BlobDigest> = []
         let ids = try await lines("image", "ls", "--quiet", "--no-trunc")?.compactMap { BlobDigest($0) } ?? []
         return ids.filter { seen.insert($0).inserted }
     }
 
-    /// A digest for each image that changes when the image is removed and comes back, and also when it gets a tag.
-    func versions(of images: [BlobDigest]) async throws -> [BlobDigest] {
-        let found = try await inspect(images, format: "{{.Id}} {{json .Metadata.LastTagTime}}")
-        // Go's zero time is in the year 1.
-        return found.filter { $0.contains(" \"2") }.map { BlobDigest(of: Array($0.utf8)) }
+    /// The versions of those of `images` that the daemon has.
+    func versions(of images: [BlobDigest]) async throws -> [Version] {
+        try await inspect(images, format: "{{.Id}}@{{json .Metadata.LastTagTime}}").compactMap(Version.init)
     }
 
     /// The diff IDs of each image, lowest first.

@@ -32,11 +32,8 @@ struct DaemonLoad: Sendable {
             try await send(omitting: [])
             return
         }
-        let ids = try await daemon.ids()
         let omitted =
-            storage == .classic
-            ? chainBlobs(in: try await daemon.layers(of: ids))
-            : loadedBlobs(in: Set(try await daemon.versions(of: ids)))
+            storage == .classic ? try await chainBlobs(in: daemon.layers(of: daemon.ids())) : try await loadedBlobs()
         let id = storage == .classic ? config : image.identity.descriptor.digest
         if !omitted.isEmpty, try await load(omitting: omitted, as: id) { return try await noteLoad(in: storage) }
         if Self.isUnpacked(try await send(omitting: [])) { try await noteLoad(in: storage) }
@@ -68,24 +65,26 @@ struct DaemonLoad: Sendable {
 
     /// containerd may have a layer in another compression, and Docker does not name an image's blobs. So only the blobs of images
     /// that this store has loaded count. An image that was pulled again does not: a pull skips the blobs of unpacked layers.
-    ///
-    /// - Parameter images: as `DaemonImages.versions` gives them.
-    private func loadedBlobs(in images: Set<BlobDigest>) -> Set<BlobDigest> {
-        let blobs = image.layerBlobs.map(\.blob.digest)
-        return Set(blobs.filter { !images.isDisjoint(with: Self.images(in: export.store.loadedBlobs.text(for: $0))) })
+    private func loadedBlobs() async throws -> Set<BlobDigest> {
+        let loads = image.layerBlobs.map {
+            ($0.blob.digest, Self.versions(in: export.store.loadedBlobs.text(for: $0.blob.digest)))
+        }
+        let present = Set(try await daemon.versions(of: Set(loads.flatMap(\.1).map(\.id)).sorted()))
+        return Set(loads.compactMap { blob, versions in present.isDisjoint(with: versions) ? nil : blob })
     }
 
-    private static func images(in record: String?) -> [BlobDigest] {
-        record?.split(separator: " ").compactMap { BlobDigest(hex: $0) } ?? []
+    private static func versions(in record: String?) -> [DaemonImages.Version] {
+        record?.split(separator: " ").compactMap(DaemonImages.Version.init) ?? []
     }
 
     private func noteLoad(in storage: DaemonImages.Storage) async throws {
-        guard storage == .containerd, let id = try await daemon.versions(of: [image.identity.descriptor.digest]).first
+        guard storage == .containerd,
+            let loaded = try await daemon.versions(of: [image.identity.descriptor.digest]).first
         else { return }
         for (blob, _) in image.layerBlobs {
             _ = try? export.store.loadedBlobs.update(blob.digest) { record in
-                ([id] + Self.images(in: record).filter { $0 != id }).prefix(Self.rememberedMax).map(\.hex).joined(
-                    separator: " ")
+                let earlier = Self.versions(in: record).filter { $0.id != loaded.id }
+                return ([loaded] + earlier).prefix(Self.rememberedMax).map(\.text).joined(separator: " ")
             }
         }
     }
