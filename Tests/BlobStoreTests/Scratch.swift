@@ -122,3 +122,14 @@ extension LayerFolder {
     /// Top first. Mirrors may change afterwards.
     func lowerPaths(_ diffIDs: [BlobDigest]) throws -> [FilePath] { try MountedLayers(diffIDs, of: self).paths }
 }
+
+extension LayerFolder {
+    /// Makes the blob of an upper directory. Nil for an empty layer.
+    func compress(_ upper: FilePath, times: LayerTimes, cores: Int) throws -> (
+        summary: LayerSummary, blob: CompressedBlob
+    )? {
+        let made = try ChunkCache(for: .directory(upper), in: self)
+            .compress(with: LayerWriter(times: times), as: .standard, cores: cores)
+        return made.summary.isEmpty ? nil : (made.summary, made.blob)
+    }
+}

@@ -8,7 +8,7 @@ import Testing
     /// The types that are above the limit, with their sizes. Do not add one or raise a size.
     static let oversized: [String: Int] = [
         "BlobExchange.PeerLayers": 497,
-        "BlobStore.LayerFolder": 367,
+        "BlobStore.LayerFolder": 363,
         "BuildDriver.BuildSession": 465,
         "DockerfileStages.DockerfileLowering": 865,
         "Executor.NodeRunner": 500,
@@ -24,7 +24,7 @@ import Testing
         "RPC.LinkSession": 327,
         "Registry.RegistryClient": 1022,
         "RegistryServer.RegistryService": 569,
-        "RemoteExecution.NodeHost": 475,
+        "RemoteExecution.NodeHost": 444,
         "Sandbox.Runtime": 392,
         "Scheduling.Scheduler": 1017,
         "Solver.BuildMachine": 1755,

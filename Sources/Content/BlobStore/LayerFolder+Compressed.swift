@@ -1,19 +1,9 @@
 // The compressed blob of a layer: a known one, or made from the layer's files or from another of its blobs.
 package import Digests
 package import Layers
-package import SystemPackage
+import SystemPackage
 
 extension LayerFolder {
-    /// Hashes and compresses an upper directory into a blob of the store, in one pass. Nil when nothing was changed:
-    /// such a layer is left out of an image.
-    package func compress(
-        _ upper: FilePath, times: LayerTimes, cores: Int, checkpoint: @escaping Checkpoint = {}
-    ) throws -> (summary: LayerSummary, blob: CompressedBlob)? {
-        let writer = LayerWriter(times: times, checkpoint: checkpoint)
-        let made = try ChunkCache(for: .directory(upper), in: self).compress(with: writer, as: .standard, cores: cores)
-        return made.summary.isEmpty ? nil : (made.summary, made.blob)
-    }
-
     /// A verified blob of the store that holds the layer in the format of `setting`, made now if there is none.
     ///
     /// - Parameter setting: nil for the standard one, except that a fetched layer may keep the format it came in.

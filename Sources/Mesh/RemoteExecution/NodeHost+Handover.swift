@@ -37,7 +37,9 @@ extension NodeHost {
     @concurrent private func fetch(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {
         try await withTaskExecutorPreference(threads) {
             try? store.pins.leaseLayers(request.layers.map(\.diffID))
-            let brought = try await mapBounded(request.layers, atOnce: Self.handoverFetches) { await self.bring($0) }
+            let brought = try await mapBounded(request.layers, atOnce: Self.handoverFetches) {
+                await self.inputs.bring($0)
+            }
             let steps = keep(request.steps.steps, of: request.buildClass, from: peer.name)
             let layers = request.layers.map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }
             clients.inherit(ClientTable.Results(steps: steps, layers: layers), of: request.buildClass)

@@ -65,7 +65,7 @@ extension NodeHost {
         try store.pins.leaseLayers(layers)
         for layer in layers where !store.layers.contains(layer) {
             guard !store.isFull,
-                await bring(ShippedLayer(diffID: layer, blob: nil, byteCount: 0, holders: []))
+                await inputs.bring(ShippedLayer(diffID: layer, blob: nil, byteCount: 0, holders: []))
             else { return false }
         }
         return true

@@ -133,7 +133,7 @@ package final class NodeHost: NodeServices {
     let store: Store
     let runner: NodeRunner
     let layers: PeerLayers
-    let contexts: PeerContexts
+    let inputs: NodeInputs
     let threads: BlockingThreads
     let admission: Admission
     let memoryAdmission: MemoryAdmission
@@ -167,7 +167,9 @@ package final class NodeHost: NodeServices {
         self.store = store
         self.runner = runner
         self.layers = layers
-        self.contexts = contexts
+        inputs = NodeInputs(
+            in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
+            logger: logger)
         self.threads = threads
         self.health = health
         recordStore = records

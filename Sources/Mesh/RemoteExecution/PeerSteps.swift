@@ -61,7 +61,7 @@ final class PeerSteps: StepSource {
         if let layer = candidate.record.layer, !host.store.layers.contains(layer.diffID) {
             // From now on no other node would have it sooner: the layer alone is on its way.
             voice.begin()
-            guard await host.bring(ShippedLayer(layer, holders: [node])) else { return false }
+            guard await host.inputs.bring(ShippedLayer(layer, holders: [node])) else { return false }
         }
         voice.add(.detail("\(shipped.order.title) was built on \(node) for another build"))
         return true

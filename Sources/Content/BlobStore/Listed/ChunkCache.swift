@@ -14,6 +14,13 @@ struct ChunkCache {
         fileprivate let index: ChunkIndex
     }
 
+    private struct Similar {
+        let layer: BlobDigest
+        let compressor: String
+        let blob: BlobDigest
+        let index: Substring
+    }
+
     private static let record = SealedRecord(kind: "chunks", version: 1, bytesMax: 64 << 20) { _ in }
     private static let sampleCount = 4
 
@@ -33,15 +40,18 @@ struct ChunkCache {
 
     private func path(of layer: BlobDigest) -> FilePath { layers.folder(of: layer).appending("chunks") }
 
-    private var similarBlobs: some Sequence<(layer: BlobDigest, compressor: String, blob: BlobDigest, index: Substring)>
-    {
-        keys.lazy.compactMap { key in
-            guard let layer = layers.similar.text(for: key).flatMap({ BlobDigest($0) }) else { return nil }
+    /// The first result that `take` gives for the blob of a similar layer.
+    private func firstSimilar<Value>(_ take: (Similar) -> Value?) -> Value? {
+        for key in keys {
+            guard let layer = layers.similar.text(for: key).flatMap({ BlobDigest($0) }) else { continue }
             let text = String(decoding: Self.record.read(path(of: layer)) ?? [], as: UTF8.self)
             let lines = text.split(separator: "\n", maxSplits: 2)
-            guard lines.count == 3, let blob = BlobDigest(lines[1]), layers.blobs.contains(blob) else { return nil }
-            return (layer, String(lines[0]), blob, lines[2])
+            guard lines.count == 3, let blob = BlobDigest(lines[1]) else { continue }
+            if let value = take(Similar(layer: layer, compressor: String(lines[0]), blob: blob, index: lines[2])) {
+                return value
+            }
         }
+        return nil
     }
 
     /// This file is in the folder of a layer whose blob was made before any output asked for it.
@@ -55,23 +65,20 @@ struct ChunkCache {
 
     /// That of a similar layer's blob which an output has asked for, and whose chunks can be copied.
     var expectedSetting: CompressionSetting? {
-        for (layer, compressor, _, _) in similarBlobs
-        where Disk.status(Self.unrequestedMark(of: layer, in: layers)) == nil {
-            if let setting = CompressionSetting(compressor: compressor), setting.compressor == compressor {
-                return setting
-            }
+        firstSimilar { similar in
+            guard Disk.status(Self.unrequestedMark(of: similar.layer, in: layers)) == nil,
+                layers.blobs.contains(similar.blob), let setting = CompressionSetting(compressor: similar.compressor)
+            else { return nil }
+            return setting.compressor == similar.compressor ? setting : nil
         }
-        return nil
     }
 
     /// The caller closes the blob.
     private func similarBlob(by compressor: String) -> ChunkReuse? {
-        for similar in similarBlobs where similar.compressor == compressor {
-            if let file = try? layers.blobs.open(similar.blob) {
-                return .copy(ChunkIndex(text: similar.index), blob: file)
-            }
+        firstSimilar { similar in
+            guard similar.compressor == compressor, let file = try? layers.blobs.open(similar.blob) else { return nil }
+            return .copy(ChunkIndex(text: similar.index), blob: file)
         }
-        return nil
     }
 
     /// The blob is in the store afterwards, unless the layer is empty or not the expected one.
