@@ -285,6 +285,42 @@ def test_an_immutable_stage_tag_with_other_bytes_is_a_lost_race(world):
     assert_in_registry(proxy.registry, 'final', app(run))
 
 
+def replacing_first_stage(change):
+    """The first stage's tag gets `change` of its request in place of its manifest. Gives the handler, and a list with the tag."""
+    tags = []
+
+    def handle(request):
+        if tags or not is_tag_put(request) or not STAGE_TAG.fullmatch(request.reference):
+            return None
+        tags.append(request.reference)
+        response = request.forward()
+        request.registry.push_manifest(request.repository, request.reference, change(request), request.headers['Content-Type'])
+        return response
+    return handle, tags
+
+
+def test_a_stage_tag_that_a_host_without_the_lock_overwrote_is_a_lost_race(world):
+    def other_build(request):
+        manifest = json.loads(request.body)
+        config = request.registry.blob(request.repository, manifest['config']['digest']) + b' '
+        request.registry.push_blob(request.repository, config, sha256(config))
+        manifest['config'] |= {'digest': sha256(config), 'size': len(config)}
+        return json.dumps(manifest).encode()
+    handle, tags = replacing_first_stage(other_build)
+    proxy = start_proxy(world, handle)
+    project, repo = shop(world), f'--repo={proxy.host}/shop'
+    reported = app(world.build(project, repo))
+    assert reported['DockerTag'] not in tags and len(tags) == 1, reported
+    assert_in_registry(proxy.registry, 'shop', reported)
+    later = world.build(project, repo, store=world.path('other-store'), home=world.path('other-home'))
+    assert app(later)['DockerTag'] == reported['DockerTag']
+
+
+def test_a_registry_that_rewrites_a_manifest_fails_the_build(world):
+    proxy = start_proxy(world, replacing_first_stage(lambda request: request.body + b' ')[0])
+    world.fails(shop(world), 'build', f'--repo={proxy.host}/shop', says=['instead of the pushed manifest', 'unchanged'])
+
+
 def test_immutable_custom_tags(world):
     proxy = start_proxy(world, immutable(ECR_IMMUTABLE))
     registry, project = proxy.registry, shop(world)

@@ -80,7 +80,7 @@ extension Agreement {
         let id = publication.id
         // A tag that exists is somebody's: it is never overwritten.
         let found = try await tags.tagged(id)
-        guard found == nil || found == manifest.digest, try await makeTag(id, manifest) else {
+        guard found == nil || found == manifest.digest, try await makeTag(publication, manifest) else {
             try await ledger.mark(publication, as: .rejected)
             return false
         }
@@ -91,9 +91,10 @@ extension Agreement {
         return false
     }
 
-    /// Returns when the tag can be read; false when it is immutable and another build's. A registry may fail when it has done
-    /// what it was asked: what the tag holds counts then.
-    func makeTag(_ id: StageID, _ manifest: EncodedDocument) async throws -> Bool {
+    /// Returns when the tag can be read; false when it is another build's. A registry may report a failure for a request that
+    /// it has carried out, so the tag's content decides.
+    func makeTag(_ publication: Publication, _ manifest: EncodedDocument) async throws -> Bool {
+        let id = publication.id
         do {
             try await tags.put(manifest, at: id)
         } catch is TagTaken {
@@ -103,11 +104,12 @@ extension Agreement {
             return true
         }
         let stored = try await readBack(id)
-        guard stored == manifest.digest else {
-            throw PublishingError(
-                "the tag \(tags.name):\(id) points to \(stored) instead of the pushed manifest \(manifest.digest)")
-        }
-        return true
+        guard stored != manifest.digest else { return true }
+        // Hosts that share no lock take the same tag if they publish in the same millisecond, as after waiting for one step.
+        if let other = try? await tags.image(of: id), other.config != publication.image.config { return false }
+        throw PublishingError(
+            "the tag \(tags.name):\(id) points to \(stored) instead of the pushed manifest \(manifest.digest). Use a "
+                + "registry that stores manifests unchanged, or build again")
     }
 
     private func readBack(_ id: StageID) async throws -> BlobDigest {
