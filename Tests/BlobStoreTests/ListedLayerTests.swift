@@ -61,6 +61,15 @@ import Testing
         #expect(added.filter { $0 != "layers" } == ["blobs", "file-lists"])
     }
 
+    @Test func `is found by an equal list, whose contents are not read again`() throws {
+        let layer = try add()
+        try Data("2\n".utf8).write(to: URL(filePath: scratch.store.blobs.path(of: Self.one).string))
+        #expect(try add() == layer)
+        #expect(throws: StoreError.absentLayer(layer)) { try MountedLayers([layer], of: layers) }
+        _ = try mounted(add())
+        #expect(try Set([layer, add(at: 6), add("chmod 600 a/1"), add("mv a/1 a/one")]).count == 4)
+    }
+
     @Test func `gives its blob, and a directory of its own`() throws {
         let layer = try add()
         let blob = try layers.compressed(layer, cores: 2).digest

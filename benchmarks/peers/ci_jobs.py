@@ -58,6 +58,8 @@ ENGINES = ('BuildKit', 'bake', 'nodes', 'one host', 'werf')
 CASES = ('cold', 'one file', 'unchanged')
 SERVICES = ('accounts', 'billing', 'catalog', 'orders')
 FILES_PER_DIRECTORY = 25
+# Nodes grant no claim for so long after they have met (ClaimLimits.settleTime).
+SETTLE_SECONDS = 3
 SPEED_GOALS = {('one file', 'bake'): 2.5, ('one file', 'nodes'): 2.5, ('one file', 'werf'): 4}
 GROWTH_GOAL_MB, COLD_NODES_GOAL = 5, 1.5
 DOCKERFILE = '''FROM {base} AS build
@@ -142,6 +144,7 @@ class Bench:
             settings = {'uploads': [{'registry': self.registry.host, 'plainHTTP': True}]}
             mesh = meshnodes.Mesh(world.program, world.path('mesh'), 'ab', slots=2, settings=settings)
             world.services.append(mesh)
+            time.sleep(SETTLE_SECONDS)
             self.flags = [f'--mesh={mesh.client(here="never")}', '--require-mesh']
             self.stores = [world.path('mesh/stores'), world.path('client-stores')]
             os.mkdir(self.stores[1])

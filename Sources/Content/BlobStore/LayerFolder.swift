@@ -14,7 +14,7 @@ package struct LayerFolder: Sendable {
     let pins: Pins
     let log: @Sendable (String) -> Void
     let record: SealedRecord
-    /// Finds mirrors, earlier copies, and blobs with reusable chunks by a sample of their files.
+    /// Finds mirrors, earlier copies and blobs with reusable chunks by a sample of their files, and layers by their lists.
     let similar: BoundedRecords
     let seen = KnownLayers()
     let checks = CheckSchedule()

@@ -32,12 +32,34 @@ package struct ListedLayerDraft {
 
     package var missingContents: [BlobDigest] { layers.blobs.missing(of: contents) }
 
-    /// Places the layer.
+    /// Places the layer, unless the store has that of an equal list.
     ///
     /// - Parameter supply: adds these contents to the store. It is called again for those that turn out to be damaged.
     package func finish(supply: ([BlobDigest]) throws -> Void) throws -> LayerSummary {
+        // The images of one job often make the same list at the same time. One of them hashes its tar.
+        let key = BlobDigest(of: Array("list \(segments.count) ".utf8) + segments.flatMap(\.rawBytes) + list.times)
+        let turn = try FileLock.wait(layers.path.appending("list-\(key.hex).lock"), checkpoint: Self.checkpoint)
+        defer { turn.removeFile() }
+        if let summary = try storedLayer(for: key) { return summary }
+        let summary = try place(supply: supply)
+        _ = try? layers.similar.update(key) { _ in summary.diffID.description }
+        return summary
+    }
+
+    /// A list decides its tar, and so the diff ID that is recorded under its key.
+    private func storedLayer(for key: BlobDigest) throws -> LayerSummary? {
+        guard let diffID = layers.similar.text(for: key).flatMap({ BlobDigest($0) }) else { return nil }
+        try layers.pins.leaseLayers([diffID])
+        guard layers.contains(diffID), let record = layers.record(of: diffID), missingContents.isEmpty else {
+            return nil
+        }
+        return LayerSummary(
+            diffID: diffID, byteCount: record.byteCount, entryCount: Int64(list.entries.count), times: .kept)
+    }
+
+    private func place(supply: ([BlobDigest]) throws -> Void) throws -> LayerSummary {
         if !missingContents.isEmpty {
-            // The images of one job often copy the same files at the same time. One of them writes those.
+            // Lists with other paths or times may have the same contents. One of their steps writes those.
             let name = String(contents.reduce(0) { $0 &+ UInt64(leading: $1.rawBytes) }, radix: 16)
             let turn = try FileLock.wait(layers.path.appending("contents-\(name).lock"), checkpoint: Self.checkpoint)
             defer { turn.removeFile() }
