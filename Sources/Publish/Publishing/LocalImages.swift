@@ -5,6 +5,7 @@ import Fetching
 package import Images
 package import Stages
 import Synchronization
+import SystemPackage
 
 /// The images of a local repo, as bases and for commands that use them.
 package struct LocalImages: PublishedLayers, OwnStages {
@@ -55,7 +56,7 @@ package struct LocalImages: PublishedLayers, OwnStages {
 
     package func image(of stage: StageID) async throws -> BaseImage {
         guard let image = try stored(stage), let reference = ImageReference(try repository(), tag: stage.description)
-        else { throw PublishingError("the stage \(stage) is missing from \(store.root): build again") }
+        else { throw MissingStage(stage, in: store.root.string) }
         return image.base(reference)
     }
 

@@ -2,6 +2,15 @@
 package import Digests
 import Synchronization
 
+/// A stage of a local repo that has lost a document or a layer since the build found or published it.
+package struct MissingStage: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ stage: StageID, in store: String) {
+        description = "the stage \(stage) is missing from \(store): build again"
+    }
+}
+
 package final class BrokenStages: Sendable {
     private let found = Mutex<[StageID: String]>([:])
 

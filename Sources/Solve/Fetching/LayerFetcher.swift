@@ -197,7 +197,11 @@ package struct LayerFetcher: Sendable {
 
     private func publishedImage(_ stage: StageID) async throws -> BaseImage {
         guard let published else { throw BuildingError("stage \(stage) was sent to a node without its base image") }
-        return try await published.image(of: stage)
+        do { return try await published.image(of: stage) } catch let missing as MissingStage {
+            // Another build may restore the layer before the repo is checked, and this one must start over all the same.
+            broken.note(stage, reason: missing.description)
+            throw missing
+        }
     }
 
     /// Brings a blob to the store without its registry. Nodes with the layer `diffID` are asked first; false when
