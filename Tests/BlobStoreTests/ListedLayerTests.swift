@@ -58,7 +58,7 @@ import Testing
         let before = try scratch.stored()
         try add("echo new > a/2", at: 9)
         let added = Set(try scratch.stored()).subtracting(before).map { $0.split(separator: "/")[1] }.sorted()
-        #expect(added.filter { $0 != "layers" } == ["blobs", "file-lists"])
+        #expect(added.filter { $0 != "layers" } == ["blobs", "file-lists", "similar-trees"])
     }
 
     @Test func `is found by an equal list, whose contents are not read again`() throws {
@@ -164,7 +164,8 @@ import Testing
         #expect(try ListedLayer(kept, in: layers)?.digest(times: .kept) {} == kept)
         _ = consume hold
         try clean()
-        #expect(try scratch.stored().isEmpty)
+        // These records limit their own number.
+        #expect(try scratch.stored().allSatisfy { $0.hasPrefix("./similar-trees/") })
     }
 
     @Test func `keeps its contents when it is drafted after a cleaner has made its plan`() throws {

@@ -103,8 +103,7 @@ extension Agreement {
             guard let found = try? await tags.tagged(id), found == manifest.digest else { throw error }
             return true
         }
-        let stored = try await readBack(id)
-        guard stored != manifest.digest else { return true }
+        guard case let stored = try await readBack(id), stored != manifest.digest else { return true }
         // Hosts that share no lock take the same tag if they publish in the same millisecond, as after waiting for one step.
         if let other = try? await tags.image(of: id), other.config != publication.image.config { return false }
         throw PublishingError(
