@@ -164,8 +164,8 @@ import Testing
         #expect(try ListedLayer(kept, in: layers)?.digest(times: .kept) {} == kept)
         _ = consume hold
         try clean()
-        // These records limit their own number.
-        #expect(try scratch.stored().allSatisfy { $0.hasPrefix("./similar-trees/") })
+        // Only the records under the keys of the two lists stay. Such records limit their own number.
+        #expect(try scratch.stored().map { $0.split(separator: "/")[1] } == ["similar-trees", "similar-trees"])
     }
 
     @Test func `keeps its contents when it is drafted after a cleaner has made its plan`() throws {

@@ -80,7 +80,7 @@ extension Agreement {
         let id = publication.id
         // A tag that exists is somebody's: it is never overwritten.
         let found = try await tags.tagged(id)
-        guard found == nil || found == manifest.digest, try await makeTag(publication, manifest) else {
+        guard found == nil || found == manifest.digest, try await makeTag(id, manifest, of: publication.image) else {
             try await ledger.mark(publication, as: .rejected)
             return false
         }
@@ -93,8 +93,7 @@ extension Agreement {
 
     /// Returns when the tag can be read; false when it is another build's. A registry may report a failure for a request that
     /// it has carried out, so the tag's content decides.
-    func makeTag(_ publication: Publication, _ manifest: EncodedDocument) async throws -> Bool {
-        let id = publication.id
+    func makeTag(_ id: StageID, _ manifest: EncodedDocument, of image: Publication.Image) async throws -> Bool {
         do {
             try await tags.put(manifest, at: id)
         } catch is TagTaken {
@@ -103,9 +102,10 @@ extension Agreement {
             guard let found = try? await tags.tagged(id), found == manifest.digest else { throw error }
             return true
         }
-        guard case let stored = try await readBack(id), stored != manifest.digest else { return true }
+        let stored = try await readBack(id)
+        if stored == manifest.digest { return true }
         // Hosts that share no lock take the same tag if they publish in the same millisecond, as after waiting for one step.
-        if let other = try? await tags.image(of: id), other.config != publication.image.config { return false }
+        if let other = try? await tags.image(of: id), other.config != image.config { return false }
         throw PublishingError(
             "the tag \(tags.name):\(id) points to \(stored) instead of the pushed manifest \(manifest.digest). Use a "
                 + "registry that stores manifests unchanged, or build again")

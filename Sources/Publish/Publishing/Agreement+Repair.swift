@@ -50,7 +50,7 @@ extension Agreement {
         if let found = try await tags.tagged(publication.id) { return found == publication.manifest }
         guard let manifest = try await completed(publication) else { return false }
         do {
-            guard try await makeTag(publication, manifest) else { return false }
+            guard try await makeTag(publication.id, manifest, of: publication.image) else { return false }
         } catch let error as RegistryError where error.isBroken || error.isForMediaType || error.kind == .tooLarge {
             // It takes these bytes from nobody, and they would stand in the way of all others.
             return false

@@ -83,12 +83,12 @@ package struct ListedLayerDraft {
         let bytesMax = diffID == nil ? .max : LayerLimits.standard.archiveBytes
         let files = LayerFiles.listed(list, try ContentFiles(in: layers.blobs.path, verifies: true, bytesMax: bytesMax))
         let writer = LayerWriter(times: .kept, checkpoint: Self.checkpoint)
-        let chunks = ChunkCache(for: files, in: layers)
+        let chunks = diffID == nil ? ChunkCache(for: files, in: layers) : nil
         let summary: LayerSummary
         var made: ChunkCache.Made?
         do {
             // An output needed the blob of a similar layer, so it probably needs this one's, which costs little in this pass.
-            if diffID == nil, let setting = chunks.expectedSetting {
+            if let chunks, let setting = chunks.expectedSetting {
                 made = try chunks.compress(with: writer, as: setting, cores: setting.threads)
             }
             summary = try made?.summary ?? writer.summarize(files)
@@ -103,7 +103,7 @@ package struct ListedLayerDraft {
         try Disk.makeDirectory(folder)
         try ListedLayer.write(segments, times: list.times, in: folder)
         try layers.adopt(folder, summary, blob: made?.blob)
-        if let made { chunks.keepIndex(of: made, isRequested: false) }
+        if let made { chunks?.keepIndex(of: made, isRequested: false) }
         // A cleaner that listed the store before this layer existed spares what was used since.
         try layers.pins.lease(segments.map(ListSegments.item))
         return summary
