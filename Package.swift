@@ -217,7 +217,7 @@ let modules: [Target] = [
         "VoterSupervisor", in: .mesh,
         uses: [
             "CommandSupport", "Etcd", "Gossip", "Images", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshProtocol",
-            "NodeState", "PKI", "PeerConnections", "Settings", "Transport", .logging, .system,
+            "NodeState", "PKI", "PeerConnections", "RPC", "Settings", "Transport", .logging, .system,
         ]),
     module(
         "OIDC", in: .mesh,

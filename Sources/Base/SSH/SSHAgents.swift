@@ -8,6 +8,9 @@ package import SystemPackage
 package final class SSHAgents: Sendable {
     package typealias ForwardedExchange = @Sendable (_ id: String, _ request: [[UInt8]]) async throws -> [UInt8]
 
+    /// Gives a secret that the jobs of one mesh identity or scope share, for the ids of their agents. Nil uses `secretFile`.
+    package typealias SharedSecret = @Sendable () -> [UInt8]?
+
     /// werf's.
     private static let defaultKeyNames = ["id_rsa", "id_dsa"]
     private static let secretBytes = 32
@@ -24,6 +27,7 @@ package final class SSHAgents: Sendable {
     private let host: SSHHost
     private let projectDirectory: FilePath
     private let secretFile: FilePath?
+    private let sharedSecret: SharedSecret
     private let forwarding: (caller: String, exchange: ForwardedExchange)?
     private let state = Mutex(State())
 
@@ -31,7 +35,11 @@ package final class SSHAgents: Sendable {
     ///   - keys: the values of `--ssh-key`, which are read now. One that is unusable gets a warning.
     ///   - projectDirectory: where relative paths of `ssh:` begin.
     ///   - secretFile: keeps ids the same from one command to the next; created at its first use.
-    package init(keys: [String], host: SSHHost, projectDirectory: FilePath, secretFile: FilePath?) {
+    package init(
+        keys: [String], host: SSHHost, projectDirectory: FilePath, secretFile: FilePath?,
+        sharedSecret: @escaping SharedSecret = { nil }
+    ) {
+        self.sharedSecret = sharedSecret
         self.keys =
             keys.isEmpty
             ? nil
@@ -44,7 +52,11 @@ package final class SSHAgents: Sendable {
     /// The agents of a remote caller, and none of this host. An agent's paths are its id alone.
     ///
     /// - Parameter caller: goes into the ids, so that callers share no step that used an agent.
-    package init(of caller: String, host: SSHHost, secretFile: FilePath?, exchange: @escaping ForwardedExchange) {
+    package init(
+        of caller: String, host: SSHHost, secretFile: FilePath?, sharedSecret: @escaping SharedSecret = { nil },
+        exchange: @escaping ForwardedExchange
+    ) {
+        self.sharedSecret = sharedSecret
         (keys, self.host, projectDirectory, self.secretFile) = (nil, host, "/", secretFile)
         forwarding = (caller, exchange)
     }
@@ -68,20 +80,24 @@ package final class SSHAgents: Sendable {
     /// Nil when there is no such agent. One that can't be used has an id, and fails in the step that needs it.
     ///
     /// The id is in the cache keys of steps. It is the same for one user, store and set of key files, and can't be guessed.
+    /// With a shared secret it is also the same for other users and stores, and for equal keys at other paths.
     package func id(at paths: [String]) -> String? {
         if let known = state.withLock({ $0.ids[paths] }) { return known }
-        var words = [host.environment["SUDO_UID"] ?? "\(UserAccount.effectiveID)"] + paths
-        switch agent(at: paths)?.source {
-        case nil: return nil
+        guard let source = agent(at: paths)?.source else { return nil }
+        let shared = sharedSecret()
+        var words = (shared == nil ? [host.environment["SUDO_UID"] ?? "\(UserAccount.effectiveID)"] : []) + paths
+        switch source {
         case .socket: break
         case .forwarded: words += ["forwarded", forwarding?.caller ?? ""]
         case .unusable: words.append("")
-        case .keys(let keys), .defaultKeys(let keys): words += keys.map { BlobDigest(of: $0.bytes).hex }
+        case .keys(let keys), .defaultKeys(let keys):
+            words = (shared == nil ? words : ["keys"]) + keys.map { BlobDigest(of: $0.bytes).hex }
         }
         return state.withLock { state in
-            let secret = state.secret ?? readSecret()
+            let secret = shared ?? state.secret ?? readSecret()
             let id = BlobDigest(of: secret + words.joined(separator: "\0").utf8).hex
-            (state.secret, state.ids[paths]) = (secret, id)
+            state.secret = secret
+            state.ids[paths] = id
             return id
         }
     }

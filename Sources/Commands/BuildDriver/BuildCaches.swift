@@ -54,7 +54,7 @@ struct BuildCaches: Sendable {
                 endpoints[storage.name] = endpoint
                 if !isExport { endpoint.beginListing() }
             }
-            var cache = NamedCache(endpoint, buildClass: mesh?.client.settings.buildClass ?? address.buildClass ?? "")
+            var cache = NamedCache(endpoint, partition: mesh?.tenant.partition.name ?? address.buildClass ?? "")
             (cache.hasAllSteps, cache.hasMounts) = (address.hasAllSteps, address.hasMounts)
             return cache
         }
@@ -100,7 +100,7 @@ struct BuildCaches: Sendable {
     /// What nodes may ask this client for.
     var importedSteps: (any StepSource)? { imports.isEmpty ? nil : imports }
 
-    private var scope: StepScope { mesh.map { StepScope(buildClass: $0.client.settings.buildClass) } ?? .owner }
+    private var scope: StepScope { mesh.map { StepScope(partition: $0.tenant.partition.name) } ?? .owner }
 
     private static func storage(
         _ place: CacheAddress.Place, isExport: Bool, _ owner: (any BuildCaller)?, _ client: RegistryClient
@@ -145,7 +145,7 @@ struct BuildCaches: Sendable {
         let listing = await StepListing(of: used.keys, in: nodes + [imports, mesh.remoteCache], by: scope)
         let count = used.sign(with: listing.candidates.filter { !$0.isReused })
         if count > 0 {
-            let reason = "on a mesh it takes only what a node has built for this class"
+            let reason = "on a mesh it takes only what a node has built for this class and scope"
             environment.report(.warning("--cache-to leaves out \(count) steps: \(reason)"))
         }
         return used

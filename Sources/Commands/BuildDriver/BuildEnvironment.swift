@@ -13,6 +13,7 @@ import Registry
 package import Reports
 package import Settings
 import Solver
+import Stages
 import Synchronization
 import SystemPackage
 import Tasks
@@ -37,6 +38,8 @@ package struct BuildEnvironment: Sendable {
     let siblings: BuildServer.Shared?
     /// Nil in a command's own build.
     let attribution: BuildServer.Attribution?
+    /// A server's caller over the network. Any other build has the class and scope of the mesh config.
+    let tenant: Tenant?
     /// The build's number in `siblings.freshSteps`.
     private let number: Int
     private let blobHashes: OnceValue<BlobHashes>
@@ -62,6 +65,7 @@ package struct BuildEnvironment: Sendable {
         signals = StopSignals()
         siblings = nil
         attribution = nil
+        tenant = nil
         number = 0
         blobHashes = OnceValue()
         host = try BuildHost(flags, runtime: variables["WEFT_OCI_RUNTIME"], report: report)
@@ -99,6 +103,7 @@ package struct BuildEnvironment: Sendable {
         signals = caller.stop
         siblings = server.shared
         attribution = caller.attribution
+        tenant = caller.tenant
         self.number = number
         blobHashes = OnceValue()
         obstacle = caller.isConfined ? "steps of callers over tcp:// run on nodes only" : host.obstacle
@@ -146,7 +151,11 @@ package struct BuildEnvironment: Sendable {
         -> Value?
     {
         guard let siblings else { return try await openMesh().map(MeshConnection.init)?.run(body) }
-        guard let settings = try meshSettings() else { return nil }
+        guard var settings = try meshSettings() else { return nil }
+        if let partition = tenant?.partition {
+            settings.buildClass = partition.buildClass
+            settings.servesScopes = partition.isScoped
+        }
         recordTap.hasReachedMesh.store(true, ordering: .relaxed)
         return try await siblings.connection.run(settings, host.logger, warn: warn, body)
     }
@@ -154,7 +163,14 @@ package struct BuildEnvironment: Sendable {
     /// In a server, the result shares the steps that ignore the cache with the other builds.
     func sharing(_ worker: any WorkerLink, on node: String, fetch: @escaping FreshStepWorker.Fetch) -> any WorkerLink {
         guard let steps = siblings?.freshSteps else { return worker }
-        return FreshStepWorker(worker: worker, node: node, steps: steps, build: number, fetch: fetch)
+        return FreshStepWorker(
+            worker: worker, node: node, steps: steps, build: number, partition: tenant?.partition, fetch: fetch)
+    }
+
+    /// Checks that a server's caller with a scope may read the layers of a base. Nil for any other build.
+    var baseCheck: BaseImages.Check? {
+        guard let proofs = siblings?.baseProofs, tenant?.partition.isScoped == true else { return nil }
+        return { [client, report] in try await proofs.require($0, through: client, report: report) }
     }
 
     private var warn: MeshClient.Warning { { [report] in report(.warning($0)) } }

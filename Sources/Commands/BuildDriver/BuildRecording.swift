@@ -66,8 +66,9 @@ struct BuildRecording {
 
     /// Nil where the client's config turns records off.
     init?(_ mesh: MeshBuild, _ opened: OpenedProject, _ targets: [BuildTarget]) {
+        guard mesh.client.settings.records else { return nil }
         let mask = SecretMask(opened.project.images, environment: mesh.environment.variables)
-        self.init(mesh, project: opened.project.name, commit: opened.commit, mask: mask, targets)
+        self.init(mesh, project: opened.project.name, revision: opened.revision, mask: mask, targets)
     }
 
     /// Records a served build that has failed before it reached the mesh: its bake would be listed without the cause.
@@ -77,15 +78,23 @@ struct BuildRecording {
         }
         _ = try? await environment.withMesh { connection in
             let (mesh, mask) = (MeshBuild(connection, environment), environment.recordTap.mask)
-            await BuildRecording(mesh, project: Project.dockerName, commit: "", mask: mask, [])?.finish(failure: text)
+            await BuildRecording(mesh, project: Project.dockerName, revision: ("", ""), mask: mask, [])?.finish(
+                failure: text)
         }
     }
 
-    private init?(_ mesh: MeshBuild, project: String, commit: String, mask: SecretMask, _ targets: [BuildTarget]) {
+    private init?(
+        _ mesh: MeshBuild, project: String, revision: (source: String, commit: String), mask: SecretMask,
+        _ targets: [BuildTarget]
+    ) {
         guard mesh.client.settings.records else { return nil }
         let (environment, links) = (mesh.environment, mesh.client.links)
         var summary = mesh.summary
-        (summary.project, summary.commit, summary.repo) = (project, commit, environment.flags.repo)
+        summary.project = project
+        summary.source = revision.source
+        summary.commit = revision.commit
+        summary.repo = environment.flags.repo
+        summary.images = targets.map(\.displayName)
         summary.startedAt = Clock.milliseconds()
         if let job = mesh.client.own.subject.job { (summary.job, summary.branch) = (job.link, job.branch) }
         environment.attribution?.describe(&summary)

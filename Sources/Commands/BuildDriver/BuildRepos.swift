@@ -107,8 +107,8 @@ package struct BuildRepos: Sendable {
     }
 
     /// Base images. A dry run also finds the stages that a build would copy from secondary repos.
-    func bases(of project: Project, isDryRun: Bool) throws -> BaseImages {
-        guard project.hasRepo else { return BaseImages(registry: client, own: nil) }
+    func bases(of project: Project, isDryRun: Bool, check: BaseImages.Check?) throws -> BaseImages {
+        guard project.hasRepo else { return BaseImages(registry: client, own: nil, check: check) }
         var own: any OwnStages = try ownStages(project)
         if isDryRun {
             let local = LocalImages(store: store, project: project.name)
@@ -116,6 +116,6 @@ package struct BuildRepos: Sendable {
                 own, named: name(of: project), in: try isLocal ? local.repository() : repository(),
                 others.secondaries(of: project.name, self))
         }
-        return BaseImages(registry: client, own: own)
+        return BaseImages(registry: client, own: own, check: check)
     }
 }

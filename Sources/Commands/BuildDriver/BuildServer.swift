@@ -31,16 +31,20 @@ package struct BuildServer: Sendable {
         let credentials: any CredentialSource
         /// No step runs on this host, and no registry sees the server's certificate.
         let isConfined: Bool
+        /// Nil for the server's own user, who builds as the server.
+        let tenant: Tenant?
         let attribution: Attribution
         let stop: StopSignals
         let report: @Sendable (BuildEvent) -> Void
 
         package init(
-            credentials: any CredentialSource, isConfined: Bool, attribution: Attribution, stop: StopSignals,
+            credentials: any CredentialSource, isConfined: Bool, tenant: Tenant?, attribution: Attribution,
+            stop: StopSignals,
             report: @escaping @Sendable (BuildEvent) -> Void
         ) {
             self.credentials = credentials
             self.isConfined = isConfined
+            self.tenant = tenant
             self.attribution = attribution
             self.stop = stop
             self.report = report
@@ -53,6 +57,7 @@ package struct BuildServer: Sendable {
         let olderNodes = ThrottledWorker.Limits()
         let freshSteps = FreshSteps()
         let signedSteps = SignedSteps()
+        let baseProofs: BaseProofs
     }
 
     /// The variables that git needs to find its programs, proxies and CAs.
@@ -61,13 +66,14 @@ package struct BuildServer: Sendable {
     ]
 
     package let host: BuildHost
-    let shared = Shared()
+    let shared: Shared
     private let ownFlags: RepoOptions
     private let ownVariables: [String: String]
 
     /// - Parameter own: the environment of the server's command.
     package init(_ own: BuildEnvironment) {
         host = own.host
+        shared = Shared(baseProofs: BaseProofs(in: own.store))
         ownFlags = own.flags
         ownVariables = own.toolVariables
     }

@@ -113,7 +113,7 @@ extension BuildSession {
     ) async throws -> BuildOutcome {
         let (mesh, client, inputs) = (MeshBuild(connection, environment), connection.client, reading.sources.inputs)
         defer { mesh.workers.end() }
-        let durations = mode == .build ? MeshDurations(connection, opened.project) : nil
+        let durations = mode == .build ? MeshDurations(connection, opened.project, for: mesh.tenant) : nil
         async let books = durations?.read()
         let peers = try environment.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
         let caches = BuildCaches(flags, peers, inputs, mesh: mesh, environment)
@@ -145,7 +145,9 @@ extension BuildSession {
             isVerified: verifies || client.settings.verifies, note: mesh.note,
             noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths,
             chainsSteps: environment.siblings == nil || !mesh.nodes.hasOlderNodes, meshDurations: await books ?? [],
-            explainer: MeshFingerprints(connection).map { MissExplainer($0, build: mesh.name, self, reading) })
+            explainer: MeshFingerprints(connection, for: mesh.tenant).map {
+                MissExplainer($0, build: mesh.name, self, reading)
+            })
         if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)

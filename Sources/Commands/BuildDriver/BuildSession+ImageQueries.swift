@@ -26,7 +26,7 @@ extension BuildSession {
         let project = opened.project
         let records = StoredTexts(path: BuildHost.hashesFolder(environment.store.root).appending("imports"))
         let hashing = ImportHashing(
-            bases: try environment.repos.bases(of: project, isDryRun: false),
+            bases: try environment.repos.bases(of: project, isDryRun: false, check: environment.baseCheck),
             secondaries: mode == .build
                 ? [] : environment.repos.others.secondaries(of: project.name, environment.repos), fetcher: fetcher,
             records: records, local: { try await runner.checksums(of: $1, in: $0) }, remote: remote,
@@ -61,7 +61,7 @@ extension MeshBuild {
             -> Answer?
     ) -> @Sendable (BaseImage, Question) async throws -> Answer? {
         let nodes = RemoteImageQueries(
-            links: client.links, build: name, buildClass: client.settings.buildClass,
+            links: client.links, build: name, partition: tenant.partition.name,
             candidates: { await layers.holders(of: $0) }, report: environment.report)
         let (build, report, isThin) = (remoteBuild(fetcher, inputs), environment.report, environment.obstacle != nil)
         return { image, question in

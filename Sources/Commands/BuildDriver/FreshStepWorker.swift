@@ -16,6 +16,7 @@ struct FreshStepWorker: WorkerLink {
     let node: String
     let steps: FreshSteps
     let build: Int
+    let partition: CachePartition?
     let fetch: Fetch
 
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
@@ -55,7 +56,7 @@ struct FreshStepWorker: WorkerLink {
             let digest = order.digest,
             let inputs = order.step(making: nil)
         else { return try await worker.perform([order], report: report, progress: progress) }
-        let key = FreshSteps.Key(digest: digest, inputs: inputs)
+        let key = FreshSteps.Key(digest: StepScope.key(of: digest, partition?.name ?? ""), inputs: inputs)
         if let result = try await sharedResult(of: key, progress) { return progress(.made(0, result)) }
         do {
             try await worker.perform([order], report: report) { event in

@@ -85,7 +85,8 @@ struct ImageSources {
                 network: environment.backendNetwork?.rawValue)
         }
         return ProjectSource(
-            images: dockerfiles, bases: try environment.repos.bases(of: project, isDryRun: isDryRun),
+            images: dockerfiles,
+            bases: try environment.repos.bases(of: project, isDryRun: isDryRun, check: environment.baseCheck),
             platforms: platforms,
             hasFromStage: try opened.git != nil && BuildEnvironment.isSecondVersion(environment.variables),
             publisher: publisher, recordless: recordless, docker: opened.docker)

@@ -37,7 +37,8 @@ struct MeshBuild {
     let uploads: MeshUploads
     let remoteCache: MeshCacheReader
     let environment: BuildEnvironment
-    /// With only its owner, class and ID.
+    let tenant: Tenant
+    /// With only its owner, class, scope and ID.
     let summary: BuildSummary
 
     /// Of the build, as nodes know it.
@@ -50,8 +51,12 @@ struct MeshBuild {
         let (client, nodes, logger) = (connection.client, connection.nodes, environment.host.logger)
         self.client = client
         self.environment = environment
-        summary = BuildSummary(
+        tenant = environment.tenant ?? Tenant(client.own, in: client.settings.buildClass)
+        var summary = BuildSummary(
             owner: client.links.system.name, buildClass: client.settings.buildClass, nonce: UUID().uuidString)
+        summary.scope = tenant.partition.scope
+        summary.tenant = tenant.repository
+        self.summary = summary
         self.nodes = nodes
         workers = BuildNodes(nodes, build: summary.id, groups: environment.attribution?.slotGroups ?? [])
         layers = PeerLayers(
@@ -60,7 +65,7 @@ struct MeshBuild {
         uploads = MeshUploads(
             layers, buildClass: client.settings.buildClass, tokenRegistries: client.settings.tokenRegistries)
         remoteCache = MeshCacheReader(
-            nodes, links: client.links, peers: layers, buildClass: client.settings.buildClass, verdicts: client.verdicts
+            nodes, links: client.links, peers: layers, partition: tenant.partition.name, verdicts: client.verdicts
         )
     }
 
@@ -121,11 +126,12 @@ struct MeshBuild {
             name: name, links: client.links, fetcher: fetcher, shipment: { try await inputs.shipment(for: $0) },
             store: environment.store, threads: environment.threads,
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
-            buildClass: client.settings.buildClass, verdicts: client.verdicts,
+            partition: tenant.partition.name, verdicts: client.verdicts,
             sshExchange: { try inputs.sshExchange($0) })
         build.signedSteps = environment.siblings?.signedSteps
         build.remoteCache = remoteCache
         build.groups = workers.groups
+        build.caller = environment.tenant?.actor ?? ""
         return build
     }
 

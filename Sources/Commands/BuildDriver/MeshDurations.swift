@@ -4,15 +4,18 @@ import MeshProtocol
 import Projects
 import Scheduling
 import Settings
+import Stages
 
 struct MeshDurations {
     private let connection: MeshConnection
+    private let partition: String
     private let project: String
 
     /// Nil for a build by Docker's rules, which has no project name to tell its steps from those of others.
-    init?(_ connection: MeshConnection, _ project: Project) {
+    init?(_ connection: MeshConnection, _ project: Project, for tenant: Tenant) {
         guard project.hasRepo, connection.client.settings.records else { return nil }
         self.connection = connection
+        partition = tenant.partition.name
         self.project = project.name
     }
 
@@ -26,7 +29,7 @@ struct MeshDurations {
 
     private func send(_ measured: [UInt8]) async -> [[UInt8]] {
         let query = DurationQuery(
-            buildClass: connection.client.settings.buildClass, project: project, measured: measured)
+            partition: partition, project: project, measured: measured)
         return await connection.askKeepers(of: project, since: DurationQuery.version) {
             try await $0.durations(query).book
         }

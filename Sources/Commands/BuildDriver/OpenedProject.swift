@@ -32,6 +32,12 @@ package struct OpenedProject {
     /// The commit that contexts come from; empty without git.
     var commit: String { git?.committed.commit.id.hex ?? "" }
 
+    /// The git remote without credentials, and the commit. Runs git. Each is empty where it is not known.
+    var revision: (source: String, commit: String) {
+        if let identity = dockerIdentity?() { return (identity.source, identity.commit) }
+        return (git?.repository.originURL?.publicText ?? "", commit)
+    }
+
     package var commitFacts: CommitFacts {
         git.map { CommitFacts($0.committed.commit) } ?? CommitFacts(hash: "", humanDate: "", unixDate: 0)
     }
@@ -103,17 +109,4 @@ private struct OneFile: ProjectFiles {
     func isDirectory(_ path: String) -> Bool { false }
     func glob(_ pattern: String) -> [String] { [] }
     func list(under folder: String, suffix: String) -> [String] { [] }
-}
-
-extension SSHAgents {
-    /// - Parameter keys: the values of `--ssh-key`.
-    convenience init(ofCommand keys: [String], in directory: FilePath, store: RepoOptions?, variables: [String: String])
-    {
-        let host = SSHHost(environment: variables, prompt: SSHHost.terminalPrompt) {
-            Failure.note("Warning: \($0)")
-        }
-        self.init(
-            keys: keys, host: host, projectDirectory: directory,
-            secretFile: store.map { FilePath($0.backendStoragePath).appending("ssh-id") })
-    }
 }

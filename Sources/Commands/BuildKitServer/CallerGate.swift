@@ -1,4 +1,5 @@
-// Who may call over tcp://: clients of the server's mesh that have the class with which it builds.
+// Who may call over tcp://: clients of the server's mesh that have one of its classes.
+import BuildDriver
 import CommandSupport
 import GRPC
 import HTTPMessages
@@ -31,21 +32,35 @@ struct CallerGate: Sendable {
                 .unauthenticated, "the caller has no certificate of the mesh: get one with `weft mesh join`")
         }
         if let status = revocation(of: certificate) { throw status }
-        let buildClass = mesh.client.settings.buildClass
         guard peer.validity(at: Clock.seconds) == .valid else {
             throw GRPCStatus(.unauthenticated, "the certificate of \(peer.name) has expired: renew it")
-        }
-        guard peer.classes.contains(buildClass) else {
-            throw GRPCStatus(
-                .permissionDenied,
-                "this server builds with the class `\(buildClass)`, which the certificate of \(peer.name) lacks: use a "
-                    + "server of your own class")
         }
         // A client that has got a job's name from the CA is still another caller.
         let kind = peer.subject.job == nil ? peer.role.rawValue : "job"
         return CallerRights(
             name: "\(kind)/\(peer.name)", isConfined: true, fetches: .hosts(options.fetchHosts),
-            peer: peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name, job: peer.subject.job)
+            peer: peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name, job: peer.subject.job,
+            tenant: try tenant(of: peer))
+    }
+
+    /// A caller with several of the server's classes builds with that of the server's config, if it has it.
+    private func tenant(of peer: CertifiedPeer) throws -> Tenant {
+        let client = mesh.client
+        guard let buildClass = ([client.settings.buildClass] + client.own.classes).first(where: peer.classes.contains)
+        else {
+            let classes = client.own.classes.map { "`\($0)`" }.joined(separator: " or ")
+            throw GRPCStatus(
+                .permissionDenied,
+                "this server builds with the class \(classes), which the certificate of \(peer.name) lacks: give the server "
+                    + "an identity that has your class too")
+        }
+        // Nodes would run the caller's steps in the server's scope.
+        if let own = client.own.subject.scope, own.id != peer.subject.scope?.id {
+            throw GRPCStatus(
+                .permissionDenied,
+                "this server has logged in as a job, and serves only that job's scope: give it an identity instead")
+        }
+        return Tenant(peer, in: buildClass)
     }
 
     func revocation(of certificate: [UInt8]) -> GRPCStatus? {

@@ -36,8 +36,10 @@ final class CallerTable<Value: Sendable>: Sendable {
         throw GRPCStatus(.notFound, "the client has no \(kind) \(id.prefix(100))")
     }
 
-    /// Keeps `value` in the table while `body` runs.
-    func holding(_ value: Value, as id: String, of caller: String, _ body: () async throws -> Void) async throws {
+    /// Keeps `value` in the table while `body` runs. All scopes of a repository count against one share.
+    func holding(_ value: Value, as id: String, of rights: CallerRights, _ body: () async throws -> Void) async throws {
+        let caller = rights.name
+        let key = [rights.key, id]
         guard id.utf8.count <= Self.idBytesMax else {
             throw GRPCStatus(.invalidArgument, "the ID of a \(kind) may have \(Self.idBytesMax) bytes")
         }
@@ -49,14 +51,14 @@ final class CallerTable<Value: Sendable>: Sendable {
                     + "retry later, or raise the server's --max-builds")
         }
         if let refusal {
-            remember(refusal, for: [caller, id])
+            remember(refusal, for: key)
             throw ShareExceeded(status: refusal)
         }
         defer { shares.withLock { $0.release(for: caller) } }
-        guard entries.add(.success(value), as: [caller, id]) else {
+        guard entries.add(.success(value), as: key) else {
             throw GRPCStatus(.alreadyExists, "the \(kind) exists already")
         }
-        defer { entries.remove([caller, id]) }
+        defer { entries.remove(key) }
         try await body()
     }
 

@@ -68,12 +68,12 @@ final class ControlService: GRPCHandler {
         case Self.control + "Status":
             let ref = try await call.stream.receive(RefMessage.self).ref
             try await build(ref, of: rights).progress.send(to: call.stream)
-        case Self.control + "DiskUsage": try await usage.list(for: rights.name, over: call.stream)
-        case Self.control + "Prune": try await usage.prune(for: rights.name, over: call.stream)
+        case Self.control + "DiskUsage": try await usage.list(for: rights.key, over: call.stream)
+        case Self.control + "Prune": try await usage.prune(for: rights.key, over: call.stream)
         case Self.gateway + "Ping": try await call.stream.send(Capabilities.pongResponse(worker))
         case Self.gateway + "Solve":
             let (request, ref) = (try await call.stream.receive(GatewaySolve.self), Self.ref(of: call))
-            let response = try await build(ref, of: rights).answer(request) { builds[$0, of: rights.name] }
+            let response = try await build(ref, of: rights).answer(request) { builds[$0, of: rights.key] }
             try await call.stream.send(response)
         case Self.gateway + "Evaluate":
             try await build(Self.ref(of: call), of: rights).evaluate()
@@ -116,7 +116,7 @@ final class ControlService: GRPCHandler {
     }
 
     private func build(_ ref: String, of rights: CallerRights) async throws -> ServedBuild {
-        try await builds.arrived(ref, of: rights.name)
+        try await builds.arrived(ref, of: rights.key)
     }
 
     private func serveSession(_ call: GRPCCall, _ rights: CallerRights) async throws {
@@ -125,9 +125,9 @@ final class ControlService: GRPCHandler {
         }
         try await GRPCTunnel.run(over: call.stream) { tunnel in
             let session = ClientSession(
-                tunnel, metadata: call.metadata, storage: StoredPacks(store: server.host.store), owner: rights.name,
+                tunnel, metadata: call.metadata, storage: StoredPacks(store: server.host.store), owner: rights.key,
                 threads: server.host.threads)
-            try await sessions.holding(session, as: id, of: rights.name) { await tunnel.ended() }
+            try await sessions.holding(session, as: id, of: rights) { await tunnel.ended() }
         }
     }
 
@@ -141,9 +141,9 @@ final class ControlService: GRPCHandler {
         let host = ServedBuild.Host(
             server: server, rights: rights, command: command, requiresEntitlements: requiresEntitlements
         ) {
-            [sessions] in try await sessions.arrived($0, of: rights.name)
+            [sessions] in try await sessions.arrived($0, of: rights.key)
         }
-        try await builds.holding(build, as: request.ref, of: rights.name) {
+        try await builds.holding(build, as: request.ref, of: rights) {
             let start = ContinuousClock.now
             let result = await build.run(on: host)
             log.note(build, of: rights, hasFailed: (try? result.get()) == nil, took: start.duration(to: .now))
@@ -158,7 +158,7 @@ final class ControlService: GRPCHandler {
     private func drain(session id: String, of rights: CallerRights) async {
         guard !id.isEmpty else { return }
         try? await Deadline.within(Self.drainTimeout, otherwise: CancellationError()) { [sessions] in
-            try await sessions.arrived(id, of: rights.name).checkHealth()
+            try await sessions.arrived(id, of: rights.key).checkHealth()
         }
     }
 }

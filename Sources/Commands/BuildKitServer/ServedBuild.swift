@@ -188,7 +188,7 @@ final class ServedBuild: Sendable {
             attribution.commonGeneration = host.command.commonGeneration(at: arrivedAt)
             attribution.isBuild = !plan.onlyReads && plan.request.call == nil
             let access = BuildServer.Caller(
-                credentials: session.credentials, isConfined: caller.isConfined,
+                credentials: session.credentials, isConfined: caller.isConfined, tenant: host.rights.tenant,
                 attribution: attribution, stop: stop,
                 report: progress.note)
             let response = try await host.server.run(for: access) {

@@ -27,6 +27,10 @@ struct CallerRights: Sendable {
     /// As `BuildOrigin.caller`.
     var peer = ""
     var job: CertifiedJob?
+    var tenant: Tenant?
+
+    /// Keys the caller's builds, sessions, contexts and clones. All jobs of a repository have one name, whatever their scope.
+    var key: String { tenant.flatMap { $0.partition.isScoped ? "\(name) \($0.partition.name)" : nil } ?? name }
 }
 
 final class SessionCaller: BuildCaller, OutputClient {
@@ -61,7 +65,7 @@ final class SessionCaller: BuildCaller, OutputClient {
         )
     }
 
-    var name: String { rights.name }
+    var name: String { rights.key }
     var isConfined: Bool { rights.isConfined }
     /// Nil until the Dockerfile is known.
     private var excerpt: DockerfileSource? { source.withLock { $0 } }

@@ -1,4 +1,5 @@
 // What a job of a CI system sets for weft and werf, and where it logs in (CI.md#what-ci-env-sets).
+import HTTPClient
 package import Registry
 
 package enum CISystem: String, CaseIterable, Sendable {
@@ -26,13 +27,17 @@ package struct CIJob: Sendable {
     private let system: CISystem
     private let environment: [String: String]
 
-    private static let githubRegistry = "ghcr.io"
-
     package init(_ system: CISystem, environment: [String: String]) {
         (self.system, self.environment) = (system, environment)
     }
 
     private subscript(name: String) -> String { environment[name] ?? "" }
+
+    /// Enterprise Server and GHE.com have their own, so their tokens never go to github.com's.
+    private var githubRegistry: String {
+        let host = WebAddress(self["GITHUB_SERVER_URL"])?.hostAndPort.lowercased() ?? "github.com"
+        return host == "github.com" ? "ghcr.io" : "containers." + host
+    }
 
     /// Whether the default repo is named after the project of werf.yaml.
     package var needsProjectName: Bool {
@@ -44,7 +49,7 @@ package struct CIJob: Sendable {
         let (server, user, token) =
             switch system {
             case .gitlab: (self["CI_REGISTRY_IMAGE"], "gitlab-ci-token", self["CI_JOB_TOKEN"])
-            case .github: (Self.githubRegistry, self["GITHUB_ACTOR"], self["GITHUB_TOKEN"])
+            case .github: (githubRegistry, self["GITHUB_ACTOR"], self["GITHUB_TOKEN"])
             }
         guard !server.isEmpty, !user.isEmpty, !token.isEmpty else { return nil }
         return try RegistryLogin(server: LoginServer(server), user: user, password: token)
@@ -81,7 +86,7 @@ package struct CIJob: Sendable {
 
     private func github(_ project: String?) -> [Section] {
         let (repository, run) = (self["GITHUB_REPOSITORY"], self["GITHUB_RUN_ID"])
-        let repo = project.map { "\(Self.githubRegistry)/\(repository.lowercased())/\($0)" }
+        let repo = project.map { "\(githubRegistry)/\(repository.lowercased())/\($0)" }
         let server = self["GITHUB_SERVER_URL"].isEmpty ? "https://github.com" : self["GITHUB_SERVER_URL"]
         let url = repository.isEmpty ? "" : "\(server)/\(repository)"
         let tag = self["GITHUB_REF_TYPE"] == "tag" ? self["GITHUB_REF_NAME"] : ""

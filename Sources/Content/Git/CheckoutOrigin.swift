@@ -12,8 +12,15 @@ package struct CheckoutOrigin: Sendable {
     /// Nil outside a repository. Runs git, without the network.
     package init?(of directory: FilePath) {
         guard let repository = try? Repository.discover(from: directory) else { return nil }
-        url = (try? GitConfig(repository.git, in: repository.workTree))?["remote.origin.url"].map { RemoteURL($0) }
+        url = repository.originURL
         commit = repository.head.hex
         path = repository.projectPath
+    }
+}
+
+extension Repository {
+    /// Runs git, without the network.
+    package var originURL: RemoteURL? {
+        (try? GitConfig(git, in: workTree))?["remote.origin.url"].map { RemoteURL($0) }
     }
 }

@@ -69,7 +69,7 @@ package struct RemoteURL: Sendable, Hashable, CustomStringConvertible {
     }
 
     /// Without credentials, but with the user that ssh logs in as.
-    var publicText: String {
+    package var publicText: String {
         guard httpOrigin == nil, let userInfo else { return description }
         let user = userInfo.dropLast().prefix { $0 != ":" }
         return String(text[..<userInfo.startIndex]) + user + "@" + text[userInfo.endIndex...]

@@ -10,29 +10,24 @@ import SystemPackage
 import Tasks
 
 struct StepFlight: Hashable {
-    let buildClass: String
+    let partition: String
     let key: StageDigest
 }
 
 extension NodeRunner {
     /// What keeps a key from being computed also fails the step, and is reported there.
     @concurrent package func cache(for order: StageOrder) async -> StepCache {
-        guard let digest = order.digest else {
-            return StepCache(order, keys: [], store: steps, sources: [], scope: scope)
+        guard order.digest != nil else {
+            return StepCache(order, contentKey: nil, store: steps, sources: [], scope: scope)
         }
         return await withTaskExecutorPreference(threads) { [inputs] in
             var order = order
             if !order.work.needsNothingBelow { order.parent = await withImage(order.parent) }
             for (stage, content) in order.sources { order.sources[stage] = await withImage(content) }
-            var keys = order.isRemembered ? [digest] : []
-            if let origins = order.contentOrigins,
-                let key = try? order.key(
-                    by: origins, files: { [order] in try inputs.contextName(of: order.stage, $0) }),
-                !keys.contains(key)
-            {
-                keys.append(key)
+            let key = order.contentOrigins.flatMap { [order] origins in
+                try? order.key(by: origins, files: { try inputs.contextName(of: order.stage, $0) })
             }
-            return StepCache(order, keys: keys, store: steps, sources: stepSources, scope: scope)
+            return StepCache(order, contentKey: key, store: steps, sources: stepSources, scope: scope)
         }
     }
 
@@ -50,7 +45,7 @@ extension NodeRunner {
         guard !cache.order.ignoresCache, cache.order.introspection == nil, let key = cache.keys.last else {
             return try await work()
         }
-        return try await flights.run(StepFlight(buildClass: scope.buildClass, key: key), work)
+        return try await flights.run(StepFlight(partition: cache.order.sharer(in: scope.partition), key: key), work)
     }
 
     /// Must be called before `execute`, also for a refresh: it learns which results the new one replaces.

@@ -13,7 +13,7 @@ import Tasks
 
 package struct NodeRunner: StageRunner {
     let store: Store
-    let fetcher: LayerFetcher
+    package let fetcher: LayerFetcher
     let runtimes: RuntimeChoice
     private(set) var inputs: any StageInputs
     private(set) var policy: StepPolicy
@@ -80,7 +80,7 @@ package struct NodeRunner: StageRunner {
     }
 
     @concurrent package func caches(_ query: CacheQuery) async -> CacheReport {
-        await withTaskExecutorPreference(threads) { hostCaches.answer(query, for: scope.buildClass) }
+        await withTaskExecutorPreference(threads) { hostCaches.answer(query, for: scope) }
     }
 
     @concurrent package func run(
@@ -104,7 +104,7 @@ package struct NodeRunner: StageRunner {
         }
         try hostCheck.value { try store.requireHostForSteps() }
         let (start, order) = (ContinuousClock.now, order.withCacheWrite)
-        let made: Made
+        var made: Made
         do {
             made = try await withTaskExecutorPreference(threads) {
                 try await StepAttempts.run(order, report: report) {
@@ -118,13 +118,15 @@ package struct NodeRunner: StageRunner {
             let text = order.title.place.isEmpty ? "\(error)" : "\(order.title.place): \(error)"
             throw StageTrouble(error, text) ?? BuildingError(text)
         }
+        if hostCaches.hasSecrets(for: order, in: scope) { made.record.taint.audience = .scope }
         let record = try steps.saveOwn(made.record, as: made.keys, by: scope)
+        if !made.isCached { cache.share(record) }
         var result = StageResult(
             record, statement: order.digest.flatMap { steps.sign(record, as: $0, by: scope) },
             duration: start.duration(to: .now), isCached: made.isCached)
         result.pulledFrom = made.pulledFrom
         result.cacheMoveTime = await withTaskExecutorPreference(threads) {
-            hostCaches.moveTime(after: order, for: scope.buildClass)
+            hostCaches.moveTime(after: order, for: scope.partition)
         }
         return result
     }
@@ -151,7 +153,7 @@ package struct NodeRunner: StageRunner {
         if let mountKey, let expected = cache.order.step(making: nil),
             let found = await cache.find([mountKey], where: { $0.base == expected.base })
         {
-            return (cache.record(reusing: found), cache.isOwn(found) ? cache.keys : [], true, nil)
+            return (cache.record(reusing: found), cache.mayKeep(found) ? cache.keys : [], true, nil)
         }
         let below = LayersBelow(cache.order, in: place, of: self, report: report)
         var copies: CopyCache?

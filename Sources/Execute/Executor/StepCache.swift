@@ -11,14 +11,18 @@ package final class StepCache: Sendable {
     let order: StageOrder
     /// Its own key, then its content key; none for a request without a digest, as `--verify` sends them.
     let keys: [StageDigest]
+    /// Nil where the request does not name all its input layers.
+    private let contentKey: StageDigest?
     let store: StepStore
     let scope: StepScope
     private let requestedAt = NodeRunner.unixMilliseconds
     private let state: Mutex<(sources: [any StepSource], seen: [StepCandidate])>
 
-    init(_ order: StageOrder, keys: [StageDigest], store: StepStore, sources: [any StepSource], scope: StepScope) {
+    init(_ order: StageOrder, contentKey: StageDigest?, store: StepStore, sources: [any StepSource], scope: StepScope) {
+        let own = order.isRemembered && order.digest != contentKey ? order.digest : nil
         self.order = order
-        self.keys = keys
+        self.contentKey = contentKey
+        keys = [own, contentKey].compactMap(\.self)
         self.store = store
         self.scope = scope
         state = Mutex(([store] + sources, []))
@@ -34,7 +38,10 @@ package final class StepCache: Sendable {
         var record = found.record.signed(nil)
         // The first key of the earlier run belongs to another commit, but its output or mount key is this step's too.
         record.keys = keys + record.keys.dropFirst().filter { !keys.contains($0) }.prefix(StepRecord.keysMax / 2)
-        if isOwn(found) { _ = try? store.saveOwn(record, as: keys.filter { $0 != found.key }, by: scope) }
+        record.taint = taint(reusing: found)
+        if mayKeep(found) {
+            _ = try? store.saveOwn(record, as: isShared(found) ? keys : keys.filter { $0 != found.key }, by: scope)
+        }
         let statement = found.key == digest ? found.record.statement : store.sign(record, as: digest, by: scope)
         return StageResult(record, statement: statement, duration: start.duration(to: .now), isCached: true)
     }
@@ -58,6 +65,37 @@ package final class StepCache: Sendable {
 
     func isOwn(_ candidate: StepCandidate) -> Bool { candidate.place != .client && store.isOwn(candidate, by: scope) }
 
+    /// Whether this host may sign the candidate's result for the request's keys. A scope keeps what it takes from its class,
+    /// since its next job can't look that up there.
+    func mayKeep(_ candidate: StepCandidate) -> Bool { isShared(candidate) || isOwn(candidate) }
+
+    private func isShared(_ candidate: StepCandidate) -> Bool {
+        candidate.record.statement.map { scope.shared.contains($0.partition) } ?? false
+    }
+
+    /// Gives a result that was just built in a scope to the whole class, if its key covers all that the caller controls.
+    ///
+    /// The step digest stays behind: the node can't check that the input layers are those of the steps that it names.
+    func share(_ record: StepRecord) {
+        guard let buildClass = scope.shared.first, let contentKey, record.taint.audience == .buildClass,
+            record.refreshedAt == 0, !record.keys.isEmpty
+        else { return }
+        var shared = record
+        shared.keys = [contentKey] + record.keys.filter { !keys.contains($0) }
+        shared.taint = .clean
+        _ = try? store.saveOwn(shared, as: shared.keys, by: StepScope(partition: buildClass))
+    }
+
+    private var taint: StepTaint { scope == .owner ? StepTaint() : order.taint }
+
+    /// A record that is signed anew names its first signer, so that revoking that node still drops it.
+    private func taint(reusing found: StepCandidate) -> StepTaint {
+        var taint = taint
+        taint.formUnion(found.record.taint)
+        if isShared(found), let signer = store.signer(of: found.record) { taint.add([signer]) }
+        return taint
+    }
+
     /// The record of a run that has just built `layer`.
     ///
     /// - Parameter more: its mount key or output key.
@@ -72,6 +110,7 @@ package final class StepCache: Sendable {
         let earlier = seen.filter { $0.record.layer == layer }.compactMap(\.record.createdAt).min()
         record.createdAt = earlier ?? NodeRunner.unixMilliseconds
         record.keys = keys + more
+        record.taint = taint
         return record
     }
 
@@ -83,6 +122,7 @@ package final class StepCache: Sendable {
         record.createdAt = found.record.createdAt
         record.cacheWrite = found.record.cacheWrite
         record.keys = keys + [found.key]
+        record.taint = taint(reusing: found)
         return record
     }
 

@@ -83,7 +83,7 @@ struct StepMountMaker {
         var facts = CopyUser.Work()
         (facts.command, facts.recipe, facts.sources) = (step.command, step.recipe, sources.tree.hash ^ step.platform)
         var caches = StepCacheMounts(
-            runner.hostCaches, for: order, buildClass: runner.scope.buildClass, remote: runner.remoteMounts)
+            runner.hostCaches, for: order, scope: runner.scope, remote: runner.remoteMounts)
         for case let (mount, request?) in zip(work.mounts, requests) { caches.add(mount, as: request) }
         try await caches.take(for: facts, report: report)
         set.caches = caches
@@ -100,7 +100,7 @@ struct StepMountMaker {
         _ request: CacheMounts.Request, _ target: String, readOnly: Bool, to set: inout StepMountSet
     ) throws {
         guard let lease = set.caches?.lease(of: request) else { return }
-        let own = try runner.hostCaches.copies.mounts().take(request, from: lease)
+        let own = try runner.hostCaches.copies.mounts().take(request.named(in: runner.scope.partition), from: lease)
         set.mounts.append(.bind(own.descriptor, at: target, readOnly: readOnly))
         set.parts.append(own)
     }
@@ -120,9 +120,6 @@ struct StepMountMaker {
             id: id, sharing: kind, owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0), mode: mode ?? 0o755,
             source: source == "/" ? "" : String(source.dropFirst()))
         if let from { try await seed(&request, from, source) }
-        // A build of one class leaves nothing for those of another. No class has a line break in its name.
-        let buildClass = runner.scope.buildClass
-        if !buildClass.isEmpty { request.id = "class \(buildClass)\n" + request.id }
         return request
     }
 

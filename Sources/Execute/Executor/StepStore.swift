@@ -3,7 +3,7 @@ package import BlobStore
 package import Digests
 package import Stages
 
-/// Gives a build only records that its classes may use and whose signer is not revoked, and never overwrites a record with
+/// Gives a build only records that its scope permits and that no revocation has dropped, and never overwrites a record with
 /// one from an earlier refresh.
 package struct StepStore: StepSource {
     let store: Store
@@ -32,10 +32,17 @@ package struct StepStore: StepSource {
 
     package func candidates(for keys: [StageDigest], by scope: StepScope) -> [StepCandidate] {
         var found = keys.flatMap { key in
-            let all = scope.keys(of: key).compactMap { read($0, for: scope) }
-            // A record without its layer may still outdate those of the next classes.
-            let count = all.dropLast().firstIndex(where: hasLayer).map { $0 + 1 } ?? all.count
-            return all.prefix(count).map { StepCandidate($0, as: key, at: .store, by: scope) }
+            let all = scope.partitions.compactMap { name in
+                read(StepScope.key(of: key, name), for: scope).map { (name, $0) }
+            }
+            // A record without its layer may still outdate those of the next partitions, and the copy of another
+            // partition's record must not hide that partition's refresh.
+            let last = all.dropLast().firstIndex { name, record in
+                hasLayer(record) && record.statement?.partition ?? name == name
+            }
+            return all.prefix(last.map { $0 + 1 } ?? all.count).map {
+                StepCandidate($1, as: key, at: .store, by: scope)
+            }
         }
         noteUse(found.flatMap { scope.keys(of: $0.key) })
         // The lease comes before the check: a step whose layer was evicted is a cache miss.
@@ -71,22 +78,25 @@ package struct StepStore: StepSource {
 
     /// Nil on a host that is no node.
     func sign(_ record: StepRecord, as key: StageDigest, by scope: StepScope) -> StepStatement? {
-        witness?.statement(of: record, as: key, for: scope.buildClass)
+        witness?.statement(of: record, as: key, for: scope.partition)
     }
 
-    /// Whether this host built the result for the class of `scope`. Only then may it sign the result for other keys:
-    /// another's would outlive the revocation of its producer, or reach classes that do not trust its class.
+    /// The node that signed the record, as `StepTaint.actors` names it.
+    func signer(of record: StepRecord) -> String? { record.statement.flatMap { witness?.signer(of: $0) } }
+
+    /// Whether this host built the result for the partition of `scope`. Only then may it sign the result for other keys as
+    /// it is: another's would outlive the revocation of its producer, or reach classes that do not trust its class.
     func isOwn(_ candidate: StepCandidate, by scope: StepScope) -> Bool {
         guard witness != nil else { return true }
         guard let theirs = candidate.record.statement, let own = sign(candidate.record, as: candidate.key, by: scope)
         else { return false }
-        return theirs.certificate == own.certificate && theirs.buildClass == own.buildClass
+        return theirs.certificate == own.certificate && theirs.partition == own.partition
     }
 
     /// A record without its layer is saved too, unless one as recent has a layer: it outdates older results elsewhere.
     private func write(_ record: StepRecord, as key: StageDigest, by scope: StepScope) throws {
         let old = read(scope.key(of: key), for: scope)
-        if let old, witness == nil || old.statement?.buildClass == record.statement?.buildClass {
+        if let old, witness == nil || old.statement?.partition == record.statement?.partition {
             if StepChoice.outdates(old, record) { return }
             if !StepChoice.outdates(record, old), !hasLayer(record), hasLayer(old) { return }
         }
@@ -98,8 +108,8 @@ package struct StepStore: StepSource {
     private func read(_ storeKey: StageDigest, for scope: StepScope) -> StepRecord? {
         guard let record = store.steps.read(storeKey).flatMap({ StepRecord(stored: $0) }) else { return nil }
         guard let witness else { return record }
-        guard let statement = record.statement, scope.buildClasses.contains(statement.buildClass) else { return nil }
-        return witness.stillBelieves(statement) ? record : nil
+        guard let statement = record.statement, scope.permits(record, of: statement.partition) else { return nil }
+        return witness.stillBelieves(record) ? record : nil
     }
 
     private func hasLayer(_ record: StepRecord) -> Bool {

@@ -1,11 +1,14 @@
-// How a node of a mesh answers for results of steps; a host that builds for itself needs nobody's word.
+// Signs a node's step results and checks those in its store. A host that builds only for itself has none.
 package import Digests
 package import Stages
 
 package protocol StepWitness: Sendable {
-    /// Signs what this node has made; nil when it has no key for that.
-    func statement(of step: StepRecord, as digest: StageDigest, for buildClass: String) -> StepStatement?
+    /// Signs a result of this node. Nil when it has no key for that.
+    func statement(of step: StepRecord, as digest: StageDigest, for partition: String) -> StepStatement?
 
-    /// Whether the maker's word still counts, for a statement that was made or checked here before.
-    func stillBelieves(_ statement: StepStatement) -> Bool
+    /// False once the signer or an actor of the record is revoked. The signature itself was checked before.
+    func stillBelieves(_ record: StepRecord) -> Bool
+
+    /// The signer, as `StepTaint.actors` names it.
+    func signer(of statement: StepStatement) -> String?
 }

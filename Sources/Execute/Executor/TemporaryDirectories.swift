@@ -7,11 +7,11 @@ import SystemPackage
 
 package final class TemporaryDirectories: Sendable {
     package struct Key: Hashable, Sendable {
-        let buildClass: String
+        let partition: String
         let id: String
 
-        package init(buildClass: String, id: String) {
-            self.buildClass = buildClass
+        package init(partition: String, id: String) {
+            self.partition = partition
             self.id = id
         }
     }

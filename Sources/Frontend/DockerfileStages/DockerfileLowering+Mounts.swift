@@ -87,8 +87,11 @@ extension DockerfileLowering {
         }
         let isFile = target != nil || mount.environmentVariable == nil
         let path = isFile ? target ?? "/run/secrets/" + Self.lastElement(id) : nil
+        // Releases before scopes cached an optional secret's step under one key with and without it. Neither has that key.
+        let isGiven = recipe.hasSecret(id)
         return .secret(
-            id: id, target: path, environment: mount.environmentVariable, required: mount.isRequired,
+            id: isGiven ? id : id + Stages.RunMount.absentSecretSuffix, target: path,
+            environment: mount.environmentVariable, required: isGiven,
             mode: mount.mode ?? 0o400, uid: mount.uid ?? 0, gid: mount.gid ?? 0)
     }
 

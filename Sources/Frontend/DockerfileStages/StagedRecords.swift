@@ -85,9 +85,10 @@ struct StagedRecords {
             hasher.add(["tmpfs", target])
             hasher.add(byteCount ?? 0)
             hasher.add(readOnly)
-        case .secret(let id, let target, let environment, _, let mode, let uid, let gid):
+        case .secret(let name, let target, let environment, let isGiven, let mode, let uid, let gid):
+            let id = isGiven ? name : String(name.dropLast(RunMount.absentSecretSuffix.count))
             hasher.add(["secret", id, target ?? "", environment ?? ""])
-            hasher.add(recipe.hasSecret(id))
+            hasher.add(isGiven)
             for number in [mode, uid, gid] { hasher.add(number) }
         case .ssh: break
         case .temporary, .hostPath: preconditionFailure("no instruction is lowered to a Stapel mount")

@@ -60,7 +60,8 @@ package struct BlobService: Sendable {
         return first..<last + 1
     }
 
-    func take(_ path: String, _ request: ServedRequest) async -> ServedResponse {
+    /// - Parameter sender: nil for a peer without a scope. Any other proves with the bytes that it may read the blob.
+    func take(_ path: String, _ request: ServedRequest, from sender: ScopeAccess.Reader?) async -> ServedResponse {
         guard let digest = Self.digest(path) else { return .text(.badRequest, "invalid blob path \(path)") }
         guard let size = request.head.headerFields[.weftSize].flatMap({ Int64($0) }),
             (0...Self.blobBytesMax).contains(size)
@@ -69,7 +70,7 @@ package struct BlobService: Sendable {
             do {
                 let hold = try store.pins.hold([.blob(digest)])
                 defer { withExtendedLifetime(hold) {} }
-                if try store.blobs.verifiedSize(digest) == size {
+                if sender == nil, try store.blobs.verifiedSize(digest) == size {
                     // An early answer closes the stream, which released clients take for a failed upload.
                     var left = size
                     while left >= 0, let piece = try await request.body.next() { left -= Int64(piece.count) }
@@ -81,15 +82,20 @@ package struct BlobService: Sendable {
                     try writer.writer.append(piece)
                 }
                 _ = try writer.writer.finish()
+                sender?.grant([digest])
                 return .text(.created, "taken")
             } catch { return Self.refusal(error) }
         }
     }
 
-    func takeFiles(_ request: ServedRequest) async -> ServedResponse {
+    func takeFiles(_ request: ServedRequest, from sender: ScopeAccess.Reader?) async -> ServedResponse {
         await withTaskExecutorPreference(threads) {
+            var proved: [BlobDigest] = []
+            defer { sender?.grant(proved) }
             do {
-                let count = try await FileFrames.read(request.body, with: request.head.headerFields, into: store)
+                let count = try await FileFrames.read(
+                    request.body, with: request.head.headerFields, into: store,
+                    onProof: sender == nil ? nil : { proved.append($0) })
                 return .text(.created, "\(count) files")
             } catch { return Self.refusal(error) }
         }

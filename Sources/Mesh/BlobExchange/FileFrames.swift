@@ -1,6 +1,7 @@
 // A `FileStream` in an HTTP body, compressed where the link is slower than the compressor (MeshInternals.md#data-transfer).
 
 import BlobStore
+import Digests
 import HTTPMessages
 package import HTTPTypes
 import Layers
@@ -36,11 +37,16 @@ package struct FileFrames {
 
     /// Takes all files of a body into the store, and gives their number.
     ///
-    /// - Parameter progress: gets the size of each piece that comes.
-    static func read(_ body: Body, with fields: HTTPFields, into store: Store, progress: (Int64) -> Void = { _ in })
+    /// - Parameters:
+    ///   - progress: gets the size of each piece that comes.
+    ///   - onProof: as for `FileStreamReader`.
+    static func read(
+        _ body: Body, with fields: HTTPFields, into store: Store, progress: (Int64) -> Void = { _ in },
+        onProof: ((BlobDigest) -> Void)? = nil
+    )
         async throws -> Int
     {
-        var reader = FileStreamReader(store.blobs)
+        var reader = FileStreamReader(store.blobs, onProof: onProof)
         var decoder = isFramed(fields) ? FrameDecoder() : nil
         while let bytes = try await body.next() {
             progress(Int64(bytes.count))

@@ -16,6 +16,7 @@ package struct PeerService: HTTPService {
     private let uploads: UploadService?
     private let relay: RelayService?
     private let caches: CacheRoutes?
+    private let access: ScopeAccess
     private let registry: any HTTPService
     private let denied: DeniedPeers
     private let refusals: Refusals
@@ -27,13 +28,14 @@ package struct PeerService: HTTPService {
     ///   - refusals: of the listener that this answers on.
     package init(
         system: MeshSystem, blobs: BlobService, uploads: UploadService? = nil, relay: RelayService? = nil,
-        caches: CacheRoutes? = nil, registry: any HTTPService,
+        caches: CacheRoutes? = nil, access: ScopeAccess, registry: any HTTPService,
         denied: DeniedPeers, refusals: Refusals, logger: Logger
     ) {
         self.system = system
         self.blobs = blobs
         self.uploads = uploads
         (self.relay, self.caches) = (relay, caches)
+        self.access = access
         self.registry = registry
         self.denied = denied
         self.refusals = refusals
@@ -69,6 +71,10 @@ package struct PeerService: HTTPService {
     }
 
     private func answer(_ request: ServedRequest, _ peer: PeerIdentity) async -> ServedResponse {
+        let reader = access.reader(for: peer)
+        if let reader, let digest = Self.digest(readBy: request), await !reader.unreadable([digest]).isEmpty {
+            return .text(.notFound, "\(digest) not found")
+        }
         switch (request.head.method, String(request.path)) {
         case (_, let path) where path.contains("/../"): return .text(.badRequest, "the path must not contain ..")
         case (.post, PeerPath.calls): return calls(with: peer, request)
@@ -80,10 +86,12 @@ package struct PeerService: HTTPService {
         case (.post, PeerPath.caches), (.post, PeerPath.cacheOffers):
             guard peer.role == .node else { return .text(.forbidden, "only nodes may exchange cache mounts") }
             return await caches?(request, peer.name) ?? .text(.notFound, "\(request.path) not found")
-        case (.post, PeerPath.files): return await blobs.takeFiles(request)
-        case (.post, PeerPath.wantedFiles): return await blobs.sendFiles(request)
+        case (.post, PeerPath.files): return await blobs.takeFiles(request, from: reader)
+        case (.post, PeerPath.wantedFiles):
+            guard reader == nil else { return .text(.forbidden, "a job may not fetch the files of contexts") }
+            return await blobs.sendFiles(request)
         case (.get, let path) where path.hasPrefix(PeerPath.blobs): return blobs.send(path, request)
-        case (.put, let path) where path.hasPrefix(PeerPath.blobs): return await blobs.take(path, request)
+        case (.put, let path) where path.hasPrefix(PeerPath.blobs): return await blobs.take(path, request, from: reader)
         case (.get, let path) where path.hasPrefix(PeerPath.parts): return blobs.sayParts(path, to: peer)
         case (.get, let path) where path.hasPrefix(PeerPath.partDigests): return blobs.sendPartDigests(path, to: peer)
         case (_, let path) where path.hasPrefix(PeerPath.registry):
@@ -91,6 +99,15 @@ package struct PeerService: HTTPService {
             return await registry.answer(request)
         default: return .text(.notFound, "\(request.path) not found")
         }
+    }
+
+    /// The layer or blob whose content the request would reveal.
+    private static func digest(readBy request: ServedRequest) -> BlobDigest? {
+        let path = String(request.path)
+        if path == PeerPath.uploads { return UploadRequest(request.head)?.diffID }
+        guard request.head.method == .get else { return nil }
+        return [PeerPath.blobs, PeerPath.parts, PeerPath.partDigests].filter(path.hasPrefix)
+            .compactMap { BlobDigest(path.dropFirst($0.count)) }.first
     }
 
     private struct Refused: Error {

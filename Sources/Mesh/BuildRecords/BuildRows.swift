@@ -3,6 +3,7 @@ import CommandSupport
 import MeshProtocol
 import NodeState
 import Reports
+import Stages
 
 private func clean(_ text: String) -> String { HarmlessText.title(text) }
 private func cleanOrNil(_ text: String) -> String? { text.isEmpty ? nil : clean(text) }
@@ -34,12 +35,16 @@ package struct BuildRow: Encodable {
     /// Of a CI job that has logged in.
     package let job: String?
     package let branch: String?
+    /// The path that the job's issuer gives its repository, and whether its ref is protected.
+    package let scope: String?
+    package let protected: Bool?
+    package private(set) var images: [String]?
+    package private(set) var repository: String?
     /// Only builds of a server have the following.
     package let caller: String?
     package let group: String?
     package private(set) var targets: [String]?
     package private(set) var tags: [String]?
-    package private(set) var repository: String?
     /// The targets of a bake.
     package private(set) var builds: [BuildRow]?
     /// In `builds`: since the start of the bake, and the linked targets.
@@ -63,7 +68,12 @@ package struct BuildRow: Encodable {
         let origin = summary.origin
         (caller, group) = (cleanOrNil(identity(origin?.caller ?? "")), origin == nil ? nil : summary.groupID)
         (targets, tags) = (origin.map { [clean($0.target)] }, origin?.tags.map(clean))
-        repository = cleanOrNil(origin?.source ?? "")
+        repository = cleanOrNil(origin?.source ?? summary.source)
+        images = summary.images.isEmpty ? nil : summary.images.map(clean)
+        scope = cleanOrNil(summary.tenant)
+        protected =
+            summary.scope.isEmpty
+            ? nil : CachePartition(buildClass: summary.buildClass, scope: summary.scope).isProtected
     }
 
     package init(_ group: BuildGroup, listsBuilds: Bool = false) {
@@ -72,6 +82,7 @@ package struct BuildRow: Encodable {
         guard group.builds.count > 1 else { return }
         let (names, origins) = (group.names.map(clean), group.builds.compactMap(\.summary.origin))
         (id, targets, tags) = (group.id, names.sorted(), origins.flatMap(\.tags).map(clean).sorted())
+        images = Set(group.builds.flatMap(\.summary.images)).map(clean).sorted()
         repository = origins.compactMap { cleanOrNil($0.source) }.first
         guard listsBuilds else { return }
         let byRef = Dictionary(zip(origins.map(\.ref), names)) { $1 }

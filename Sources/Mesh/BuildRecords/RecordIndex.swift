@@ -19,8 +19,21 @@ package struct RecordCaller: Sendable {
         (self.peer, self.isAdministrator) = (peer, isAdministrator)
     }
 
-    func maySee(_ build: BuildSummary) -> Bool { isAdministrator || peer.classes.contains(build.buildClass) }
-    func owns(_ build: BuildSummary) -> Bool { peer.name == build.owner && peer.classes.contains(build.buildClass) }
+    func maySee(_ build: BuildSummary) -> Bool { isAdministrator || isInScope(build) }
+    func owns(_ build: BuildSummary) -> Bool { peer.name == build.owner && isInScope(build) }
+
+    private func isInScope(_ build: BuildSummary) -> Bool {
+        peer.classes.contains(build.buildClass) && (peer.scope.isEmpty || peer.scope == build.scope)
+    }
+
+    /// A job's record has the scope of its certificate, whatever its client wrote.
+    func labelled(_ build: BuildSummary) -> BuildSummary {
+        guard !peer.scope.isEmpty else { return build }
+        var build = build
+        build.scope = peer.scope
+        build.tenant = peer.repository
+        return build
+    }
 
     func mayCancel(_ build: BuildSummary) -> Bool {
         isAdministrator || maySee(build) && [build.owner, build.origin?.caller].contains(peer.name)

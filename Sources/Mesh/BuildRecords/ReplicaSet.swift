@@ -45,7 +45,8 @@ struct ReplicaSet {
             case .append, .cancel, .forViewer: throw RecordDenial(description: "a dashboard token only allows reading")
             }
         case .append(let summary, let chunks, let isPrimary):
-            guard caller.owns(summary) else {
+            let summary = caller.labelled(summary)
+            guard caller.owns(summary), index[summary.id].map({ $0.summary.scope == summary.scope }) ?? true else {
                 throw RecordDenial(description: "a client may record only its own builds")
             }
             let record = try append(chunks, StoredRecord(summary: summary, updatedAt: now, isPrimary: isPrimary))

@@ -133,10 +133,10 @@ package final class ClaimKeeper: Sendable {
 
     /// What another node remembers of a step; nil also when it doesn't answer. The statement is not looked at.
     package func remembered(
-        _ digest: StageDigest, of buildClass: String, at node: String
+        _ digest: StageDigest, of partition: String, at node: String
     ) async -> StepRecord? {
         try? await CallTimeout.$current.withValue(Self.answerTimeMax) {
-            try await world.desk(node).remembered(StepQuery(steps: [digest], buildClass: buildClass)).steps[digest]
+            try await world.desk(node).remembered(StepQuery(steps: [digest], partition: partition)).steps[digest]
         }
     }
 

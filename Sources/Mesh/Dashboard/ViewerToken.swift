@@ -33,6 +33,8 @@ package enum ViewerToken {
             throw RecordDenial(description: "the token's certificate is not accepted: \(problem)")
         }
         let name = peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name
-        return PeerIdentity(name: name, role: .client, classes: peer.classes)
+        var viewer = PeerIdentity(name: name, role: .client, classes: peer.classes)
+        viewer.scope = peer.subject.scope?.id ?? ""
+        return viewer
     }
 }

@@ -10,7 +10,7 @@ package struct JoinGrant: Codable, Hashable, Sendable {
     package let name: String?
     /// Lifetime of the certificate; nil: that of a node's.
     package let certificateDays: Int?
-    /// Further classes of the identity that it replaces.
+    /// Further classes, as a server for buildx needs them.
     package var otherClasses: [String]?
     /// Set for a pool token, whose uses are not counted: seconds after which an absent worker is forgotten.
     package private(set) var forgetAfter: Int64?

@@ -42,6 +42,8 @@ package enum SharedConfig {
             "publish: \(list(item.publish))", "processes: \(item.processes)", "time: \(TimeSpan(item.time))",
             "reuse: \(list(item.reuse))",
         ]
+        // Older nodes refuse the key, so it is left out where it has its default.
+        if item.reusesSecrets { lines.append("reuseSecrets: true") }
         // Without a limit of its own, a class has the memory of each host.
         if item.memory != capacity.memory { lines.append("memory: \(ByteSize(bytes: item.memory))") }
         return "- " + lines.joined(separator: "\n  ") + "\n"

@@ -20,7 +20,7 @@ package struct LedgerService: Sendable {
         package let initialise: @Sendable (_ keys: [String]) async throws -> String
         /// All names of a repo that builds call by several, for rights.
         package let names: @Sendable (_ repo: String) -> [String]
-        package let mayPublish: @Sendable (_ class: String, _ repo: String) -> Bool
+        package let mayPublish: @Sendable (_ class: String, _ repo: String, _ peer: PeerIdentity) -> Bool
         package let administration: Administration
         /// Where callers without a right are noted.
         package let refusals: Refusals
@@ -34,7 +34,7 @@ package struct LedgerService: Sendable {
             voters: @escaping @Sendable () -> [LedgerVoter], ledger: @escaping @Sendable () async throws -> MeshLedger,
             initialise: @escaping @Sendable (_ keys: [String]) async throws -> String,
             names: @escaping @Sendable (_ repo: String) -> [String] = { [$0] },
-            mayPublish: @escaping @Sendable (_ class: String, _ repo: String) -> Bool,
+            mayPublish: @escaping @Sendable (_ class: String, _ repo: String, _ peer: PeerIdentity) -> Bool,
             administration: Administration, refusals: Refusals, proposed: @escaping @Sendable (ProposalEnd) -> Void,
             now: @escaping @Sendable () -> Int64, configs: ConfigCache? = nil
         ) {
@@ -117,13 +117,13 @@ package struct LedgerService: Sendable {
     }
 
     /// A right that the config gives under one of the repo's names is one to the repo.
-    private func mayPublish(_ buildClass: String, _ repo: String) -> Bool {
-        world.names(repo).contains { world.mayPublish(buildClass, $0) }
+    private func mayPublish(_ buildClass: String, _ repo: String, _ peer: PeerIdentity) -> Bool {
+        world.names(repo).contains { world.mayPublish(buildClass, $0, peer) }
     }
 
-    /// Records name layers, and who can name a layer gets it from any node.
+    /// Records name layers, and a client without a scope gets any layer that it can name.
     private func mayRead(_ repo: String, _ peer: PeerIdentity) -> Bool {
-        world.administration.isAllowed(peer) || peer.classes.contains { mayPublish($0, repo) }
+        world.administration.isAllowed(peer) || peer.classes.contains { mayPublish($0, repo, peer) }
     }
 
     private func requireReader(_ query: LedgerQuery, _ peer: PeerIdentity) throws {
@@ -166,7 +166,7 @@ package struct LedgerService: Sendable {
                 "the certificate of \(peer.name) has no class `\(query.buildClass)`: it has "
                     + (peer.classes.isEmpty ? "none" : peer.classes.joined(separator: ", ")))
         }
-        guard mayPublish(query.buildClass, query.repo) else {
+        guard mayPublish(query.buildClass, query.repo, peer) else {
             throw refusal(
                 of: peer,
                 "builds of class `\(query.buildClass)` may not publish to \(query.repo): check `classes` in the "

@@ -50,7 +50,7 @@ package struct MeshClient: Sendable {
         files = MeshFiles(settings.tls)
         let read = try files.read(for: settings)
         own = read.peer
-        verdicts = try StepVerdicts(files, signer: nil, denial: { denied.current.isDenied($0) }, logger)
+        verdicts = try StepVerdicts(files, signer: nil, denials: { denied.current }, logger)
         let name = read.peer.role == .node ? PeerIdentity.guest(of: read.peer.name) : read.peer.name
         var limits = CallLimits()
         // The builds of a server can exceed what an older node serves at once.

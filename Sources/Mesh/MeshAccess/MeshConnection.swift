@@ -1,6 +1,7 @@
 // A client's links to a mesh, with the nodes that it has found over them.
 package import MeshProtocol
 package import NodeState
+import PKI
 import PeerConnections
 import Settings
 import Tasks
@@ -13,6 +14,7 @@ package struct MeshConnection: Sendable {
         self.client = client
         nodes = MeshNodes(
             client.links, join: client.join, buildClass: client.settings.buildClass,
+            isScoped: client.own.subject.scope != nil || client.settings.servesScopes,
             allowsEmulation: client.settings.emulates
         ) { try await Task.sleep(for: $0) }
     }

@@ -16,10 +16,10 @@ extension MeshFiles {
 
 extension StepVerdicts {
     package convenience init(
-        _ files: MeshFiles, signer: Signer?, denial: @escaping @Sendable (CertifiedPeer) -> String?, _ logger: Logger
+        _ files: MeshFiles, signer: Signer?, denials: @escaping @Sendable () -> DenyList, _ logger: Logger
     ) throws {
         self.init(
-            signer: signer, authority: try AuthorityCertificate(file: FilePath(files.authority)), denial: denial,
+            signer: signer, authority: try AuthorityCertificate(file: FilePath(files.authority)), denials: denials,
             now: { Clock.seconds }, logger: logger)
     }
 }

@@ -1,4 +1,4 @@
-// Lets the builds of a server share one connection to the mesh.
+// Lets the builds of a server share one connection to the mesh for each class.
 package import Logging
 import NodeState
 import PKI
@@ -45,8 +45,19 @@ package final class SharedConnection: Sendable {
         }
     }
 
+    /// Builds that differ in these can use different nodes and slots.
+    private struct Key: Hashable {
+        let buildClass: String
+        let servesScopes: Bool
+
+        init(_ settings: ClientSettings) {
+            buildClass = settings.buildClass
+            servesScopes = settings.servesScopes
+        }
+    }
+
     private struct State {
-        var current: Opened?
+        var current: [Key: Opened] = [:]
         var users: [ObjectIdentifier: Int] = [:]
     }
 
@@ -73,8 +84,9 @@ package final class SharedConnection: Sendable {
 
     private func join(_ settings: ClientSettings, _ logger: Logger) throws -> Opened {
         try state.withLock { state in
-            let opened = try state.current.flatMap { $0.accepts(settings) ? $0 : nil } ?? Opened(settings, logger)
-            state.current = opened
+            let opened =
+                try state.current[Key(settings)].flatMap { $0.accepts(settings) ? $0 : nil } ?? Opened(settings, logger)
+            state.current[Key(settings)] = opened
             state.users[ObjectIdentifier(opened), default: 0] += 1
             return opened
         }
@@ -85,7 +97,7 @@ package final class SharedConnection: Sendable {
         let isLast = state.withLock { state in
             let count = state.users[ObjectIdentifier(opened), default: 1] - 1
             state.users[ObjectIdentifier(opened)] = count > 0 ? count : nil
-            if count == 0, state.current === opened { state.current = nil }
+            if count == 0 { state.current = state.current.filter { $0.value !== opened } }
             return count == 0
         }
         guard isLast else { return }

@@ -1,24 +1,24 @@
 // What is said about claims: which stage, who builds it, what a home answers.
 package import Digests
 
-/// Names a stage: what one class builds is not shared with another by its claims.
+/// Names a step in one partition. Builds wait only for results that they may use.
 package struct ClaimKey: Hashable, Comparable, Sendable, CustomStringConvertible {
-    /// The class whose rights the build has; "" for none.
-    package let buildClass: String
+    /// As `StageOrder.sharer`; "" for none.
+    package let partition: String
     package let digest: StageDigest
 
-    package init(buildClass: String, digest: StageDigest) {
-        self.buildClass = buildClass
+    package init(partition: String, digest: StageDigest) {
+        self.partition = partition
         self.digest = digest
     }
 
     package static func < (left: ClaimKey, right: ClaimKey) -> Bool {
-        (left.digest, left.buildClass) < (right.digest, right.buildClass)
+        (left.digest, left.partition) < (right.digest, right.partition)
     }
 
-    package var description: String { buildClass.isEmpty ? "\(digest)" : "\(digest) of \(buildClass)" }
+    package var description: String { partition.isEmpty ? "\(digest)" : "\(digest) of \(partition)" }
 
-    /// What its home is chosen by: builds of all classes have one home for a digest.
+    /// What its home is chosen by: builds of all partitions have one home for a digest.
     package var homeBytes: [UInt8] { digest.homeBytes }
 }
 

@@ -49,6 +49,6 @@ extension ShippedOrder {
         guard order.isRemembered, !order.ignoresCache, order.introspection == nil, let digest = order.digest else {
             return nil
         }
-        return ClaimWant(key: ClaimKey(buildClass: buildClass, digest: digest), build: build)
+        return ClaimWant(key: ClaimKey(partition: order.sharer(in: partition), digest: digest), build: build)
     }
 }

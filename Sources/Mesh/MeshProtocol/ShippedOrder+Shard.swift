@@ -1,15 +1,40 @@
 // A shipped order as a part of its shard.
+package import RPC
 package import Stages
 
 extension ShippedOrder {
     /// The same as `StageOrder.filled(by:)`; the orders that follow it stay away.
     package func filled(by made: [StageIndex: LayerName?]) -> ShippedOrder { replacing(order.filled(by: made)) }
 
+    package var buildClass: String { CachePartition(name: partition).buildClass }
+
     /// The same shipment for another form of its order.
     package func replacing(_ order: StageOrder) -> ShippedOrder {
-        ShippedOrder(
+        var replaced = ShippedOrder(
             build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
-            buildClass: buildClass, groups: groups)
+            partition: partition, groups: groups)
+        replaced.caller = caller
+        return replaced
+    }
+
+    /// The request as a node runs it for `peer`: in the peer's own partition, and with the step's taint. Nil if the peer may
+    /// not use the partition.
+    ///
+    /// A client can only narrow the audience. One that hides the taint of its inputs gives away nothing but its own results.
+    ///
+    /// - Parameter inputs: the taints of the shard's earlier steps that this one is built on or reads.
+    package func admitted(for peer: PeerIdentity, after inputs: [StepTaint]) -> ShippedOrder? {
+        guard let own = peer.partition(named: partition) else { return nil }
+        var audience = secrets.isEmpty && order.introspection == nil ? order.work.audience : .scope
+        if own.isScoped, order.ignoresCache || order.refreshedAt > 0 { audience = min(audience, .repository) }
+        // A step digest does not prove which layers a step read from other stages.
+        let isInfluenced = audience < .buildClass || !order.work.sourceStages.isEmpty
+        var tainted = order
+        tainted.taint = StepTaint(audience: audience, actors: isInfluenced ? [peer.actor, caller] : [])
+        for taint in [order.taint] + inputs { tainted.taint.formUnion(taint) }
+        var admitted = replacing(tainted)
+        admitted.partition = own.name
+        return admitted
     }
 
     /// A node's name for a group of a client. Names of groups can be guessed, and no client may charge slots to another's.

@@ -33,10 +33,11 @@ package struct FirstNode {
         (enrollment, address) = (EnrollmentDirectory(FilePath(path)), peers.advertise.description)
     }
 
-    /// - Parameter buildClass: nil: the classes that `name` has now, or the default class for a new name.
-    package func grant(_ role: JoinRole, buildClass: String?, name: String?, days: Int?) throws -> JoinGrant {
-        var classes = [buildClass ?? PeerOperand.usualClass]
-        if buildClass == nil, let name {
+    /// - Parameter asked: without any, the classes that `name` has now, or the default class for a new name.
+    package func grant(_ role: JoinRole, classes asked: [String], name: String?, days: Int?) throws -> JoinGrant {
+        for buildClass in asked { try Self.require(buildClass, in: settings) }
+        var classes = asked.isEmpty ? [PeerOperand.usualClass] : asked
+        if asked.isEmpty, let name {
             try MeshName.check(name)
             classes = try enrollment.files.predecessor(role.certified, name)?.classes ?? classes
         }

@@ -101,7 +101,7 @@ extension NodeProcess {
             draining: { isDraining in gossip.card.change { $0.isDraining = isDraining } },
             mayAdminister: { peer in settings.administrators.contains { $0.names(peer) } }, refusals: refusals,
             share: { bounds.share(of: $0) }, policy: { bounds.policy(of: $0) },
-            scope: { name in StepScope(buildClass: name, trusted: settings.buildClass(name)?.reuse ?? []) },
+            scope: settings.scope,
             verdicts: trust.verdicts, claims: claims,
             ledger: LedgerService(settings, ledger, view, refusals, configs: configCache(in: store.blobs)),
             ledgerWord: { ledger.word })
@@ -112,6 +112,14 @@ extension NodeProcess {
         LedgerService.ConfigCache(
             read: { try? blobs.read($0, atMost: StageDocuments.configBytesMax) },
             write: { config in _ = try? blobs.write { try $0.append(config) } })
+    }
+}
+
+extension NodeSettings {
+    @Sendable func scope(of partition: String) -> StepScope {
+        let own = CachePartition(name: partition)
+        let rights = buildClass(own.buildClass)
+        return StepScope(own, reusing: rights?.reuse ?? [], reusesSecrets: rights?.reusesSecrets ?? false)
     }
 }
 

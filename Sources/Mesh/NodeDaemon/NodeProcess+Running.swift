@@ -99,7 +99,7 @@ extension NodeProcess {
     private func listen() async throws -> Listeners {
         let relay = RelayService(own: PeerAddress(host: peers.advertise.host, port: peers.advertise.port), view, links)
         let service = PeerService(
-            system: links.system, blobs: blobs, uploads: uploads, relay: relay, caches: caches.answer,
+            system: links.system, blobs: blobs, uploads: uploads, relay: relay, caches: caches.answer, access: access,
             registry: ownRegistry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
         let peerListener = try await Listener.bind(
             address: peers.listen.host, port: peers.listen.port, tls: trust.server,

@@ -45,6 +45,7 @@ package struct NodeProcess {
     let claims: ClaimKeeper
     let layers: PeerLayers
     let blobs: BlobService
+    let access: ScopeAccess
     let uploads: UploadService
     let ownRegistry: NodeRegistry
     let cleaning: StoreEvictor
@@ -99,6 +100,7 @@ package struct NodeProcess {
             store: store, links: links, threads: threads, nodes: { view.nearest }, beliefs: beliefs,
             distrust: trust.distrust, atOnce: settings.capacity.transfers, logger: logger)
         blobs = BlobService(store: store, threads: threads, arriving: layers.arriving)
+        access = ScopeAccess(in: store, links: links, threads: threads, nodes: { view.nearest }, scope: settings.scope)
         uploads = UploadService(
             UploadPolicy(settings), store: store, registries: configuration, refusals: refusals, logger: logger)
         ownRegistry = try NodeRegistry(
@@ -123,7 +125,8 @@ package struct NodeProcess {
         surroundings.connect(&runner)
         host = NodeHost(
             facts, store: store, runner: runner, layers: layers,
-            contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
+            contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), access: access,
+            threads: threads,
             health: NodeHealth.of(runner, bounds, logger), records: Self.records(settings, store),
             surroundings: surroundings, logger: logger)
         host.restoreDrain()

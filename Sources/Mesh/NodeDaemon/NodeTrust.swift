@@ -51,7 +51,7 @@ struct NodeTrust {
         client = try CurrentTLSContext(read.settings(.client))
         (leaf, key) = (read.leaf, read.key)
         verdicts = try StepVerdicts(
-            files, signer: try files.signer(read), denial: { denied.current.isDenied($0) }, logger)
+            files, signer: try files.signer(read), denials: { denied.current }, logger)
         distrust = Distrust(logger: logger)
         (self.files, self.denied) = (files, denied)
     }

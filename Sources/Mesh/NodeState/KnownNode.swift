@@ -15,6 +15,7 @@ struct KnownNode {
     var version = ProtocolVersion.oldest
     var interpreters: Capabilities = []
     var platforms: PlatformSupport?
+    /// None of a node that would not enforce the build's scope, so that it gets no logs either.
     var classes: [String] = []
     var dashboardURL = ""
     /// The node that took over its results.
@@ -26,15 +27,20 @@ struct KnownNode {
     var cursor = 0
 
     /// Gives whether more than its load has changed for a scheduler.
-    mutating func update(from answer: NodeDiscovery.Answer, for buildClass: String, allowsEmulation: Bool) -> Bool {
+    mutating func update(
+        from answer: NodeDiscovery.Answer, for buildClass: String, isScoped: Bool, allowsEmulation: Bool
+    ) -> Bool {
         let (card, before) = (answer.card, self)
         address = answer.address
         isPresent = true
-        refusal = card.refusal(of: buildClass)
+        let isTooOld = isScoped && answer.version < ProtocolVersion.scopes
+        refusal =
+            isTooOld
+            ? "it is too old to keep the caches of repositories apart: upgrade it" : card.refusal(of: buildClass)
         version = answer.version
         interpreters = card.interpreters
         platforms = allowsEmulation ? card.platforms : card.platforms?.withoutEmulation
-        classes = card.classSlots.map(\.buildClass)
+        classes = isTooOld ? [] : card.classSlots.map(\.buildClass)
         dashboardURL = card.dashboardURL
         successor = card.successor
         hasSlots = card.slots > 0

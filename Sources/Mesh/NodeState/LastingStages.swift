@@ -17,6 +17,7 @@ package final class LastingStages: Sendable {
     /// What makes two orders ask for one thing: who asks, with what rights, the name, and what it is made on and from.
     private struct Key: Hashable, Sendable {
         let caller: PeerIdentity
+        let partition: String
         let claim: ClaimKey
         let ground: StepRecord
     }
@@ -162,7 +163,9 @@ package final class LastingStages: Sendable {
         guard let claim = order.want?.key, let ground = order.order.step(making: nil) else {
             return await make(StageVoice(listener))
         }
-        let (key, build) = (Key(caller: call.peer, claim: claim, ground: ground), order.build)
+        let (key, build) = (
+            Key(caller: call.peer, partition: order.partition, claim: claim, ground: ground), order.build
+        )
         return await withTaskCancellationHandler {
             await withCheckedContinuation { answer in
                 enter(listener, key, build, Waiter(call: call, answer: answer), make)

@@ -41,18 +41,21 @@ package final class MeshNodes: Sendable {
     private let links: any NodeLinks
     private let discovery: NodeDiscovery
     private let buildClass: String
+    private let isScoped: Bool
     private let allowsEmulation: Bool
     private let sleep: @Sendable (Duration) async throws -> Void
     private let state = Mutex(State())
     let slotRequests: SlotRequests
 
     package init(
-        _ links: any NodeLinks, join: [PeerAddress], buildClass: String, allowsEmulation: Bool = true,
+        _ links: any NodeLinks, join: [PeerAddress], buildClass: String, isScoped: Bool = false,
+        allowsEmulation: Bool = true,
         sleep: @escaping @Sendable (Duration) async throws -> Void
     ) {
         self.links = links
         discovery = NodeDiscovery(links, join: join, sleep: sleep)
         self.buildClass = buildClass
+        self.isScoped = isScoped
         self.allowsEmulation = allowsEmulation
         self.sleep = sleep
         slotRequests = SlotRequests(links.system, buildClass: buildClass)
@@ -236,7 +239,7 @@ package final class MeshNodes: Sendable {
         let before = state.nodes[answer.name]
         var node = before ?? KnownNode(number: Scheduler.NodeID(state.next), name: answer.name, address: answer.address)
         if before == nil { state.next += 1 }
-        let isChanged = node.update(from: answer, for: buildClass, allowsEmulation: allowsEmulation)
+        let isChanged = node.update(from: answer, for: buildClass, isScoped: isScoped, allowsEmulation: allowsEmulation)
         let listeners = isChanged ? state.builds.count : Self.loadListeners(of: state.builds.count)
         node.cursor += listeners
         let coverage = isChanged ? state.coverage : nil

@@ -31,13 +31,13 @@ package struct ResultsInUse<Client: Hashable & Sendable>: Sendable {
 
     package init() {}
 
-    package mutating func use(_ results: Results, of buildClass: String, by client: Client) {
-        used[client, default: [:]][buildClass, default: Results()].add(results)
+    package mutating func use(_ results: Results, of partition: String, by client: Client) {
+        used[client, default: [:]][partition, default: Results()].add(results)
     }
 
-    package mutating func inherit(_ results: Results, of buildClass: String, now: Duration) {
+    package mutating func inherit(_ results: Results, of partition: String, now: Duration) {
         expire(now: now)
-        inherited[buildClass, default: Results()].add(results)
+        inherited[partition, default: Results()].add(results)
         inheritedAt = now
     }
 

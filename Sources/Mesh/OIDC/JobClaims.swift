@@ -1,5 +1,7 @@
 // What the claims of GitHub, GitLab and Kubernetes say about a job.
 
+import Digests
+import GoCompat
 import HTTPClient
 import PKI
 import Settings
@@ -80,6 +82,42 @@ struct JobClaims {
         case .kubernetes:
             return CertifiedJob(link: Self.path(claims["namespace"], claims["kubernetes.io.pod.name"]), branch: "")
         }
+    }
+
+    /// An outsider's job never is, even where its token names a protected ref. A service account has no refs.
+    var isProtected: Bool { kind == .kubernetes || untrustedTrigger == nil && claims["ref_protected"] == "true" }
+
+    /// Stored caches are keyed by the ID, so it must stay the same in later releases.
+    func scope(isProtected: Bool) -> CertifiedScope {
+        func texts(_ names: String...) -> [String] { names.map { claims[$0] ?? "" } }
+        let repository: [String]
+        let path: String
+        let ref: [String]
+        switch kind {
+        case .github:
+            repository = texts("repository_id")
+            path = claims["repository"] ?? ""
+            // `pull_request_target` and comments have the default branch as their ref, whoever's code they build.
+            let isOfOneReview = untrustedTrigger == nil || claims["ref"]?.hasPrefix("refs/pull/") == true
+            ref = isOfOneReview ? texts("ref") : texts("ref", "event_name", "actor_id", "head_ref")
+        case .gitlab:
+            // A fork's merge request may run in the target project, and `project_id` is then the fork's.
+            repository = [claims["job_project_id"] ?? claims["project_id"] ?? ""]
+            path = claims["job_project_path"] ?? claims["project_path"] ?? ""
+            ref = texts("project_id", "ref_type", "ref") + [untrustedTrigger == nil ? "" : "review"]
+        case .kubernetes:
+            repository = texts("namespace", "serviceaccount")
+            path = repository.joined(separator: "/")
+            ref = []
+        }
+        let id = Self.hash([IssuerSettings.normalized(claims["iss"] ?? "")] + repository, bytes: 12)
+        return CertifiedScope(id: isProtected ? id : id + "." + Self.hash(ref, bytes: 9), repository: path)
+    }
+
+    /// It is short because clients before protocol version 12 read only 63 bytes of a class with its scope.
+    private static func hash(_ texts: [String], bytes: Int) -> String {
+        let digest = BlobDigest(of: Array(texts.map { "\($0.utf8.count) \($0)" }.joined().utf8))
+        return Base64.encode(Array(digest.rawBytes.prefix(bytes))).replacing("+", with: "-").replacing("/", with: "_")
     }
 
     /// The issuer of Enterprise Server is a path of its site, and that of GHE.com a subdomain.

@@ -26,6 +26,7 @@ package struct LoginGrant: Sendable {
         }
         seconds = rule.lifetime?.components.seconds ?? job.expectedSeconds(now: now)
         subject.job = job.certified
+        if rule.scope != .none { subject.scope = job.scope(isProtected: rule.scope == .protected || job.isProtected) }
     }
 
     private static func mismatches(of job: JobClaims, _ rule: LoginRule) -> [String] {

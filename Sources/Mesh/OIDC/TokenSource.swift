@@ -31,11 +31,14 @@ package struct TokenSource: Sendable {
     }
 
     static func read(file: String) throws -> String {
-        try CertificateFiles.read(FilePath(file)).filter { !$0.isWhitespace }
+        bare(try CertificateFiles.read(FilePath(file)))
     }
 
+    /// Without line ends and the byte order mark that editors add.
+    private static func bare(_ text: String) -> String { text.filter { !$0.isWhitespace && $0 != "\u{FEFF}" } }
+
     private func find(_ audience: String) async throws -> (text: String, origin: String) {
-        if let text = environment["WEFT_OIDC_TOKEN"] { return (text.filter { !$0.isWhitespace }, "$WEFT_OIDC_TOKEN") }
+        if let text = environment["WEFT_OIDC_TOKEN"] { return (Self.bare(text), "$WEFT_OIDC_TOKEN") }
         if let path = environment["WEFT_OIDC_TOKEN_FILE"] {
             // The error of reading would repeat the path.
             guard (try? IDToken(path)) == nil else {
@@ -52,7 +55,13 @@ package struct TokenSource: Sendable {
     }
 
     private var advice: String {
-        if environment["GITHUB_ACTIONS"] != nil { return "give it the permission `id-token: write`" }
+        if environment["GITHUB_ACTIONS"] != nil {
+            guard environment["GITHUB_EVENT_NAME"] == "pull_request" else {
+                return "give it the permission `id-token: write`"
+            }
+            return
+                "GitHub gives none to the pull request of a public fork. Any other job needs the permission `id-token: write`"
+        }
         if environment["GITLAB_CI"] != nil { return "add `id_tokens: {WEFT_OIDC_TOKEN: {aud: $WEFT_MESH_CA}}` to it" }
         return PodAccount(environment) == nil
             ? "set $WEFT_OIDC_TOKEN or $WEFT_OIDC_TOKEN_FILE"

@@ -47,13 +47,13 @@ package final class CacheEndpoint: Sendable {
     /// A failure is a warning and a miss.
     ///
     /// - Parameter time: as in `CacheLister.listing`.
-    func lookUp(_ keys: [StageDigest], of buildClass: String, since time: ContinuousClock.Instant?) async -> CacheLookup
+    func lookUp(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?) async -> CacheLookup
     {
         guard !keys.isEmpty, !reads.isPaused else { return CacheLookup() }
         do {
-            guard host.isNode else { return try await listAndRead(keys, of: buildClass, since: time) }
+            guard host.isNode else { return try await listAndRead(keys, of: partition, since: time) }
             // A node has no budget, and must answer within the timeout of its client's RPC.
-            return try await reads.run { try await self.listAndRead(keys, of: buildClass, since: time) }
+            return try await reads.run { try await self.listAndRead(keys, of: partition, since: time) }
         } catch {
             guard !Task.isCancelled else { return CacheLookup() }
             reads.noteFailure()
@@ -63,69 +63,69 @@ package final class CacheEndpoint: Sendable {
     }
 
     /// A writer's lookup, which must not take a failure for a miss.
-    func existing(_ keys: [StageDigest], of buildClass: String, since time: ContinuousClock.Instant?) async throws
+    func existing(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?) async throws
         -> CacheLookup
     {
-        try await read(keys, of: buildClass, in: try await lister.listing(since: time))
+        try await read(keys, of: partition, in: try await lister.listing(since: time))
     }
 
     /// The segment's entries under the key that count.
-    func trusted(_ key: StageDigest, in segment: CacheSegment, of buildClass: String) -> [CacheEntry] {
+    func trusted(_ key: StageDigest, in segment: CacheSegment, of partition: String) -> [CacheEntry] {
         let refreshMax = StepChoice.refreshMax(at: host.now() * 1_000)
-        return segment[key].filter { $0.generation <= refreshMax && host.trust.accepts($0, of: buildClass) }
+        return segment[key].filter { $0.generation <= refreshMax && host.trust.accepts($0, of: partition) }
     }
 
     /// 0.3.0 did not list tags, so its users' credentials may lack that right.
-    private func listAndRead(_ keys: [StageDigest], of buildClass: String, since time: ContinuousClock.Instant?)
+    private func listAndRead(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?)
         async throws -> CacheLookup
     {
         let listing: CacheListing
         do {
             listing = try await lister.listing(since: time)
         } catch let error as RegistryError where ![.rateLimited, .unavailable, .unreachable].contains(error.kind) {
-            let lookup = try await read(keys, of: buildClass, in: nil)
+            let lookup = try await read(keys, of: partition, in: nil)
             warn("\(error); this build finds only what weft 0.3.0 wrote, which a later --no-cache may have replaced")
             return lookup
         }
-        return try await read(keys, of: buildClass, in: listing)
+        return try await read(keys, of: partition, in: listing)
     }
 
     /// Without a listing, only entries of format 1 can be found.
-    private func read(_ keys: [StageDigest], of buildClass: String, in listing: CacheListing?) async throws
+    private func read(_ keys: [StageDigest], of partition: String, in listing: CacheListing?) async throws
         -> CacheLookup
     {
         async let older = mapBounded(keys, atOnce: CacheLog.readsAtOnce) {
-            try await self.format1Segment($0, of: buildClass, listed: listing?.format1Tags)
+            try await self.format1Segment($0, of: partition, listed: listing?.format1Tags)
         }
         var needed = [[CacheSegment]](repeating: [], count: keys.count)
         var open = listing
         while let listing = open.take() {
-            do { needed = try await log(of: buildClass).segments(for: keys, in: listing) } catch is DeletedTag {
+            do { needed = try await log(of: partition).segments(for: keys, in: listing) } catch is DeletedTag {
                 open = try await lister.listing(since: nil)
             }
         }
-        let format1 = try await older.map { [isLost = log(of: buildClass).hasLostRefresh] in
+        let format1 = try await older.map { [isLost = log(of: partition).hasLostRefresh] in
             isLost ? $0?.withoutResults : $0
         }
         var lookup = CacheLookup()
         var seen: Set<ObjectIdentifier> = []
         for (key, segments) in zip(keys, zip(needed, format1).map { $0 + [$1].compactMap(\.self) }) {
-            lookup.entries[key] = segments.flatMap { trusted(key, in: $0, of: buildClass) }
+            lookup.entries[key] = segments.flatMap { trusted(key, in: $0, of: partition) }
             lookup.segments += segments.filter { seen.insert(ObjectIdentifier($0)).inserted }
         }
         return lookup
     }
 
-    private func format1Segment(_ key: StageDigest, of buildClass: String, listed: Set<String>?) async throws
+    private func format1Segment(_ key: StageDigest, of partition: String, listed: Set<String>?) async throws
         -> CacheSegment?
     {
         guard listed?.isEmpty != true else { return nil }
-        let tag = Format1.tag(of: key, buildClass: buildClass, scope: storage.scope)
+        let tag = Format1.tag(of: key, partition: partition, scope: storage.scope)
         guard listed?.contains(tag) ?? true,
             let bytes = try await reads.run({ [storage] in try await storage.manifest(at: tag) })
         else { return nil }
         guard case .image(let manifest)? = try? ManifestDocument(bytes, contentType: nil),
-            let segment = Format1.segment(manifest, of: buildClass), segment.entries[0].keys.contains(key)
+            let segment = Format1.segment(manifest, of: partition), segment.entries[0].keys.contains(key)
         else {
             host.warn(damage)
             return nil
@@ -133,18 +133,18 @@ package final class CacheEndpoint: Sendable {
         return segment
     }
 
-    private func log(of buildClass: String) -> CacheLog {
+    private func log(of partition: String) -> CacheLog {
         logs.withLock { logs in
-            if let log = logs[buildClass] { return log }
+            if let log = logs[partition] { return log }
             let log = CacheLog(
-                CacheTag.log(scope: storage.scope, buildClass: buildClass),
+                CacheTag.log(scope: storage.scope, partition: partition),
                 noteDamage: { [host, damage] in host.warn(damage) },
                 fetch: { [storage, reads, lister] tag in
                     if let blob = try await reads.run({ try await storage.document(tag.blob) }) { return blob }
                     guard try await lister.listing(since: .now)[tag.log].contains(tag) else { throw DeletedTag() }
                     return nil
                 })
-            logs[buildClass] = log
+            logs[partition] = log
             return log
         }
     }
@@ -160,10 +160,10 @@ package final class CacheEndpoint: Sendable {
     /// Adds the entries as one segment, and an index if one is due. The cache must have their blobs.
     ///
     /// - Parameter isRefresh: an entry outdates what the cache had under its key.
-    func append(_ entries: [CacheEntry], of buildClass: String, isRefresh: Bool = false) async throws {
-        let log = log(of: buildClass)
+    func append(_ entries: [CacheEntry], of partition: String, isRefresh: Bool = false) async throws {
+        let log = log(of: partition)
         if !entries.isEmpty {
-            let segment = CacheSegment(entries.map { [now = host.now()] in stamped($0, at: now, for: buildClass) })
+            let segment = CacheSegment(entries.map { [now = host.now()] in stamped($0, at: now, for: partition) })
             let kind = CacheImage.Kind.segment(
                 isRefresh: entries.contains { $0.generation > 0 }, usedAt: segment.usedAt)
             let image = try await put(kind, in: log, segment.encoded, naming: segment.blobs)
@@ -184,21 +184,21 @@ package final class CacheEndpoint: Sendable {
     }
 
     /// Ends an export. What is obsolete stays so, whatever other writers add.
-    func commit(_ buildClass: String) async throws {
+    func commit(_ partition: String) async throws {
         try await storage.commit {
-            Set((try? await log(of: buildClass).obsoleteTags(in: lister.listing(since: nil))) ?? [])
+            Set((try? await log(of: partition).obsoleteTags(in: lister.listing(since: nil))) ?? [])
         }
     }
 
-    private func stamped(_ entry: CacheEntry, at now: Int64, for buildClass: String) -> CacheEntry {
+    private func stamped(_ entry: CacheEntry, at now: Int64, for partition: String) -> CacheEntry {
         var entry = entry
         entry.usedAt = now
-        entry.seal = entry.seal ?? host.trust.seal(of: entry, for: buildClass)
+        entry.seal = entry.seal ?? host.trust.seal(of: entry, for: partition)
         return entry
     }
 
-    func segmentCount(of buildClass: String) async -> Int {
-        (try? await lister.listing(since: nil))?[log(of: buildClass).name].segments.count ?? 0
+    func segmentCount(of partition: String) async -> Int {
+        (try? await lister.listing(since: nil))?[log(of: partition).name].segments.count ?? 0
     }
 
     /// The sequence number is above all that this writer has seen, whatever clocks gave those.

@@ -12,7 +12,7 @@ import Synchronization
 /// Whose entries count (RemoteCache.md#trust).
 package enum CacheTrust: Sendable {
     /// Whether a node of the mesh signed the result for this key and class, and is not revoked.
-    package typealias Check = @Sendable (StepRecord, _ key: StageDigest, _ buildClass: String) -> Bool
+    package typealias Check = @Sendable (StepRecord, _ key: StageDigest, _ partition: String) -> Bool
 
     /// Without a mesh: those of anybody who may write to the cache.
     case writers
@@ -22,32 +22,32 @@ package enum CacheTrust: Sendable {
     case node(Check, any StepWitness)
 
     /// Whether the entry's blobs are known to be those that its text means.
-    func vouches(for entry: CacheEntry, of buildClass: String) -> Bool {
+    func vouches(for entry: CacheEntry, of partition: String) -> Bool {
         switch self {
         case .writers: return true
         case .client(let check), .node(let check, _):
             guard entry.seal != nil else { return false }
-            let (key, step) = entry.sealed(for: buildClass)
-            return check(step.signed(entry.seal), key, buildClass)
+            let (key, step) = entry.sealed(for: partition)
+            return check(step.signed(entry.seal), key, partition)
         }
     }
 
     /// A client takes an omitted step unsigned, as that can only cause a miss.
-    func accepts(_ entry: CacheEntry, of buildClass: String) -> Bool {
+    func accepts(_ entry: CacheEntry, of partition: String) -> Bool {
         func isSigned(_ check: Check) -> Bool {
-            entry.record.map { record in entry.keys.allSatisfy { check(record, $0, buildClass) } } ?? true
+            entry.record.map { record in entry.keys.allSatisfy { check(record, $0, partition) } } ?? true
         }
         return switch self {
         case .writers: true
         case .client(let check): entry.isOmitted || entry.mount == nil && isSigned(check)
-        case .node(let check, _): isSigned(check) && vouches(for: entry, of: buildClass)
+        case .node(let check, _): isSigned(check) && vouches(for: entry, of: partition)
         }
     }
 
-    func seal(of entry: CacheEntry, for buildClass: String) -> StepStatement? {
+    func seal(of entry: CacheEntry, for partition: String) -> StepStatement? {
         guard case .node(_, let witness) = self else { return nil }
-        let (key, step) = entry.sealed(for: buildClass)
-        return witness.statement(of: step, as: key, for: buildClass)
+        let (key, step) = entry.sealed(for: partition)
+        return witness.statement(of: step, as: key, for: partition)
     }
 }
 

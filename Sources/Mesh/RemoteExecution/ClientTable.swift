@@ -29,14 +29,14 @@ final class ClientTable: Sendable {
         return connection
     }
 
-    func use(_ results: Results, of buildClass: String) {
+    func use(_ results: Results, of partition: String) {
         state.withLock { state in
-            if let caller = caller(in: &state) { state.results.use(results, of: buildClass, by: caller) }
+            if let caller = caller(in: &state) { state.results.use(results, of: partition, by: caller) }
         }
     }
 
-    func inherit(_ results: Results, of buildClass: String) {
-        state.withLock { $0.results.inherit(results, of: buildClass, now: start.duration(to: .now)) }
+    func inherit(_ results: Results, of partition: String) {
+        state.withLock { $0.results.inherit(results, of: partition, now: start.duration(to: .now)) }
     }
 
     /// Drops the clients that have been away for too long to come back.

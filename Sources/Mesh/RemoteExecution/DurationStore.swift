@@ -4,21 +4,21 @@ import RPC
 import Scheduling
 import SystemPackage
 
-/// One file for each class and project. Durations are estimates, so a damaged file is simply replaced.
+/// One file for each partition and project. Durations are estimates, so a damaged file is simply replaced.
 struct DurationStore {
-    private let files: ClassFiles
+    private let files: PartitionFiles
 
     init(store root: FilePath, projectsMax: Int = 1_000) {
-        files = ClassFiles(
+        files = PartitionFiles(
             in: root.appending("mesh-durations"), countMax: projectsMax, bytesMax: DurationQuery.bookBytesMax)
     }
 
     func answer(_ query: DurationQuery, from peer: PeerIdentity) throws -> DurationAnswer {
         guard !query.measured.isEmpty else {
-            return DurationAnswer(book: files.read(query.project, of: query.buildClass, for: peer))
+            return DurationAnswer(book: files.read(query.project, of: query.partition, for: peer))
         }
         let measured = try DurationBook(decoding: query.measured)
-        try files.update(query.project, of: query.buildClass, for: peer) { old in
+        try files.update(query.project, of: query.partition, for: peer) { old in
             var book = (try? DurationBook(decoding: old)) ?? DurationBook()
             book.record(measured)
             return book.encode(bytesMax: DurationQuery.bookBytesMax)

@@ -11,18 +11,18 @@ struct FingerprintStore {
     private static let imagesMax = 2_000
     private static let checksumBytes = HashAlgorithm.sha256.byteCount
 
-    private let files: ClassFiles
+    private let files: PartitionFiles
 
     init(store root: FilePath) {
-        files = ClassFiles(
+        files = PartitionFiles(
             in: root.appending("mesh-fingerprints"), countMax: Self.imagesMax, bytesMax: Self.fileBytesMax)
     }
 
     func answer(_ query: FingerprintQuery, from peer: PeerIdentity) throws -> FingerprintAnswer {
         guard let added = query.added else {
-            return FingerprintAnswer(Self.decode(files.read(query.image.hex, of: query.buildClass, for: peer)))
+            return FingerprintAnswer(Self.decode(files.read(query.image.hex, of: query.partition, for: peer)))
         }
-        try files.update(query.image.hex, of: query.buildClass, for: peer) { old in
+        try files.update(query.image.hex, of: query.partition, for: peer) { old in
             let all = [added] + Self.decode(old).filter { $0.variant != added.variant }
             var body: [UInt8] = []
             // The encoding of a list is that of its elements in a row.

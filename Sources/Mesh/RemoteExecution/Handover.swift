@@ -88,15 +88,15 @@ package struct Handover: Sendable {
 
     /// Layers come first: a peer keeps a step only with its layer.
     private func requestsInUse() -> [HandoverRequest] {
-        host.clients.resultsInUse.sorted { $0.key < $1.key }.flatMap { buildClass, results in
-            let steps = remembered(Array(results.steps), of: buildClass)
+        host.clients.resultsInUse.sorted { $0.key < $1.key }.flatMap { partition, results in
+            let steps = remembered(Array(results.steps), of: partition)
             let withLayers = layers(of: steps, and: results.layers).parts(of: Self.batchMax).map {
-                HandoverRequest(buildClass: buildClass, steps: RememberedSteps(steps: [:]), layers: $0)
+                HandoverRequest(partition: partition, steps: RememberedSteps(steps: [:]), layers: $0)
             }
             return withLayers
                 + Array(steps).parts(of: Self.batchMax).map { part in
                     let steps = RememberedSteps(steps: Dictionary(part.map { ($0.key, $0.value) }) { $1 })
-                    return HandoverRequest(buildClass: buildClass, steps: steps, layers: [])
+                    return HandoverRequest(partition: partition, steps: steps, layers: [])
                 }
         }
     }
@@ -105,21 +105,21 @@ package struct Handover: Sendable {
         var (requests, counted, bytes) = ([HandoverRequest](), Set<BlobDigest>(), Int64(0))
         for batch in host.surroundings.recentSteps.latestFirst.parts(of: Self.recentBatchMax)
         where bytes < Self.recentBytesMax {
-            for (buildClass, recent) in Dictionary(grouping: batch, by: \.buildClass) {
-                let steps = remembered(recent.map(\.key), of: buildClass)
+            for (partition, recent) in Dictionary(grouping: batch, by: \.partition) {
+                let steps = remembered(recent.map(\.key), of: partition)
                 let new = layers(of: steps, and: [:]).filter { counted.insert($0.diffID).inserted }
                 bytes += new.reduce(0) { $0 + min($1.byteCount, Self.recentBytesMax) }
                 if !steps.isEmpty {
                     requests.append(
-                        HandoverRequest(buildClass: buildClass, steps: RememberedSteps(steps: steps), layers: new))
+                        HandoverRequest(partition: partition, steps: RememberedSteps(steps: steps), layers: new))
                 }
             }
         }
         return requests
     }
 
-    private func remembered(_ steps: [StageDigest], of buildClass: String) -> [StageDigest: StepRecord] {
-        host.runner.steps.unobserved.records(steps, by: host.surroundings.scope(buildClass))
+    private func remembered(_ steps: [StageDigest], of partition: String) -> [StageDigest: StepRecord] {
+        host.runner.steps.unobserved.records(steps, by: host.surroundings.scope(partition))
     }
 
     /// - Parameter others: sizes by diff ID.

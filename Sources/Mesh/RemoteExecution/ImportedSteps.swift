@@ -13,10 +13,10 @@ struct ImportedSteps: StepSource {
     let voice: StageVoice
 
     func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
-        let records = await voice.askImports(StepQuery(steps: keys, buildClass: scope.buildClass))?.steps ?? [:]
+        let records = await voice.askImports(StepQuery(steps: keys, partition: scope.partition))?.steps ?? [:]
         return keys.compactMap { key in
             guard let record = records[key],
-                host.surroundings.verdicts.acceptsCached(record, as: key, for: scope.buildClass)
+                host.surroundings.verdicts.acceptsCached(record, as: key, for: scope.partition)
             else { return nil }
             return StepCandidate(record, as: key, at: .client, by: scope)
         }
@@ -27,7 +27,7 @@ struct ImportedSteps: StepSource {
         try? host.store.pins.leaseLayers([layer.diffID])
         if host.store.layers.contains(layer.diffID) { return true }
         voice.begin()
-        var query = StepQuery(steps: [candidate.key], buildClass: shipped.buildClass)
+        var query = StepQuery(steps: [candidate.key], partition: shipped.partition)
         query.restores = true
         _ = await voice.askImports(query)
         return host.store.layers.contains(layer.diffID)
@@ -40,7 +40,7 @@ extension RemoteWorker {
         async throws -> RememberedSteps
     {
         let keys = Array(query.steps.prefix(Self.queryMax))
-        let found = await build.imports?.candidates(for: keys, by: StepScope(buildClass: build.buildClass)) ?? []
+        let found = await build.imports?.candidates(for: keys, by: StepScope(partition: build.partition)) ?? []
         let records = StepChoice.bestRecords(among: found)
         if query.restores {
             try await provide(records.values.compactMap(\.layer).map { ShippedLayer($0, holders: []) }, desk, report)

@@ -40,13 +40,13 @@ package final class MeshCacheReader: StepSource, CachedLayers {
     private let nodes: MeshNodes
     private let links: PeerLinks
     private let peers: PeerLayers
-    private let buildClass: String
+    private let partition: String
     private let verdicts: StepVerdicts
     private let state = Mutex(State())
 
-    package init(_ nodes: MeshNodes, links: PeerLinks, peers: PeerLayers, buildClass: String, verdicts: StepVerdicts) {
+    package init(_ nodes: MeshNodes, links: PeerLinks, peers: PeerLayers, partition: String, verdicts: StepVerdicts) {
         (self.nodes, self.links, self.peers) = (nodes, links, peers)
-        (self.buildClass, self.verdicts) = (buildClass, verdicts)
+        (self.partition, self.verdicts) = (partition, verdicts)
     }
 
     var isUnreadable: Bool { state.withLock { $0.isUnreadable } }
@@ -131,7 +131,7 @@ package final class MeshCacheReader: StepSource, CachedLayers {
     }
 
     private func ask(_ node: NodePlace, for steps: [StageDigest], restores: Bool) async -> RememberedSteps? {
-        var query = StepQuery(steps: steps, buildClass: buildClass)
+        var query = StepQuery(steps: steps, partition: partition)
         (query.asksRemoteCache, query.restores) = (true, restores)
         query.isRepeated = state.withLock { $0.reader == node.name }
         guard let desk = try? await links.node(at: node.address).desk else { return nil }

@@ -1,4 +1,5 @@
 // Records which results are in use, and takes over those of a stopping node.
+import BlobExchange
 import BlobStore
 import Digests
 import Executor
@@ -16,11 +17,11 @@ extension NodeHost {
     /// Called before the step runs, so that it is known when the node counts it as finished.
     func noteUse(of order: ShippedOrder) {
         let steps = order.order.isRemembered ? [order.order.digest].compactMap(\.self) : []
-        noteUse(steps, order.layers.map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }, order.buildClass)
+        noteUse(steps, order.layers.map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }, order.partition)
     }
 
-    func noteUse(_ steps: [StageDigest], _ layers: [LayerName], _ buildClass: String) {
-        clients.use(ClientTable.Results(steps: steps, layers: layers), of: buildClass)
+    func noteUse(_ steps: [StageDigest], _ layers: [LayerName], _ partition: String) {
+        clients.use(ClientTable.Results(steps: steps, layers: layers), of: partition)
     }
 
     /// Steps keep their builder's signature, and are checked like any result of a peer.
@@ -40,21 +41,22 @@ extension NodeHost {
             let brought = try await mapBounded(request.layers, atOnce: Self.handoverFetches) {
                 await self.inputs.bring($0)
             }
-            let steps = keep(request.steps.steps, of: request.buildClass, from: peer.name)
+            let steps = keep(request.steps.steps, of: request.partition, from: peer.name)
             let layers = request.layers.map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }
-            clients.inherit(ClientTable.Results(steps: steps, layers: layers), of: request.buildClass)
+            gate.access.reader(in: CachePartition(name: request.partition))?.grant(layers.map(\.diffID))
+            clients.inherit(ClientTable.Results(steps: steps, layers: layers), of: request.partition)
             return Lacking(objects: [], layers: zip(request.layers, brought).filter { !$1 }.map(\.0.diffID))
         }
     }
 
     /// Gives the steps that this node has afterwards. It keeps a record of its own unless that is outdated.
-    private func keep(_ steps: [StageDigest: StepRecord], of buildClass: String, from peer: String) -> [StageDigest] {
-        let scope = surroundings.scope(buildClass)
+    private func keep(_ steps: [StageDigest: StepRecord], of partition: String, from peer: String) -> [StageDigest] {
+        let scope = surroundings.scope(partition)
         let own = runner.steps.records(Array(steps.keys), by: scope)
         return steps.compactMap { digest, record in
             if let known = own[digest], !StepChoice.outdates(record, known) { return digest }
             guard record.layer.map({ store.layers.contains($0.diffID) }) ?? true,
-                surroundings.verdicts.refusal(of: record, as: digest, for: scope.buildClasses, from: peer) == nil,
+                surroundings.verdicts.refusal(of: record, as: digest, for: scope.partitions, from: peer) == nil,
                 (try? runner.steps.save(record, as: digest, by: scope)) != nil
             else { return nil }
             return digest

@@ -1,4 +1,5 @@
 // The node's side of questions about an image's files: import checksums and checks of git patches.
+import BlobExchange
 import BlobStore
 import Digests
 import Executor
@@ -15,7 +16,7 @@ extension NodeHost {
     static let importSlots = 2
 
     @concurrent package func importChecksum(_ query: ImportQuery) async -> ImportAnswer {
-        await answer("import checksum", query.build, query.buildClass, query.layers, ImportAnswer.unavailable) {
+        await answer("import checksum", query.build, query.partition, query.layers, ImportAnswer.unavailable) {
             [self] in
             do {
                 let (md5, exact) = try await runner.checksums(of: query.selection, in: query.layers)
@@ -27,25 +28,26 @@ extension NodeHost {
     }
 
     @concurrent package func patchConflict(_ query: PatchQuery) async -> PatchAnswer {
-        await answer("patch check", query.build, query.buildClass, query.layers, PatchAnswer.unavailable) { [self] in
+        await answer("patch check", query.build, query.partition, query.layers, PatchAnswer.unavailable) { [self] in
             .checked(conflict: try await runner.firstConflict(of: query.check, in: query.layers))
         }
     }
 
     private func answer<Answer: Sendable>(
-        _ kind: String, _ build: String, _ buildClass: String, _ layers: [BlobDigest],
+        _ kind: String, _ build: String, _ partition: String, _ layers: [BlobDigest],
         _ unavailable: @escaping @Sendable (String) -> Answer, _ compute: @escaping @Sendable () async throws -> Answer
     ) async -> Answer {
-        guard let call = IncomingCall.current, call.peer.classes.contains(buildClass),
-            surroundings.policy(buildClass) != nil
+        guard let call = IncomingCall.current, let own = call.peer.partition(named: partition),
+            surroundings.policy(own.buildClass) != nil
         else {
             let caller = IncomingCall.current?.peer.name ?? facts.name
-            surroundings.refusals.note(.rights, of: caller, "\(kind) for class `\(buildClass)`")
-            return unavailable("it does not allow this client to build as class `\(buildClass)`")
+            surroundings.refusals.note(.rights, of: caller, "\(kind) for class `\(partition)`")
+            return unavailable("it does not allow this client to build as class `\(partition)`")
         }
         guard facts.slots > 0 else { return unavailable("it takes no work") }
         guard !isDraining.withLock({ $0 }) else { return unavailable("it is draining") }
         let lacksLayers = unavailable("it lacks layers of the image")
+        guard await gate.access.reader(for: call.peer)?.unreadable(layers).isEmpty ?? true else { return lacksLayers }
         return await withTaskExecutorPreference(threads) {
             guard let top = layers.last, store.layers.contains(top) else { return lacksLayers }
             do {

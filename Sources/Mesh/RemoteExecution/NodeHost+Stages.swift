@@ -20,6 +20,7 @@ import Transport
 extension NodeHost {
     @concurrent package func perform(_ shard: ShippedOrder, events: EventQueue) async -> ShardOutcome {
         var layers: [StageIndex: LayerName?] = [:]
+        var taints: [StageIndex: StepTaint] = [:]
         var outcomes: [StageOutcome] = []
         let client = IncomingCall.current?.peer.name ?? ""
         guard let orders = requests.complete(shard, from: client) else {
@@ -30,7 +31,13 @@ extension NodeHost {
         for order in orders {
             var filled = order.order.filled(by: layers)
             if filled.introspection != nil { filled.terminal = { try await events.askTerminal($0) } }
-            let order = order.replacing(filled).scopingGroups(to: client)
+            let inputs = order.order.awaited.compactMap { taints[$0.maker] }
+            guard let peer = IncomingCall.current?.peer,
+                let order = order.replacing(filled).scopingGroups(to: client).admitted(for: peer, after: inputs)
+            else {
+                outcomes.append(refusal(of: order))
+                break
+            }
             if let missing = UnmadeLayer(order.order) {
                 outcomes.append(.failed(message: "\(missing)", isRetryable: false))
                 break
@@ -40,21 +47,25 @@ extension NodeHost {
             outcomes.append(outcome)
             guard case .made(let result) = outcome else { break }
             layers[order.order.stage] = .some(result.layer)
-            noteUse([], [result.layer].compactMap(\.self), order.buildClass)
+            taints[order.order.stage] = result.record?.taint ?? StepTaint()
+            gate.access.reader(for: peer)?.grant([result.layer?.diffID].compactMap(\.self))
+            noteUse([], [result.layer].compactMap(\.self), order.partition)
             // The answer comes with the last one; others may go on with this one before.
             if outcomes.count <= shard.following.count { events.add(result) }
         }
         return ShardOutcome(outcomes)
     }
 
+    private func refusal(of order: ShippedOrder) -> StageOutcome {
+        let caller = IncomingCall.current?.peer.name ?? facts.name
+        surroundings.refusals.note(.rights, of: caller, "build request for class `\(order.partition)`")
+        return .refused(reason: "\(facts.name) does not allow this client to build as class `\(order.partition)`")
+    }
+
     private func perform(alone order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
         for layer in order.layers { layers.note(layer.holders, have: layer.diffID) }
-        guard let call = IncomingCall.current, call.peer.classes.contains(order.buildClass),
-            let policy = surroundings.policy(order.buildClass)?.metered()
-        else {
-            let caller = IncomingCall.current?.peer.name ?? facts.name
-            surroundings.refusals.note(.rights, of: caller, "build request for class `\(order.buildClass)`")
-            return .refused(reason: "\(facts.name) does not allow this client to build as class `\(order.buildClass)`")
+        guard let call = IncomingCall.current, let policy = surroundings.policy(order.buildClass)?.metered() else {
+            return refusal(of: order)
         }
         if let problem = order.nameProblem {
             logger.warning(
@@ -63,6 +74,11 @@ extension NodeHost {
             return .failed(message: "\(facts.name) rejected \(order.order.title): \(problem)", isRetryable: false)
         }
         if let refusal = facts.refusal(of: order.order, logger) { return refusal }
+        if let reader = gate.access.reader(for: call.peer),
+            let input = await store.pins.serving(call, { await self.gate.unreadableInput(of: order, for: reader) })
+        {
+            return .unsupplied(message: "\(facts.name) has no \(input) that this job's scope may read")
+        }
         retainTemporaries(of: order, for: call)
         noteUse(of: order)
         return await lasting.perform(order, for: call, events) { voice in
@@ -86,7 +102,7 @@ extension NodeHost {
         if let fault = health.history.fault { return .refused(reason: "\(facts.name) is unhealthy: \(fault)") }
         let runner = runner.taking(
             ShippedInputs(order, store: store, gitIDs: gitIDs, voice: voice), under: policy,
-            scope: surroundings.scope(order.buildClass))
+            scope: surroundings.scope(order.partition))
         let cache = await runner.cache(for: order.order)
         let peers = surroundings.claims.map { PeerSteps(host: self, claims: $0, shipped: order, voice: voice) }
         cache.add(peers, order.order.skipsRemoteCache ? nil : surroundings.remoteCache?.source())

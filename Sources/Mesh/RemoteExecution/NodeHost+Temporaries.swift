@@ -14,7 +14,7 @@ extension NodeHost {
     /// The directories that the request names live as long as its connection, and `LastingStages.absenceMax` longer.
     func retainTemporaries(of order: ShippedOrder, for call: IncomingCall) {
         for id in order.order.work.temporaryDirectories {
-            temporaryUsers.withLock { $0[TemporaryDirectories.Key(buildClass: order.buildClass, id: id)] = call }
+            temporaryUsers.withLock { $0[TemporaryDirectories.Key(partition: order.partition, id: id)] = call }
         }
     }
 

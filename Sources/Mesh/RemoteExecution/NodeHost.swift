@@ -5,6 +5,7 @@ package import BuildRecords
 package import Claims
 import Digests
 package import Executor
+import Fetching
 import HTTPMessages
 import HTTPTypes
 package import LedgerRPC
@@ -75,7 +76,7 @@ package final class NodeHost: NodeServices {
         package let share: @Sendable (String) -> Int64
         /// What stages of a class of builds may; nil for one that may build nothing here.
         package let policy: @Sendable (String) -> StepPolicy?
-        /// Whose results a class of builds may take.
+        /// The results that the builds of a partition may take.
         package let scope: @Sendable (String) -> StepScope
         /// Nil for a node that builds whatever it is given.
         package let claims: ClaimKeeper?
@@ -95,7 +96,7 @@ package final class NodeHost: NodeServices {
         package func connect(_ runner: inout NodeRunner) {
             runner.remoteMounts = remoteCache
             runner.steps.onUse = { [recentSteps, remoteCache] record, key, scope in
-                recentSteps.note(key, of: scope.buildClass)
+                recentSteps.note(key, of: scope.partition)
                 remoteCache?.writer.add(record, as: key, by: scope)
             }
         }
@@ -134,6 +135,7 @@ package final class NodeHost: NodeServices {
     let runner: NodeRunner
     let layers: PeerLayers
     let inputs: NodeInputs
+    let gate: ScopeGate
     let threads: BlockingThreads
     let admission: Admission
     let memoryAdmission: MemoryAdmission
@@ -161,6 +163,7 @@ package final class NodeHost: NodeServices {
 
     package init(
         _ facts: Facts, store: Store, runner: NodeRunner, layers: PeerLayers, contexts: PeerContexts,
+        access: ScopeAccess,
         threads: BlockingThreads, health: NodeHealth, records: RecordStore, surroundings: Surroundings, logger: Logger
     ) {
         self.facts = facts
@@ -170,6 +173,7 @@ package final class NodeHost: NodeServices {
         inputs = NodeInputs(
             in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
             logger: logger)
+        gate = ScopeGate(access, downloader: runner.fetcher.blobs)
         self.threads = threads
         self.health = health
         recordStore = records
@@ -246,25 +250,7 @@ package final class NodeHost: NodeServices {
         }
     }
 
-    /// A node asks for the builds whose orders it has, whatever their class; a client for classes of its own.
     @concurrent package func remembered(_ query: StepQuery) async -> RememberedSteps {
-        let peer = IncomingCall.current?.peer
-        guard peer == nil || peer?.role == .node || peer?.classes.contains(query.buildClass) == true else {
-            return RememberedSteps(steps: [:])
-        }
-        let (runner, threads, scope) = (runner, threads, surroundings.scope(query.buildClass))
-        if query.asksRemoteCache {
-            return await surroundings.remoteCache?.answer(query, by: scope, on: self) ?? RememberedSteps(steps: [:])
-        }
-        let (steps, caches) = await store.pins.serving {
-            await withTaskExecutorPreference(threads) {
-                (
-                    runner.steps.records(query.steps, by: scope),
-                    runner.hostCaches.answer(query.caches, for: scope.buildClass)
-                )
-            }
-        }
-        noteUse(Array(steps.keys), [], query.buildClass)
-        return RememberedSteps(steps: steps, caches: caches)
+        await StepQueries(host: self).answer(query, from: IncomingCall.current?.peer)
     }
 }

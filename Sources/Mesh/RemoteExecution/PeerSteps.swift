@@ -46,11 +46,11 @@ final class PeerSteps: StepSource {
         var seen: Set = [host.facts.name]
         let asked = Array(nodes.filter { seen.insert($0).inserted }.prefix(Self.askedMax))
         let answers = try? await mapBounded(asked, atOnce: Self.askedMax) { [claims] node in
-            await claims.remembered(key, of: scope.buildClass, at: node)
+            await claims.remembered(key, of: scope.partition, at: node)
         }
         return zip(asked, answers ?? []).compactMap { node, record in
             guard let record,
-                host.surroundings.verdicts.refusal(of: record, as: key, for: scope.buildClasses, from: node) == nil
+                host.surroundings.verdicts.refusal(of: record, as: key, for: scope.partitions, from: node) == nil
             else { return nil }
             return StepCandidate(record, as: key, at: .peer(node), by: scope)
         }

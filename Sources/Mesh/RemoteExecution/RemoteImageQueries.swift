@@ -12,18 +12,18 @@ package import Stages
 package struct RemoteImageQueries: Sendable {
     private let links: PeerLinks
     private let build: String
-    private let buildClass: String
+    private let partition: String
     private let candidates: @Sendable (_ layer: BlobDigest) async -> [NodePlace]
     private let report: @Sendable (BuildEvent) -> Void
 
     package init(
-        links: PeerLinks, build: String, buildClass: String,
+        links: PeerLinks, build: String, partition: String,
         candidates: @escaping @Sendable (_ layer: BlobDigest) async -> [NodePlace],
         report: @escaping @Sendable (BuildEvent) -> Void
     ) {
         self.links = links
         self.build = build
-        self.buildClass = buildClass
+        self.partition = partition
         self.candidates = candidates
         self.report = report
     }
@@ -35,7 +35,7 @@ package struct RemoteImageQueries: Sendable {
     package func checksum(of selection: ImportSelection, in layers: [BlobDigest], providing provide: Provider? = nil)
         async throws -> ImportChecksum?
     {
-        let query = ImportQuery(build: build, buildClass: buildClass, layers: layers, selection: selection)
+        let query = ImportQuery(build: build, partition: partition, layers: layers, selection: selection)
         return try await ask("checksum of the import of \(selection.add)", layers, selection.protocolVersion, provide) {
             switch try await $0.importChecksum(query) {
             case .checksum(let md5, let exact): return ImportChecksum(werf: md5, exact: exact)
@@ -49,7 +49,7 @@ package struct RemoteImageQueries: Sendable {
     package func firstConflict(of check: PatchCheck, in layers: [BlobDigest], providing provide: Provider? = nil)
         async throws -> Int??
     {
-        let query = PatchQuery(build: build, buildClass: buildClass, layers: layers, check: check)
+        let query = PatchQuery(build: build, partition: partition, layers: layers, check: check)
         return try await ask("conflicts of a git patch", layers, PatchQuery.protocolVersion, provide) { desk -> Int? in
             switch try await desk.patchConflict(query) {
             case .checked(let number) where number.map(check.conflicts.indices.contains) ?? true: return number
@@ -72,7 +72,9 @@ package struct RemoteImageQueries: Sendable {
                     throw BuildingError("it lacks version \(version) of the mesh protocol")
                 }
                 if let provide {
-                    if let reason = try await desk.card().refusal(of: buildClass) { throw BuildingError(reason) }
+                    if let reason = try await desk.card().refusal(of: CachePartition(name: partition).buildClass) {
+                        throw BuildingError(reason)
+                    }
                     try await provide(node)
                 }
                 let answer = try await call(desk)

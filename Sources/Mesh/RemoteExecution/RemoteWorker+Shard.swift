@@ -117,9 +117,10 @@ extension RemoteWorker {
         var (rooted, layers) = try await rooted(order)
         rooted.hasCacheImports = build.imports != nil
         rooted.skipsRemoteCache = build.remoteCache?.isUnreadable == true
-        let shipped = ShippedOrder(
+        var shipped = ShippedOrder(
             build: build.name, order: rooted, contexts: shipment.contexts, layers: layers, secrets: shipment.secrets,
-            watcher: watcher, buildClass: build.buildClass, groups: build.groups)
+            watcher: watcher, partition: build.partition, groups: build.groups)
+        shipped.caller = build.caller
         return (shipped.findable, shipment)
     }
 
@@ -175,9 +176,10 @@ extension RemoteWorker.Build {
         record.cacheWrite = result.cacheWrite
         record.createdAt = result.record?.createdAt
         record.keys = result.record?.keys ?? []
+        record.taint = result.record?.taint ?? StepTaint()
         // A node of 0.3.0 does not say when it refreshed the step.
         record.refreshedAt = result.record?.refreshedAt ?? order.refreshedAt
-        signedSteps?.note(record, as: digest, for: buildClass)
+        signedSteps?.note(record, as: digest, for: partition)
         return nil
     }
 }

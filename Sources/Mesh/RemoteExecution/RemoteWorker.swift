@@ -41,8 +41,8 @@ package struct RemoteWorker: WorkerLink {
         /// The name of a node by its number.
         package let nodeName: @Sendable (UInt32) -> String?
         package let newName: @Sendable () -> String
-        /// One of the client's certificate.
-        package let buildClass: String
+        /// As in `ShippedOrder`.
+        package let partition: String
         /// Whose results of steps are taken.
         package let verdicts: StepVerdicts
         /// The SSH agent with an id; throws when this client has none.
@@ -56,12 +56,14 @@ package struct RemoteWorker: WorkerLink {
         package var imports: (any StepSource)?
         /// As `ShippedOrder.groups`.
         package var groups: [String] = []
+        /// As `ShippedOrder.caller`.
+        package var caller = ""
 
         package init(
             name: String, links: PeerLinks, fetcher: LayerFetcher,
             shipment: @escaping @Sendable (StageOrder) async throws -> OrderShipment, store: Store,
             threads: BlockingThreads, nodeName: @escaping @Sendable (UInt32) -> String?,
-            newName: @escaping @Sendable () -> String, buildClass: String,
+            newName: @escaping @Sendable () -> String, partition: String,
             verdicts: StepVerdicts, sshExchange: @escaping @Sendable (String) throws -> SSHExchange
         ) {
             self.name = name
@@ -72,7 +74,7 @@ package struct RemoteWorker: WorkerLink {
             self.threads = threads
             self.nodeName = nodeName
             self.newName = newName
-            self.buildClass = buildClass
+            self.partition = partition
             self.verdicts = verdicts
             self.sshExchange = sshExchange
         }
@@ -95,7 +97,7 @@ package struct RemoteWorker: WorkerLink {
 
     package func caches(_ query: CacheQuery) async throws -> CacheReport {
         let (_, desk) = try await build.links.node(at: address)
-        return try await desk.remembered(StepQuery(steps: [], buildClass: build.buildClass, caches: query)).caches
+        return try await desk.remembered(StepQuery(steps: [], partition: build.partition, caches: query)).caches
     }
 
     /// Sends the layers of an image that the node lacks. Those of a registry's image are fetched if need be.
@@ -130,14 +132,14 @@ extension RemoteWorker.Build {
         let (node, desk) = try await links.node(at: address)
         var found: [StageDigest: StepRecord] = [:]
         for part in steps.parts(of: RemoteWorker.queryMax) {
-            let told = try await desk.remembered(StepQuery(steps: part, buildClass: buildClass)).steps
+            let told = try await desk.remembered(StepQuery(steps: part, partition: partition)).steps
             for digest in part {
                 // Which classes this build may reuse is in the config of nodes: the one that answers has looked.
                 guard let record = told[digest],
                     verdicts.refusal(of: record, as: digest, from: node) == nil
                 else { continue }
                 found[digest] = record
-                signedSteps?.note(record, as: digest, for: buildClass)
+                signedSteps?.note(record, as: digest, for: partition)
             }
         }
         remoteCache?.noteHeld(found.values.compactMap(\.layer))

@@ -15,12 +15,13 @@ package final class SignedSteps: Sendable {
 
     package init() {}
 
-    /// Which other classes a build may reuse is for nodes to say, so their results are not kept.
-    func note(_ record: StepRecord, as digest: StageDigest, for buildClass: String) {
-        guard record.statement?.buildClass == buildClass else { return }
+    /// Which other partitions a build may reuse is for nodes to say, so their results are not kept.
+    func note(_ record: StepRecord, as digest: StageDigest, for partition: String) {
+        guard record.statement?.partition == partition else { return }
         known.withLock { known in
-            if let old = known[digest], StepChoice.outdates(old, record) { return }
-            known[digest] = record
+            let key = StepScope.key(of: digest, partition)
+            if let old = known[key], StepChoice.outdates(old, record) { return }
+            known[key] = record
         }
     }
 
@@ -32,12 +33,12 @@ package final class SignedSteps: Sendable {
         let build: RemoteWorker.Build
 
         func candidates(for keys: [StageDigest], by scope: StepScope) -> [StepCandidate] {
-            let found = steps.known.withLock { known in keys.compactMap { key in known[key].map { (key, $0) } } }
+            let found = steps.known.withLock { known in
+                keys.compactMap { key in known[StepScope.key(of: key, build.partition)].map { (key, $0) } }
+            }
             try? build.store.pins.leaseLayers(found.compactMap { $1.layer?.diffID })
             return found.compactMap { key, record in
-                guard let statement = record.statement, statement.buildClass == build.buildClass,
-                    build.verdicts.stillBelieves(statement)
-                else { return nil }
+                guard build.verdicts.stillBelieves(record) else { return nil }
                 var candidate = StepCandidate(record, as: key, at: .store, by: scope)
                 candidate.isAvailable = record.layer.map { build.fetcher.hasCopy(of: $0.diffID) } ?? true
                 return candidate

@@ -8,7 +8,7 @@ import PeerConnections
 package import Stages
 import Synchronization
 
-/// A result counts when a node's key signed it for the step and class that are asked for, the mesh's authority had signed
+/// A result counts when a node's key signed it for the step and partition that are asked for, the mesh's authority had signed
 /// the node's certificate for that time, and nobody has denied the node since.
 package final class StepVerdicts: StepWitness {
     /// What results are signed with.
@@ -39,22 +39,22 @@ package final class StepVerdicts: StepWitness {
 
     private let signer: Mutex<Signer?>
     private let certificates: KnownCertificates
-    private let denial: @Sendable (CertifiedPeer) -> String?
+    private let denials: @Sendable () -> DenyList
     private let now: @Sendable () -> Int64
     private let logger: Logger
     private let state = Mutex(State())
 
     /// - Parameters:
     ///   - signer: nil for who makes nothing for others.
-    ///   - denial: why a certificate of the mesh counts no more; nil when it does.
+    ///   - denials: the current revocations.
     ///   - now: Unix seconds.
     package init(
-        signer: Signer?, authority: AuthorityCertificate, denial: @escaping @Sendable (CertifiedPeer) -> String?,
+        signer: Signer?, authority: AuthorityCertificate, denials: @escaping @Sendable () -> DenyList,
         now: @escaping @Sendable () -> Int64, logger: Logger
     ) {
         self.signer = Mutex(signer)
         certificates = KnownCertificates(authority)
-        self.denial = denial
+        self.denials = denials
         self.now = now
         self.logger = logger
     }
@@ -66,29 +66,37 @@ package final class StepVerdicts: StepWitness {
     package var refusedCount: Int { state.withLock { $0.refused.values.reduce(0, +) } }
 
     package func statement(
-        of step: StepRecord, as digest: StageDigest, for buildClass: String
+        of step: StepRecord, as digest: StageDigest, for partition: String
     ) -> StepStatement? {
         guard let signer = signer.withLock({ $0 }) else { return nil }
         let madeAt = now()
         let text = StepStatement.text(
-            of: step, as: digest, buildClass: buildClass, maker: signer.name, madeAt: madeAt)
+            of: step, as: digest, partition: partition, maker: signer.name, madeAt: madeAt)
         guard let signature = try? signer.key.sign(text) else { return nil }
         return StepStatement(
-            certificate: signer.certificate, buildClass: buildClass, madeAt: madeAt, signature: signature)
+            certificate: signer.certificate, partition: partition, madeAt: madeAt, signature: signature)
     }
 
-    package func stillBelieves(_ statement: StepStatement) -> Bool {
-        if case .success = maker(of: statement) { true } else { false }
+    package func stillBelieves(_ record: StepRecord) -> Bool {
+        record.statement.flatMap(signer(of:)) != nil && revokedActor(of: record) == nil
+    }
+
+    package func signer(of statement: StepStatement) -> String? { try? maker(of: statement).get().actor }
+
+    private func revokedActor(of record: StepRecord) -> String? {
+        guard !record.taint.actors.isEmpty else { return nil }
+        let denied = denials()
+        return record.taint.actors.first { denied.isDenied(actor: $0) }
     }
 
     /// Why a result is not one of `digest` that its maker stands for; nil when it is. Counted, and logged once for a node.
     /// - Parameters:
-    ///   - buildClasses: those whose results may be taken; nil where `giver`, whose config says that, has looked.
+    ///   - partitions: those whose results may be taken; nil where `giver`, whose config says that, has looked.
     ///   - giver: the node that gave it, which need not be the maker.
     package func refusal(
-        of record: StepRecord, as digest: StageDigest, for buildClasses: [String]? = nil, from giver: String
+        of record: StepRecord, as digest: StageDigest, for partitions: [String]? = nil, from giver: String
     ) -> String? {
-        guard let problem = problem(record, digest, buildClasses) else { return nil }
+        guard let problem = problem(record, digest, partitions) else { return nil }
         let isFirst = state.withLock { state in
             // Nobody who gives false results under many names makes the table grow.
             let key = state.refused[giver] != nil || state.refused.count < Self.giversMax ? giver : ""
@@ -104,25 +112,26 @@ package final class StepVerdicts: StepWitness {
     }
 
     /// As `CacheTrust.Check`.
-    @Sendable package func acceptsCached(_ record: StepRecord, as digest: StageDigest, for buildClass: String) -> Bool {
-        refusal(of: record, as: digest, for: [buildClass], from: "the remote cache") == nil
+    @Sendable package func acceptsCached(_ record: StepRecord, as digest: StageDigest, for partition: String) -> Bool {
+        refusal(of: record, as: digest, for: [partition], from: "the remote cache") == nil
     }
 
     /// Why a result is not believed; nil when it is.
     private func problem(
-        _ record: StepRecord, _ digest: StageDigest, _ buildClasses: [String]?
+        _ record: StepRecord, _ digest: StageDigest, _ partitions: [String]?
     ) -> String? {
         guard let statement = record.statement else { return "it is not signed" }
-        if let buildClasses, !buildClasses.contains(statement.buildClass) {
-            return "it was built for class `\(statement.buildClass)`"
+        if let partitions, !partitions.contains(statement.partition) {
+            return "it was built for class `\(statement.partition)`"
         }
+        if let actor = revokedActor(of: record) { return "`\(actor)` could influence it, and is revoked" }
         let peer: CertifiedPeer
         switch maker(of: statement) {
         case .success(let maker): peer = maker
         case .failure(let doubt): return doubt.reason
         }
         let text = StepStatement.text(
-            of: record, as: digest, buildClass: statement.buildClass, maker: peer.name, madeAt: statement.madeAt)
+            of: record, as: digest, partition: statement.partition, maker: peer.name, madeAt: statement.madeAt)
         let name = BlobDigest(of: peer.publicKey + statement.signature + text)
         if state.withLock({ $0.good[name] != nil }) { return nil }
         guard NodeKey.verify(statement.signature, of: text, by: peer.publicKey) else {
@@ -145,7 +154,9 @@ package final class StepVerdicts: StepWitness {
         guard peer.validity(at: statement.madeAt) == .valid else {
             return .failure(Doubt(reason: "the certificate of `\(peer.name)` was not valid at build time"))
         }
-        if let reason = denial(peer) { return .failure(Doubt(reason: "`\(peer.name)` is revoked: \(reason)")) }
+        if let reason = denials().isDenied(peer) {
+            return .failure(Doubt(reason: "`\(peer.name)` is revoked: \(reason)"))
+        }
         return .success(peer)
     }
 }

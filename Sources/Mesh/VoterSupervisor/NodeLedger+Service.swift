@@ -7,6 +7,7 @@ import MeshProtocol
 package import NodeState
 import PKI
 package import PeerConnections
+import RPC
 package import Settings
 import Synchronization
 package import Transport
@@ -20,7 +21,7 @@ extension LedgerService {
                 voters: { Self.voters(settings, view) }, ledger: { try await ledger.current() },
                 initialise: { try await ledger.initialise($0) },
                 names: { ledger.names(of: $0) },
-                mayPublish: { settings.buildClass($0)?.mayPublish(to: $1) ?? false },
+                mayPublish: { settings.buildClass($0)?.mayPublish(to: $1, from: $2.repository) ?? false },
                 administration: LedgerService.Administration(
                     isNamed: !settings.administrators.isEmpty,
                     isAllowed: { peer in settings.administrators.contains { $0.names(peer) } },

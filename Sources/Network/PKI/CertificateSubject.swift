@@ -14,6 +14,8 @@ package struct CertificateSubject: Hashable, Sendable {
     package let addresses: [HostAddress]
     /// Set after an OIDC login. Such a certificate is never renewed, and its connections end when it expires.
     package var job: CertifiedJob?
+    /// Set after an OIDC login, unless its rule turns scopes off.
+    package var scope: CertifiedScope?
 
     package init(
         name: String, role: PeerRole, classes: [String] = [], addresses: [HostAddress] = []

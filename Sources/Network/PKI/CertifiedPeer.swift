@@ -28,6 +28,8 @@ package struct CertifiedPeer: Hashable, Sendable {
     package var name: String { subject.name }
     package var role: PeerRole { subject.role }
     package var classes: [String] { subject.classes }
+    /// `NAME:LINEAGE`: all that `DenyList` needs to tell whether the certificate is revoked.
+    package var actor: String { name + ":" + CertificateShape.lineage(of: serial) }
 
     package var dnsNames: [String] {
         subject.addresses.compactMap { if case .dns(let name) = $0 { name } else { nil } }

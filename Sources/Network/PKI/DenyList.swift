@@ -98,6 +98,12 @@ package struct DenyList: Equatable, Sendable {
         serials[CertificateShape.lineage(of: peer.serial)] ?? names[peer.name]
     }
 
+    /// - Parameter actor: a `CertifiedPeer.actor`.
+    package func isDenied(actor: String) -> Bool {
+        guard count > 0, let colon = actor.firstIndex(of: ":") else { return false }
+        return names[String(actor[..<colon])] != nil || serials[String(actor[colon...].dropFirst())] != nil
+    }
+
     package var deniedNames: [String] { names.keys.sorted() }
 
     package func isDenied(name: String) -> Bool { names[name] != nil }

@@ -7,7 +7,8 @@ enum SubjectNames {
     static func names(of subject: CertificateSubject) -> [AlternativeName] {
         let identity = AlternativeName.uri("\(scheme)\(subject.role.rawValue)/\(subject.name)")
         let classes = subject.classes.map { AlternativeName.uri("\(scheme)class/\($0)") }
-        return [identity] + classes + names(of: subject.addresses) + (subject.job.map { [.uri($0.uri)] } ?? [])
+        let login = [subject.job?.uri, subject.scope?.uri].compactMap { $0.map(AlternativeName.uri) }
+        return [identity] + classes + names(of: subject.addresses) + login
     }
 
     static func names(of addresses: [HostAddress]) -> [AlternativeName] {
@@ -34,6 +35,7 @@ enum SubjectNames {
         }
         var subject = CertificateSubject(name: name, role: role, classes: parts.classes, addresses: parts.addresses)
         subject.job = parts.job
+        subject.scope = parts.scope
         return subject
     }
 
@@ -43,6 +45,7 @@ enum SubjectNames {
         var classes: Set<String> = []
         var addresses: Set<HostAddress> = []
         var job: CertifiedJob?
+        var scope: CertifiedScope?
 
         mutating func take(_ name: AlternativeName) throws(AuthorityError) {
             switch name {
@@ -66,6 +69,7 @@ enum SubjectNames {
         /// URIs of unknown schemes are skipped.
         private mutating func takeURI(_ text: String) throws(AuthorityError) {
             job = job ?? CertifiedJob(uri: text)
+            scope = scope ?? CertifiedScope(uri: text)
             guard text.prefix(scheme.count).lowercased() == scheme else { return }
             let rest = text.dropFirst(scheme.count).split(
                 separator: "/", maxSplits: 1, omittingEmptySubsequences: false)

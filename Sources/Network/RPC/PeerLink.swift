@@ -12,6 +12,11 @@ package struct PeerIdentity: Hashable, Sendable {
     package let role: Role
     /// The class whose rights it has (Security.md).
     package let classes: [String]
+    /// The ID and the repository of a job's scope. Both are empty for any other peer.
+    package var scope = ""
+    package var repository = ""
+    /// Its certificate, as revocations refer to it.
+    package var actor = ""
 
     package init(name: String, role: Role, classes: [String]) {
         self.name = name
@@ -38,7 +43,9 @@ extension PeerIdentity {
     func calling(itself name: String) -> PeerIdentity? {
         if name == self.name { return self }
         guard role == .node, name == Self.guest(of: self.name) else { return nil }
-        return PeerIdentity(name: name, role: .client, classes: classes)
+        var guest = PeerIdentity(name: name, role: .client, classes: classes)
+        guest.actor = actor
+        return guest
     }
 }
 

@@ -13,6 +13,8 @@ package protocol OwnStages: Sendable {
 }
 
 package final class BaseImages: Sendable {
+    package typealias Check = @Sendable (BaseImage) async throws -> Void
+
     /// What a name stood for when it was first looked up.
     private enum Resolved {
         case single(BaseImage)
@@ -21,11 +23,15 @@ package final class BaseImages: Sendable {
 
     private let registry: RegistryClient
     private let own: (any OwnStages)?
+    private let check: Check?
     private let flights = KeyedFlights<String>()
     private let known = Mutex<[String: Resolved]>([:])
 
-    /// - Parameter own: nil if every name is looked up in a registry.
-    package init(registry: RegistryClient, own: (any OwnStages)?) {
+    /// - Parameters:
+    ///   - own: nil if every name is looked up in a registry.
+    ///   - check: gets each image of a registry before the build does.
+    package init(registry: RegistryClient, own: (any OwnStages)?, check: Check? = nil) {
+        self.check = check
         self.registry = registry
         self.own = own
     }
@@ -74,6 +80,7 @@ package final class BaseImages: Sendable {
         let image = BaseImage(
             reference: reference, manifestDigest: resolved.manifestDigest, manifest: resolved.manifest,
             config: resolved.config)
+        try await check?(image)
         return (image, resolved.rootDigest == resolved.manifestDigest ? nil : resolved.rootDigest)
     }
 }

@@ -1,9 +1,9 @@
 // Downloads blobs of registries into the store, from cache repos where they have them.
-import BlobStore
+package import BlobStore
 package import Digests
 package import Images
 import Layers
-import Registry
+package import Registry
 package import Reports
 
 package struct BlobDownloader: Sendable {
@@ -14,7 +14,7 @@ package struct BlobDownloader: Sendable {
     /// Bytes of one blob that are fetched; a greater one is refused before it fills the disk.
     package static let blobBytesMax: Int64 = 64 << 30
 
-    init(store: Store, registry: RegistryClient, caches: CacheRepos?) {
+    package init(store: Store, registry: RegistryClient, caches: CacheRepos?) {
         self.store = store
         self.registry = registry
         self.caches = caches
@@ -29,6 +29,23 @@ package struct BlobDownloader: Sendable {
         try await fetch(layer, of: image, report: report) {
             try store.layers.verify(layer.digest, unpacksTo: diffID) { try Task.checkCancellation() }
         }
+    }
+
+    /// Proves that the image's registry gives this client the layer. A blob that the store has is downloaded all the same:
+    /// anybody can write a manifest that names it.
+    package func prove(
+        _ layer: Descriptor, unpacksTo diffID: BlobDigest, of image: ImageReference,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        guard ![RepositoryName.layouts, RepositoryName.localStore].contains(image.repository.registry) else {
+            throw BuildingError("\(image) is in no registry")
+        }
+        if try await !fetch(layer, of: image, report: report) {
+            try await registry.fetchBlob(
+                layer.digest, size: layer.size, of: image.repository, restart: {}, into: { _ in })
+        }
+        guard !store.layers.contains(diffID, as: layer.digest) else { return }
+        try store.layers.verify(layer.digest, unpacksTo: diffID) { try Task.checkCancellation() }
     }
 
     /// A stored blob that `use` finds damaged is removed, and downloaded again.

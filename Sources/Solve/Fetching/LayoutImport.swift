@@ -20,6 +20,8 @@ package struct LayoutImport: Sendable {
 
     private let store: Store
     private let read: Reader
+    /// Each layer is read and checked even if the store has it: a caller with a scope may not get another's by its digest.
+    package var readsAll = false
 
     private static let layersAtOnce = 4
 
@@ -42,7 +44,12 @@ package struct LayoutImport: Sendable {
         }
         let image = try await resolver.image(for: platform, at: manifest(root, type: nil), digest: root)
         try store.pins.leaseBlobs(image.manifest.layers.map(\.digest))
-        _ = try await mapBounded(image.manifest.layers, atOnce: Self.layersAtOnce) { try await copy($0) }
+        let layers = Array(zip(image.manifest.layers, image.config.diffIDs))
+        _ = try await mapBounded(layers, atOnce: Self.layersAtOnce) { layer, diffID in
+            try await copy(layer)
+            guard readsAll, !store.layers.contains(diffID, as: layer.digest) else { return }
+            try store.layers.verify(layer.digest, unpacksTo: diffID) { try Task.checkCancellation() }
+        }
         return BaseImage(
             reference: reference, manifestDigest: image.manifestDigest, manifest: image.manifest, config: image.config)
     }
@@ -65,7 +72,7 @@ package struct LayoutImport: Sendable {
     }
 
     private func copy(_ layer: Descriptor) async throws {
-        guard try store.blobs.verifiedSize(layer.digest) != layer.size else { return }
+        guard try readsAll || store.blobs.verifiedSize(layer.digest) != layer.size else { return }
         guard layer.size <= BlobDownloader.blobBytesMax else {
             throw BuildingError("the layer \(layer.digest) has more than \(BlobDownloader.blobBytesMax) bytes")
         }

@@ -27,8 +27,28 @@ extension StageOrder {
             holders: machine.places.holders(of: [parent] + sources.values), awaited: awaited)
         ignoresCache = stage.ignoresCache
         refreshedAt = state.refreshedAt
+        taint = machine.taint(below: index)
         isFinal = image.isFinalStep(index.number)
         existingDirectories = machine.carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
+    }
+}
+
+extension BuildMachine {
+    /// The union of the taints of a stage's inputs. A record has those of its own inputs, so the search ends there.
+    fileprivate func taint(below index: StageIndex) -> StepTaint {
+        let image = images[index.image]
+        var taint = StepTaint.clean
+        var open = image.stages[index.number].inputs.map(\.number)
+        var seen = Set(open)
+        while let number = open.popLast() {
+            if image.states[number].isSettled, let record = image.stepRecord(number, images: { images[$0] }) {
+                taint.formUnion(record.taint)
+                continue
+            }
+            taint.audience = min(taint.audience, image.stages[number].work.audience)
+            open += image.stages[number].inputs.map(\.number).filter { seen.insert($0).inserted }
+        }
+        return taint
     }
 }
 

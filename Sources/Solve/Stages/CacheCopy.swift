@@ -31,6 +31,9 @@ package struct CacheCopy: Hashable, Sendable {
     /// Marks a copy that must not go to a remote cache. As a write it moves with the copy.
     package static let privateWrite = BlobDigest(of: Array("weft-private-write".utf8))
 
+    /// Marks a copy that a step wrote to which a secret had touched. It moves with the copy, too.
+    package static let secretWrite = BlobDigest(of: Array("weft-secret-write".utf8))
+
     /// In `overwritten`, for more than one job.
     private static let severalJobs = BlobDigest(of: Array("weft-several-jobs".utf8))
 
@@ -39,6 +42,7 @@ package struct CacheCopy: Hashable, Sendable {
     }
 
     package var isComplete: Bool { missing.isEmpty }
+    package var hasSecrets: Bool { writes.contains(Self.secretWrite) }
 
     package func contains(_ write: CacheWrite) -> Bool {
         if let time = write.untrackedAt, let until = untrackedUntil, time <= until { return true }
@@ -87,8 +91,8 @@ package struct CacheCopy: Hashable, Sendable {
     /// Writes that it has already become the most recent ones.
     package mutating func add(_ ids: [BlobDigest]) {
         var added: Set<BlobDigest> = []
-        // The mark must not age out.
-        let new = (ids + writes.filter { $0 == Self.privateWrite }).filter {
+        // The marks must not age out.
+        let new = (ids + writes.filter { $0 == Self.privateWrite || $0 == Self.secretWrite }).filter {
             !missing.contains($0) && added.insert($0).inserted
         }
         let all = writes.filter { !added.contains($0) } + new

@@ -4,7 +4,7 @@
 /// (Upgrading.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 11
+    package static let current: UInt32 = 12
     /// The first that forwards SSH agents.
     package static let sshAgents: UInt32 = 4
     /// The first that records the writes to cache mounts, and moves them. No work requires it: the solver keeps a step from
@@ -14,6 +14,8 @@ package enum ProtocolVersion {
     package static let slotOffers: UInt32 = 8
     /// The first that takes files in compressed frames, and requests that refer to an earlier one's layers. No work requires it.
     package static let shortRequests: UInt32 = 11
+    /// The first that keeps scopes apart. All work of a job with a scope requires it.
+    package static let scopes: UInt32 = 12
 
     /// The oldest version whose nodes compute the step's key and carry it out as this one does. A field that changes the
     /// result, the key or the use of caches raises it; one that a node may ignore does not.

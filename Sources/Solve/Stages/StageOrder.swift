@@ -25,6 +25,8 @@ package struct StageOrder: Sendable {
     package var ignoresCache = false
     /// The least `StepRecord.refreshedAt` of its result, cached or built. With `ignoresCache` it is the time of this refresh.
     package var refreshedAt: Int64 = 0
+    /// The client sends that of the step's inputs, and the node adds the step's own.
+    package var taint = StepTaint()
     /// The client has `--cache-from`, and answers a node's lookups in it.
     package var hasCacheImports = false
     /// The nodes' remote cache has failed this build, which does not wait for it on a second node.
@@ -67,6 +69,11 @@ package struct StageOrder: Sendable {
     /// As `Stage.programPlatform`. It travels in `origins`, where clients of every protocol version put it.
     package var programPlatform: Platform? {
         work.process == nil ? nil : origins.flatMap { Platform(nameInDigests: $0.platform) }
+    }
+
+    /// The partition in which equal steps wait for each other: the whole class if it gets the result.
+    package func sharer(in partition: String) -> String {
+        taint.audience == .buildClass ? CachePartition(name: partition).buildClass : partition
     }
 
     /// The oldest version of the mesh protocol whose nodes can build it.

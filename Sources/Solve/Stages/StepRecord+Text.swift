@@ -36,7 +36,9 @@ extension StepRecord {
     package var details: String {
         let created = createdAt.map { ["created \($0)"] } ?? []
         let named = keys.isEmpty ? [] : ["keys " + keys.map(\.hex).joined(separator: ",")]
-        return ([Self.detailsWord] + created + named).joined(separator: " ")
+        let audience = taint.audience == .scope ? [] : ["audience \(taint.audience.rawValue)"]
+        let actors = taint.actors.isEmpty ? [] : ["actors " + taint.actors.joined(separator: ",")]
+        return ([Self.detailsWord] + created + named + audience + actors).joined(separator: " ")
     }
 
     /// A value that can't be read counts as absent.
@@ -44,6 +46,8 @@ extension StepRecord {
         var words = line.split(separator: " ").dropFirst()
         while let name = words.popFirst(), let value = words.popFirst() {
             if name == "created" { createdAt = Self.creationTime(Int64(value)) }
+            if name == "audience" { taint.audience = UInt8(value).flatMap(StepAudience.init) ?? .scope }
+            if name == "actors" { taint.add(value.split(separator: ",").map(String.init)) }
             if name == "keys" { keys = value.split(separator: ",").prefix(Self.keysMax).compactMap { StageDigest($0) } }
         }
     }
@@ -109,11 +113,11 @@ extension StepStatement {
         guard words.count == 5, words[0] == "signed", let madeAt = Int64(words[1]),
             let certificate = Hexadecimal.bytes(words[2]), let signature = Hexadecimal.bytes(words[3])
         else { return nil }
-        self.init(certificate: certificate, buildClass: String(words[4]), madeAt: madeAt, signature: signature)
+        self.init(certificate: certificate, partition: String(words[4]), madeAt: madeAt, signature: signature)
     }
 
     fileprivate var text: [UInt8] {
-        let words = ["signed", "\(madeAt)", Hexadecimal.text(certificate), Hexadecimal.text(signature), buildClass]
+        let words = ["signed", "\(madeAt)", Hexadecimal.text(certificate), Hexadecimal.text(signature), partition]
         return Array(words.joined(separator: " ").utf8)
     }
 }

@@ -20,6 +20,8 @@ package struct StepRecord: Hashable, Sendable {
     package var keys: [StageDigest] = []
     /// `CacheWrite.id` of the run. Nil if it wrote to no cache mount, or that was not tracked.
     package var cacheWrite: BlobDigest?
+    /// Only nodes record it. Without it the result stays in its partition.
+    package var taint = StepTaint()
     /// A node's signature of `layer`, `base` and `sources` for one key: the one that this copy is held under. The other
     /// fields are not signed. They choose among results that are valid by themselves, and give an image its time.
     package var statement: StepStatement?
@@ -37,11 +39,12 @@ package struct StepRecord: Hashable, Sendable {
         return copy
     }
 
-    /// Whether both are the same result, whatever their keys, signatures and times of creation.
+    /// Whether both are the same result, whatever their keys, signatures, taints and times of creation.
     package func isSameResult(as other: StepRecord) -> Bool {
         var copy = signed(other.statement)
         copy.keys = other.keys
         copy.createdAt = other.createdAt
+        copy.taint = other.taint
         return copy == other
     }
 

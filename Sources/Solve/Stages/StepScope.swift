@@ -1,34 +1,67 @@
-// The classes whose cached steps a build may use.
+// The partitions whose cached steps a build may use (Scopes.md#what-is-shared).
 package import Digests
 
-/// A store's keys include the class, so no lookup for one class finds a result of another unless it trusts that.
+/// A store's keys include the partition, so no lookup finds a result of a partition that is not listed here.
 package struct StepScope: Hashable, Sendable {
-    /// The class whose rights the build has; "" for the user of the host.
-    package let buildClass: String
-    /// Other classes whose results the config trusts.
+    /// `CachePartition.name` of what the build writes; "" for the user of the host.
+    package let partition: String
+    /// The build may use all results of these.
     package let trusted: [String]
+    /// The protected refs of its repository. It may use their results that no secret has touched.
+    package private(set) var protected: [String] = []
+    /// Whole classes. It may use their results whose keys cover all that a caller controls.
+    package private(set) var shared: [String] = []
 
-    package init(buildClass: String, trusted: [String] = []) {
-        self.buildClass = buildClass
+    package init(partition: String, trusted: [String] = []) {
+        self.partition = partition
         self.trusted = trusted
     }
 
-    /// Of whoever runs weft on the host itself.
-    package static let owner = StepScope(buildClass: "")
+    /// - Parameters:
+    ///   - reused: the other classes whose results the config allows.
+    ///   - reusesSecrets: the config allows results of the repository's protected refs that a secret has touched.
+    package init(_ own: CachePartition, reusing reused: [String], reusesSecrets: Bool) {
+        guard own.isScoped else {
+            self.init(partition: own.name, trusted: reused)
+            return
+        }
+        let classes = [own.buildClass] + reused.filter { $0 != own.buildClass }
+        let others = classes.map(own.protected).filter { $0 != own }.map(\.name)
+        self.init(partition: own.name, trusted: reusesSecrets ? others : [])
+        protected = reusesSecrets ? [] : others
+        shared = classes
+    }
 
-    /// Classes whose results it may take, its own first.
-    package var buildClasses: [String] { [buildClass] + trusted }
+    /// The scope of whoever runs weft on the host itself.
+    package static let owner = StepScope(partition: "")
 
-    /// Under what a result of this build is kept.
-    package func key(of step: StageDigest) -> StageDigest { Self.key(of: step, buildClass) }
+    /// A client's lookups skip `shared`: a key proves no access to the step's inputs. It gets such a result by sending the step.
+    package var forClient: StepScope {
+        var scope = self
+        scope.shared = []
+        return scope
+    }
 
-    /// Under what results that this build may take are kept, its own first.
+    /// All partitions that the build reads, the best first.
+    package var partitions: [String] { [partition] + trusted + protected + shared }
+
+    /// Whether the build may use a record that was built for `producer`.
+    package func permits(_ record: StepRecord, of producer: String) -> Bool {
+        producer == partition || trusted.contains(producer)
+            || protected.contains(producer) && record.taint.audience >= .repository
+            || shared.contains(producer) && record.taint.audience == .buildClass
+    }
+
+    /// The store's key for a result of this build.
+    package func key(of step: StageDigest) -> StageDigest { Self.key(of: step, partition) }
+
+    /// The store's keys for the step in `partitions`.
     package func keys(of step: StageDigest) -> [StageDigest] {
-        buildClasses.map { Self.key(of: step, $0) }
+        partitions.map { Self.key(of: step, $0) }
     }
 
     /// The digest itself for the user of the host.
-    package static func key(of step: StageDigest, _ buildClass: String) -> StageDigest {
-        buildClass.isEmpty ? step : StageDigest(of: ["weft-class", buildClass, step.hex])
+    package static func key(of step: StageDigest, _ partition: String) -> StageDigest {
+        partition.isEmpty ? step : StageDigest(of: ["weft-class", partition, step.hex])
     }
 }

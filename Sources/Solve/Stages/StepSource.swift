@@ -31,7 +31,7 @@ package struct StepCandidate: Hashable, Sendable {
     package let key: StageDigest
     package let record: StepRecord
     package let place: Place
-    /// The record was built for another class, which this build's class may reuse.
+    /// The record was built for another partition, which this build may reuse.
     package let isReused: Bool
     /// False if the source knows of the result but can't supply it. It is no cache hit, yet it outdates older results.
     package var isAvailable = true
@@ -42,7 +42,7 @@ package struct StepCandidate: Hashable, Sendable {
         self.key = key
         self.record = record
         self.place = place
-        isReused = scope != .owner && record.statement.map { $0.buildClass != scope.buildClass } == true
+        isReused = scope != .owner && record.statement.map { $0.partition != scope.partition } == true
     }
 }
 

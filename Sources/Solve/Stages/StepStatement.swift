@@ -5,8 +5,8 @@ package import Digests
 package struct StepStatement: Hashable, Sendable {
     /// The signer's certificate at that time, X.509 in DER.
     package let certificate: [UInt8]
-    /// The class of the build that the result was made for; results of other classes may be kept beside it.
-    package let buildClass: String
+    /// `CachePartition.name` of the build that the result was built for.
+    package let partition: String
     /// Unix seconds. The certificate must have been valid then, and may have expired since.
     package let madeAt: Int64
     /// Ed25519, of `text`.
@@ -16,9 +16,9 @@ package struct StepStatement: Hashable, Sendable {
     package static let certificateBytesMax = 16 << 10
     package static let signatureBytesMax = 128
 
-    package init(certificate: [UInt8], buildClass: String, madeAt: Int64, signature: [UInt8]) {
+    package init(certificate: [UInt8], partition: String, madeAt: Int64, signature: [UInt8]) {
         self.certificate = certificate
-        self.buildClass = buildClass
+        self.partition = partition
         self.madeAt = madeAt
         self.signature = signature
     }
@@ -26,11 +26,11 @@ package struct StepStatement: Hashable, Sendable {
     /// The signed text. Names have their length in front, so no two statements share a text, and the first line separates
     /// it from all else that a node's key signs.
     package static func text(
-        of step: StepRecord, as digest: StageDigest, buildClass: String, maker: String, madeAt: Int64
+        of step: StepRecord, as digest: StageDigest, partition: String, maker: String, madeAt: Int64
     ) -> [UInt8] {
         func word(_ chain: BlobDigest?) -> String { chain?.description ?? "none" }
         var lines = [
-            "weft-step-result 1", "step \(digest.hex)", "class \(buildClass.utf8.count) \(buildClass)",
+            "weft-step-result 1", "step \(digest.hex)", "class \(partition.utf8.count) \(partition)",
             "maker \(maker.utf8.count) \(maker)", "made \(madeAt)",
             "layer " + (step.layer.map { "\($0.diffID) \($0.byteCount)" } ?? "none"),
         ]

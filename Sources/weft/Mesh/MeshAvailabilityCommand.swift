@@ -37,7 +37,14 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
     func run() async throws {
         let isAll = digest == nil
         let answer = try await flags.ask { [digest] client, desk in
-            let names = try digest.map { try Self.names($0, of: client.own.classes) } ?? []
+            let names =
+                try digest.map {
+                    try Self.names(
+                        $0,
+                        of: client.own.classes.map {
+                            CachePartition(buildClass: $0, scope: client.own.subject.scope?.id ?? "").name
+                        })
+                } ?? []
             return try await desk.availability(AvailabilityQuery(names: names))
         }
         guard isAll else { return try show(answer.holders) }

@@ -65,8 +65,10 @@ struct MeshTokenCommand: AsyncParsableCommand {
 
         @Option(
             name: .customLong("class"),
-            help: "Build class of the client, or of builds on the node's host. (default: that of --name, else default)")
-        var buildClass: String?
+            help:
+                "Build class of the client, or of builds on the node's host. Repeat it for a server of several classes. (default: that of --name, else default)"
+        )
+        var classes: [String] = []
 
         @Option(help: "The only name that the holder may take. It replaces a node or client of that name.")
         var name: String?
@@ -116,7 +118,7 @@ struct MeshTokenCommand: AsyncParsableCommand {
             let lifetime = try duration("--ttl", ttl ?? (pool ? "365d" : Self.usualLifetime.description))
             let absence = try forgetAfter.map { try duration("--forget-after", $0) }
             let first = try FirstNode(directory: flags.directory)
-            var grant = try first.grant(role, buildClass: buildClass, name: name, days: days)
+            var grant = try first.grant(role, classes: classes, name: name, days: days)
             if pool { grant = .pool(buildClass: grant.buildClass, forgetAfter: absence) }
             let (token, record) = try first.createToken(
                 grant, uses: pool ? EnrollmentState.usesMax : uses, lifetime: lifetime)

@@ -17,6 +17,8 @@ struct ContextImages: Sendable {
     let caller: (any BuildCaller)?
     let facts: FactCollector
     let host: BuildHost
+    /// The caller has a scope.
+    let isScoped: Bool
 
     func image(ofContext name: String, for platform: Platform, target: Platform) async throws -> BaseImage {
         guard case .layout(let address)? = contexts[name] else {
@@ -43,7 +45,9 @@ struct ContextImages: Sendable {
     private func open(_ address: LayoutAddress) throws -> (root: BlobDigest, LayoutImport) {
         if let caller {
             guard let root = address.digest else { throw UsageError("its address has no digest: add @sha256:DIGEST") }
-            return (root, LayoutImport(into: host.store) { try await caller.read($0, inLayout: address.place, $1) })
+            var layout = LayoutImport(into: host.store) { try await caller.read($0, inLayout: address.place, $1) }
+            layout.readsAll = isScoped
+            return (root, layout)
         }
         let layout = LayoutImport(into: host.store) { try LayoutDirectory(FilePath(address.place)).read($0, $1) }
         return (try address.digest ?? OCILayout.digest(of: address.tag, in: FilePath(address.place)), layout)

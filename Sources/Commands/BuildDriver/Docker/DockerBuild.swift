@@ -157,7 +157,8 @@ package struct DockerBuild {
         var main = sources.main
         main?.onChange = onChange
         let images = ContextImages(
-            contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host)
+            contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host,
+            isScoped: environment.tenant?.partition.isScoped == true)
         var project = OpenedProject(
             image(named: sources.dockerfile.name), dockerfile: sources.dockerfile.bytes,
             directories: main.map { [ContentSource.mainDirectory: $0] } ?? [:], sshAgents: git.agents,

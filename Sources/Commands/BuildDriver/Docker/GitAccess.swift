@@ -5,6 +5,7 @@ import FoundationEssentials
 import Git
 import Linux
 import SSH
+import Stages
 import Synchronization
 import SystemPackage
 
@@ -19,7 +20,10 @@ struct GitAccess {
             if let caller {
                 SSHAgents(
                     of: caller.name, host: SSHHost(environment: environment.toolVariables, prompt: nil) { _ in },
-                    secretFile: environment.store.root.appending("ssh-id")
+                    secretFile: environment.store.root.appending("ssh-id"),
+                    sharedSecret: { [partition = environment.tenant?.partition] in
+                        partition.flatMap { $0.isScoped ? Array($0.scope.utf8) : nil }
+                    }
                 ) { try await caller.exchange($1, withAgent: $0) }
             } else {
                 SSHAgents(ofCommand: [], in: directory, store: environment.flags, variables: environment.toolVariables)

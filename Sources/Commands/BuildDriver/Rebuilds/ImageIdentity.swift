@@ -15,6 +15,8 @@ struct ImageIdentity: Equatable, Sendable {
     private var isOfOneClient = false
     /// Empty where it is not known.
     let commit: String
+    /// The git remote of a Docker build, without credentials. Empty where it is not known.
+    private(set) var source = ""
 
     init(project: String, image: String, commit: String) {
         names = [["werf", project, image]]
@@ -56,6 +58,7 @@ struct ImageIdentity: Equatable, Sendable {
         let untagged = source.map { ["git"] + $0 } ?? ["text", caller, BlobDigest(of: dockerfile).hex]
         let tagged = repository.map { ["tag", $0] + (source ?? [caller, directory, fileDirectory]) }
         isOfOneClient = source == nil
+        self.source = url?.publicText ?? ""
         names = [tagged, untagged].compactMap(\.self).map { $0 + file }
         self.commit = String(commit.prefix(while: \.isHexDigit).prefix(Self.commitLengthMax))
     }

@@ -6,6 +6,7 @@ import MeshProtocol
 import PeerConnections
 import RPC
 import Settings
+import Stages
 import Tasks
 
 struct MeshFingerprints: Sendable {
@@ -14,11 +15,13 @@ struct MeshFingerprints: Sendable {
     private static let timeout = Duration.seconds(5)
 
     private let connection: MeshConnection
+    private let partition: String
 
     /// Nil where the client's config turns records off.
-    init?(_ connection: MeshConnection) {
+    init?(_ connection: MeshConnection, for tenant: Tenant) {
         guard connection.client.settings.records else { return nil }
         self.connection = connection
+        partition = tenant.partition.name
     }
 
     var client: String { connection.client.links.system.name }
@@ -35,7 +38,7 @@ struct MeshFingerprints: Sendable {
     }
 
     private func send(_ image: BlobDigest, _ added: StoredFingerprint?) async -> [StoredFingerprint] {
-        let query = FingerprintQuery(buildClass: connection.client.settings.buildClass, image: image, added: added)
+        let query = FingerprintQuery(partition: partition, image: image, added: added)
         return await connection.askKeepers(of: image.hex, since: FingerprintQuery.version, within: Self.timeout) {
             try await $0.fingerprints(query)
         }.flatMap(\.fingerprints)

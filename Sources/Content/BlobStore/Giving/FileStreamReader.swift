@@ -1,5 +1,5 @@
 // Takes the files of a stream into the store: each is whole and has its digest, or it is not there.
-import Digests
+package import Digests
 
 package struct FileStreamReader {
     /// Bytes of one file of a context: no less than ADD may fetch, whose files come this way, too.
@@ -19,7 +19,13 @@ package struct FileStreamReader {
     /// Files that came whole.
     private var count = 0
 
-    package init(_ blobs: BlobFolder) { self.blobs = blobs }
+    private let onProof: ((BlobDigest) -> Void)?
+
+    /// - Parameter onProof: gets each file whose bytes match its digest. With it, no file is skipped.
+    package init(_ blobs: BlobFolder, onProof: ((BlobDigest) -> Void)? = nil) {
+        self.blobs = blobs
+        self.onProof = onProof
+    }
 
     /// The next bytes of the stream, cut anywhere. After a throw nothing more is taken.
     package mutating func take(_ piece: [UInt8]) throws {
@@ -38,6 +44,7 @@ package struct FileStreamReader {
             }
             if left == 0, let file {
                 _ = try file.writer?.finish()
+                onProof?(file.digest)
                 self.file = nil
                 count += 1
             }
@@ -54,7 +61,7 @@ package struct FileStreamReader {
                     "the file \(head.digest) has \(head.byteCount) bytes; the limit is \(Self.fileBytesMax)")
         }
         self.head = []
-        let isStored = blobs.size(head.digest) == head.byteCount
+        let isStored = onProof == nil && blobs.size(head.digest) == head.byteCount
         file = (head.digest, isStored ? nil : try blobs.begin(expecting: head.digest, size: head.byteCount))
         left = head.byteCount
     }

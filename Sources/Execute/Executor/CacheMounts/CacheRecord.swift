@@ -4,16 +4,16 @@ import Mirroring
 import Stages
 import Wire
 
-/// A cache of one build class: builds of other classes never see it.
+/// A cache of one `CachePartition`: no step of another one mounts it.
 package struct CacheKey: Hashable, Sendable {
     /// `MountedCache.id`, or `CacheUse.cache` for a history.
     package let cache: BlobDigest
-    package let buildClass: String
+    package let partition: String
 
-    package init(cache: BlobDigest, buildClass: String) { (self.cache, self.buildClass) = (cache, buildClass) }
+    package init(cache: BlobDigest, partition: String) { (self.cache, self.partition) = (cache, partition) }
 
     /// Names its files in the store.
-    var digest: BlobDigest { BlobDigest(of: Array("\(cache.hex) \(buildClass)".utf8)) }
+    var digest: BlobDigest { BlobDigest(of: Array("\(cache.hex) \(partition)".utf8)) }
 }
 
 /// The format is a sequence of varints, digests of 32 bytes, and lists with their count in front. An optional value is a
@@ -26,7 +26,7 @@ struct CacheRecord: Equatable {
 
     var encoded: [UInt8] {
         var bytes = key.cache.rawBytes
-        bytes.append(lengthPrefixed: key.buildClass.utf8)
+        bytes.append(lengthPrefixed: key.partition.utf8)
         bytes.append(signed: copies.generation)
         bytes.append(list: copies.entries) { $0 += $1.encoded }
         for entry in copies.entries { bytes.append(lengthPrefixed: entry.encodedLog) }
@@ -35,7 +35,7 @@ struct CacheRecord: Equatable {
 
     init(encoded bytes: [UInt8]) throws {
         var reader = ByteReader(bytes[...], varints: .canonical)
-        key = CacheKey(cache: try reader.digest(), buildClass: String(decoding: try reader.bytes(), as: UTF8.self))
+        key = CacheKey(cache: try reader.digest(), partition: String(decoding: try reader.bytes(), as: UTF8.self))
         copies = CacheCopies()
         copies.generation = try reader.signed()
         copies.entries = try reader.list { try CacheCopies.Entry(from: &$0) }

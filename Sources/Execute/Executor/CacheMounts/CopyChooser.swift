@@ -24,6 +24,8 @@ struct CopyChooser {
         /// Nil for a client that states no needs.
         let step: BlobDigest?
         var audience: BlobDigest?
+        /// A secret has touched the step, so no review may start from what it writes.
+        var hasSecrets = false
         var work = CopyUser.Work()
         var runsAlone = false
         var startsEmpty = false
@@ -89,6 +91,7 @@ struct CopyChooser {
         let user = CopyUser(id: id, job: need.job, work: wish.work, flags: flags, startedAt: now)
         guard let mounted = try lease(for: user, of: &record) else { return nil }
         record[mounted.place]?.copy.noteAudience(wish.audience, isNew: mounted.isNew, isWritten: wish.write != nil)
+        if wish.hasSecrets, wish.write != nil { record[mounted.place]?.copy.add([CacheCopy.secretWrite]) }
         record.noteUse(of: mounted.place, need: need, write: wish.write, step: wish.step, now: now)
         record[mounted.place]?.log.begin(user, needing: need.writes.map(\.id))
         return mounted

@@ -15,16 +15,16 @@ package protocol CacheMountPeers: Sendable {
 
 /// Asks for a copy that covers `need`.
 package struct CacheRequest: Hashable, Sendable {
-    package let buildClass: String
+    package let partition: String
     /// As `CacheCopies.Place.directory`.
     package let directory: BlobDigest
     package let need: CacheNeed
 
-    package init(buildClass: String, directory: BlobDigest, need: CacheNeed) {
-        (self.buildClass, self.directory, self.need) = (buildClass, directory, need)
+    package init(partition: String, directory: BlobDigest, need: CacheNeed) {
+        (self.partition, self.directory, self.need) = (partition, directory, need)
     }
 
-    var key: CacheKey { CacheKey(cache: need.cache, buildClass: buildClass) }
+    var key: CacheKey { CacheKey(cache: need.cache, partition: partition) }
 }
 
 /// One for each process. All calls block their thread.
@@ -47,13 +47,20 @@ package final class HostCaches: Sendable {
 
     // MARK: Queries
 
-    package func answer(_ query: CacheQuery, for buildClass: String) -> CacheReport {
+    /// The copies that the scope would start from count as its own.
+    package func answer(_ query: CacheQuery, for scope: StepScope) -> CacheReport {
+        var report = answer(query, for: scope.partition)
+        MountSeeds(for: scope, on: self).add(to: &report, for: query)
+        return report
+    }
+
+    func answer(_ query: CacheQuery, for partition: String) -> CacheReport {
         var report = CacheReport()
         var superseded: Set<BlobDigest> = []
         for item in query.items {
-            let key = CacheKey(cache: item.cache, buildClass: buildClass)
+            let key = CacheKey(cache: item.cache, partition: partition)
             // The user of the host has no class in the directory's name.
-            let directory = histories.read(key.digest)?.directory ?? (buildClass.isEmpty ? item.cache : nil)
+            let directory = histories.read(key.digest)?.directory ?? (partition.isEmpty ? item.cache : nil)
             guard copies.store.cacheFolder.hasRecord(key.digest) || directory.map(histories.hasCache) == true else {
                 continue
             }
@@ -64,7 +71,7 @@ package final class HostCaches: Sendable {
         }
         let now = NodeRunner.unixMilliseconds
         for (cache, uses) in Dictionary(grouping: query.uses, by: \.cache) where !superseded.contains(cache) {
-            guard let history = histories.read(CacheKey(cache: cache, buildClass: buildClass).digest) else { continue }
+            guard let history = histories.read(CacheKey(cache: cache, partition: partition).digest) else { continue }
             for use in uses {
                 let step = history.steps.last { $0.name == use.step }
                 report.warmth[use] = CacheWarmth(
@@ -114,7 +121,19 @@ package final class HostCaches: Sendable {
         }
     }
 
-    private func hasCopy(for request: CacheRequest) -> Bool { (try? candidates(request))?.isEmpty == false }
+    func hasCopy(for request: CacheRequest) -> Bool { (try? candidates(request))?.isEmpty == false }
+
+    /// Whether a secret has touched a copy of a cache that the step of a protected ref mounts.
+    func hasSecrets(for order: StageOrder, in scope: StepScope) -> Bool {
+        guard CachePartition(name: scope.partition).isProtected else { return false }
+        return MountedCache.all(in: order.work.mounts, of: order.title).contains { cache in
+            let key = CacheKey(cache: cache.id, partition: scope.partition)
+            let found = try? copies.update(key, directory: nil) { record in
+                record.entries.contains { $0.copy.hasSecrets && $0.copy.generation >= record.generation }
+            }
+            return found ?? true
+        }
+    }
 
     /// The answer may change until the copy is frozen.
     package func mayExport(_ request: CacheRequest, to audience: BlobDigest) -> Bool {
@@ -131,7 +150,7 @@ package final class HostCaches: Sendable {
         var need = request.need
         need.patience = patience
         let frozen = try await sender.freeze(
-            CacheRequest(buildClass: request.buildClass, directory: request.directory, need: need))
+            CacheRequest(partition: request.partition, directory: request.directory, need: need))
         let header = CopyHeader(of: frozen.entry, in: copies.store.cacheFolder)
         try CacheReceiver(
             request, header: header, listing: frozen.listing, copies, origin: isSpare ? .spare : .duplicate
@@ -158,7 +177,7 @@ package final class HostCaches: Sendable {
     func noteRun(of use: CacheUse, _ request: CacheRequest, on mounted: MountedCopy, duration: Duration?) {
         // Later steps of the build may count on what this one left there.
         copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(mounted.place))])
-        let key = CacheKey(cache: use.cache, buildClass: request.buildClass).digest
+        let key = CacheKey(cache: use.cache, partition: request.partition).digest
         var history = CacheHistory(directory: request.directory)
         if !mounted.isNew || mounted.place.number > 0, let known = histories.read(key),
             known.directory == request.directory
@@ -171,9 +190,9 @@ package final class HostCaches: Sendable {
     }
 
     /// The longest time that moving one of the copies with the order's write would take; 0 where nothing moves.
-    func moveTime(after order: StageOrder, for buildClass: String) -> Int64 {
+    func moveTime(after order: StageOrder, for partition: String) -> Int64 {
         guard peers != nil, let write = order.cacheWrite else { return 0 }
-        let keys = order.cacheNeeds.map { CacheKey(cache: $0.cache, buildClass: buildClass) }
+        let keys = order.cacheNeeds.map { CacheKey(cache: $0.cache, partition: partition) }
         return keys.compactMap { try? moveTime(of: write, in: $0) }.max() ?? 0
     }
 
@@ -196,7 +215,7 @@ package final class HostCaches: Sendable {
             var need = CacheNeed(
                 cache: key.cache, writes: [CacheWrite(id: entry.head)], generation: entry.copy.generation)
             (need.fallback, need.onOverwrite) = (.standIn, .ignore)
-            return CacheRequest(buildClass: key.buildClass, directory: entry.place.directory, need: need)
+            return CacheRequest(partition: key.partition, directory: entry.place.directory, need: need)
         }
     }
 
@@ -204,7 +223,7 @@ package final class HostCaches: Sendable {
     package func takeOver(_ request: CacheRequest, history: [UInt8], from node: String) async throws {
         var need = request.need
         (need.holders, need.fallback, need.onOverwrite) = ([node], .standIn, .ignore)
-        _ = try await obtain(CacheRequest(buildClass: request.buildClass, directory: request.directory, need: need))
+        _ = try await obtain(CacheRequest(partition: request.partition, directory: request.directory, need: need))
         try add(history: history, of: request)
     }
 

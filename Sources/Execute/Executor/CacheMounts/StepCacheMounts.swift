@@ -9,6 +9,7 @@ struct StepCacheMounts {
     private struct Cache {
         let mounted: MountedCache
         let target: String
+        /// With the ID that all partitions share.
         let mount: CacheMounts.Request
         let request: CacheRequest
         var isWritable: Bool
@@ -20,15 +21,19 @@ struct StepCacheMounts {
 
     private let host: HostCaches
     private let order: StageOrder
-    private let buildClass: String
+    private let scope: StepScope
     private let remote: (any RemoteCacheMounts)?
     /// By `CacheMounts.Request.id`.
     private var caches: [String: Cache] = [:]
 
-    init(_ host: HostCaches, for order: StageOrder, buildClass: String, remote: (any RemoteCacheMounts)? = nil) {
+    init(_ host: HostCaches, for order: StageOrder, scope: StepScope, remote: (any RemoteCacheMounts)? = nil) {
         self.remote = remote
-        (self.host, self.order, self.buildClass) = (host, order, buildClass)
+        self.host = host
+        self.order = order
+        self.scope = scope
     }
+
+    private var partition: String { scope.partition }
 
     mutating func add(_ mount: RunMount, as request: CacheMounts.Request) {
         guard case .cache(_, _, _, let target, _, _, _, _, _) = mount, let cache = MountedCache(mount, of: order.title)
@@ -36,7 +41,8 @@ struct StepCacheMounts {
         let need = order.cacheNeeds.first { $0.cache == cache.id } ?? CacheNeed(cache: cache.id)
         let new = Cache(
             mounted: cache, target: target, mount: request,
-            request: CacheRequest(buildClass: buildClass, directory: request.directory, need: need), isWritable: false)
+            request: CacheRequest(partition: partition, directory: request.named(in: partition).directory, need: need),
+            isWritable: false)
         if caches[request.id] == nil { caches[request.id] = new }
         if cache.isWritable { caches[request.id]?.isWritable = true }
     }
@@ -45,11 +51,16 @@ struct StepCacheMounts {
     mutating func take(for work: CopyUser.Work, report: (BuildEvent) -> Void) async throws {
         let sorted = caches.sorted { $0.key < $1.key }
         for (id, cache) in sorted { caches[id] = try await fetched(cache) }
+        // The step may copy from one of its mounts to another.
+        let hasSecrets =
+            CachePartition(name: partition).isProtected && order.taint.audience == .scope
+            || host.hasSecrets(for: order, in: scope)
         for (id, cache) in sorted {
             var wish = CopyChooser.Wish(
-                mount: cache.mount, write: cache.isWritable ? order.cacheWrite ?? .random() : nil,
+                mount: cache.mount.named(in: partition), write: cache.isWritable ? order.cacheWrite ?? .random() : nil,
                 step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step)
             wish.audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
+            wish.hasSecrets = hasSecrets
             (wish.work, wish.runsAlone) = (work, order.runsAlone)
             wish.startsEmpty = order.startsEmpty && isRepeated(cache)
             let copy = try await host.mount(cache.request, wish)
@@ -63,12 +74,25 @@ struct StepCacheMounts {
 
     private func fetched(_ cache: Cache) async throws -> Cache {
         var cache = cache
-        if let (node, bytes) = try await host.obtain(cache.request) {
-            cache.arrival = "moved from \(node) (\(ReadableNumber.bytes(bytes)) sent)"
-        } else if let remote, !order.ignoresCache, !order.skipsRemoteCache,
-            let (name, bytes) = try await host.restore(cache.request, for: cache.mounted.use.step, from: remote)
+        let remote = order.ignoresCache || order.skipsRemoteCache ? nil : remote
+        var failure: CacheUnavailable?
+        do {
+            if let (node, bytes) = try await host.obtain(cache.request) {
+                cache.arrival = "moved from \(node) (\(ReadableNumber.bytes(bytes)) sent)"
+            } else if let remote,
+                let (name, bytes) = try await host.restore(cache.request, for: cache.mounted.use.step, from: remote)
+            {
+                cache.arrival = "restored from \(name) (\(ReadableNumber.bytes(bytes)))"
+                cache.isRestored = true
+            }
+        } catch let error as CacheUnavailable { failure = error }
+        // The request's holders may have only a protected copy.
+        if try await MountSeeds(for: scope, on: host).seed(
+            cache.request, of: cache.mount, for: cache.mounted.use.step, remote: remote)
         {
-            (cache.arrival, cache.isRestored) = ("restored from \(name) (\(ReadableNumber.bytes(bytes)))", true)
+            cache.arrival = "copied from the protected refs"
+        } else if let failure {
+            throw failure
         }
         return cache
     }
@@ -118,7 +142,7 @@ struct StepCacheMounts {
         left.onOverwrite = .ignore
         return MountUse(
             copy: copy.place,
-            request: CacheRequest(buildClass: buildClass, directory: cache.request.directory, need: left),
+            request: CacheRequest(partition: partition, directory: cache.request.directory, need: left),
             steps: [cache.mounted.use.step],
             wasEmptied: copy.isNew && order.ignoresCache && need.generation > 0 && !isRepeated(cache),
             wasRestored: cache.isRestored, hasDependents: !need.writes.isEmpty)

@@ -19,10 +19,14 @@ package struct UploadPolicy: Sendable {
         (rules, classes, names) = (settings.uploads, settings.classes, settings.repoNames)
     }
 
-    /// - Parameter certified: the classes in the client's certificate.
-    func decide(_ request: UploadRequest, certified: some Collection<String>) -> Decision {
+    /// - Parameters:
+    ///   - certified: the classes in the client's certificate.
+    ///   - repository: that of its scope.
+    func decide(_ request: UploadRequest, certified: some Collection<String>, repository: String = "") -> Decision {
         guard !rules.isEmpty else { return .unconfigured }
-        if let reason = classRefusal(request, certified: certified) { return .classRefused(reason: reason) }
+        if let reason = classRefusal(request, certified: certified, repository: repository) {
+            return .classRefused(reason: reason)
+        }
         let registry = request.repository.registry
         guard let rule = rules.firstIndex(where: { $0.applies(to: registry, buildClass: request.buildClass) }) else {
             return .addressRefused(
@@ -32,10 +36,14 @@ package struct UploadPolicy: Sendable {
     }
 
     /// Nil when the client may publish to the repo, by the rule that voters apply.
-    func classRefusal(_ request: UploadRequest, certified: some Collection<String>) -> String? {
+    func classRefusal(_ request: UploadRequest, certified: some Collection<String>, repository: String = "") -> String?
+    {
         guard certified.contains(request.buildClass) else { return "the client's certificate lacks the class" }
         let known = classes.first { $0.name == request.buildClass }
-        guard names.names(of: request.repository.description).contains(where: { known?.mayPublish(to: $0) == true })
+        guard
+            names.names(of: request.repository.description).contains(where: {
+                known?.mayPublish(to: $0, from: repository) == true
+            })
         else { return "the class `\(request.buildClass)` may not publish to \(request.repository)" }
         return nil
     }

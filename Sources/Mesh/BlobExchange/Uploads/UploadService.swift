@@ -91,7 +91,7 @@ package final class UploadService: Sendable {
     private func lock(_ request: UploadRequest, for peer: PeerIdentity, until end: LineReader, _ events: Body)
         async throws
     {
-        let mayPublish = policy.classRefusal(request, certified: peer.classes) == nil
+        let mayPublish = policy.classRefusal(request, certified: peer.classes, repository: peer.repository) == nil
         let key = LockKey(
             repository: request.repository, diffID: request.diffID, outsider: mayPublish ? nil : peer.classes.sorted())
         logger.debug("upload lock requested", metadata: ["peer": "\(peer.name)", "layer": "\(request.diffID)"])
@@ -112,7 +112,7 @@ package final class UploadService: Sendable {
             return .refused(reason: reason)
         }
         let client: RegistryClient
-        switch policy.decide(request, certified: peer.classes) {
+        switch policy.decide(request, certified: peer.classes, repository: peer.repository) {
         case .unconfigured:
             count(.unconfigured)
             return .unconfigured

@@ -88,10 +88,10 @@ package struct LoginService: HTTPService {
             "a job logged in",
             metadata: [
                 "peer": "\(name)", "class": "\(buildClass)", "job": "\(grant.subject.job?.link ?? "")",
-                "from": "\(caller.host)",
+                "from": "\(caller.host)", "scope": "\(grant.subject.scope?.id ?? "")",
                 "serial": "\(issued.peer.serial)", "until": "\(Clock.text(issued.peer.notAfter))",
             ])
-        return LoginResponse(certificate: issued.pem, builder: settings.builders[buildClass].map(describe))
+        return LoginResponse(certificate: issued.pem, builder: settings.builder(for: buildClass).map(describe))
     }
 
     /// A missing CA file must not fail the logins of jobs that use no builder.

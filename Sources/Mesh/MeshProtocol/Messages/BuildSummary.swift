@@ -16,6 +16,8 @@ package struct BuildSummary: Hashable, Sendable {
 
     /// Of each free text.
     package static let textBytesMax = 1 << 10
+    /// Nodes keep all summaries in memory.
+    private static let imagesMax = 8
 
     package let owner: String
     package let buildClass: String
@@ -39,6 +41,13 @@ package struct BuildSummary: Hashable, Sendable {
     /// As `CertifiedJob` has them; empty without an OIDC login. Older nodes drop them.
     package var job = ""
     package var branch = ""
+    /// `CachePartition.scope`, and the repository's path at the login's issuer. Both are empty without a scope.
+    package var scope = ""
+    package var tenant = ""
+    /// The git remote of a build that no server ran.
+    package var source = ""
+    /// The first of the images that were asked for.
+    package var images: [String] = []
     /// Nil unless a server built it. Older nodes drop it.
     package private(set) var origin: BuildOrigin?
     /// Equal for the targets of one bake, and hashed as `id` is. Without an origin it is `id`.
@@ -92,7 +101,10 @@ extension BuildSummary: Message {
         fields.count(14, activeStages)
         fields.count(15, queuedStages)
         fields.message(16, origin)
-        for (tag, text) in zip(17..., [job, branch]) { fields.text(tag, text.cut(toBytes: Self.textBytesMax)) }
+        for (tag, text) in zip(17..., [job, branch, scope, tenant, source]) {
+            fields.text(tag, text.cut(toBytes: Self.textBytesMax))
+        }
+        fields.texts(22, images.prefix(Self.imagesMax).map { $0.cut(toBytes: Self.textBytesMax) })
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -111,6 +123,10 @@ extension BuildSummary: Message {
         (activeStages, queuedStages) = (try fields.count(14, "active"), try fields.count(15, "queued"))
         if let origin: BuildOrigin = try fields.optionalMessage(16, "origin") { setOrigin(origin) }
         (job, branch) = (try text(17, "job"), try text(18, "branch"))
+        scope = try text(19, "scope")
+        tenant = try text(20, "tenant")
+        source = try text(21, "source")
+        images = try fields.texts(22, "images", max: Self.imagesMax).map { $0.cut(toBytes: Self.textBytesMax) }
     }
 }
 

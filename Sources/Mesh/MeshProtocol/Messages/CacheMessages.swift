@@ -175,7 +175,7 @@ extension CacheCopy: Message {
 
 /// The first frame of a node's request for a copy, and of its offer of one (MeshInternals.md#moving-cache-mounts).
 package struct CacheTransfer: Message, Hashable, Sendable {
-    package let buildClass: String
+    package let partition: String
     package let directory: BlobDigest
     package let need: CacheNeed
     /// In an offer: when steps used the cache and how long they took, as the store has it.
@@ -185,12 +185,12 @@ package struct CacheTransfer: Message, Hashable, Sendable {
 
     package static let bytesMax = 256 << 10
 
-    package init(buildClass: String, directory: BlobDigest, need: CacheNeed, history: [UInt8] = []) {
-        (self.buildClass, self.directory, self.need, self.history) = (buildClass, directory, need, history)
+    package init(partition: String, directory: BlobDigest, need: CacheNeed, history: [UInt8] = []) {
+        (self.partition, self.directory, self.need, self.history) = (partition, directory, need, history)
     }
 
     package func write(to fields: inout FieldWriter) {
-        fields.text(1, buildClass)
+        fields.text(1, partition)
         fields.digest(2, directory)
         fields.message(3, need)
         fields.data(4, history)
@@ -199,7 +199,7 @@ package struct CacheTransfer: Message, Hashable, Sendable {
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
-            buildClass: try fields.text(1, "buildClass", max: WireName.nodeBytesMax),
+            partition: try fields.text(1, "partition", max: CachePartition.bytesMax),
             directory: try fields.blobDigest(2, "directory"), need: try fields.message(3, "need"),
             history: try fields.data(4, "history", max: Self.bytesMax))
         wantsState = try fields.flag(5, "wantsState")

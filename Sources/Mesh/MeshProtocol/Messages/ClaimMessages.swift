@@ -1,5 +1,6 @@
 // What nodes say to homes about claims. Who speaks is known by the link, and stands in no message.
 package import RPC
+import Stages
 import Tasks
 
 /// Wishes of one order; in the answer, one for each in their order.
@@ -49,13 +50,13 @@ extension ClaimKey: Message {
     package static let classBytesMax = 63
 
     package func write(to fields: inout FieldWriter) {
-        fields.text(1, buildClass)
+        fields.text(1, partition)
         fields.digest(2, digest)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
-            buildClass: try fields.text(1, "class", max: Self.classBytesMax),
+            partition: try fields.text(1, "class", max: CachePartition.bytesMax),
             digest: try fields.stageDigest(2, "digest"))
     }
 }

@@ -1,5 +1,6 @@
 // How clients read and update the step durations that a node keeps for a project.
 package import RPC
+import Stages
 
 package struct DurationQuery: Hashable, Sendable {
     /// The first version of the mesh protocol that has the call.
@@ -7,13 +8,13 @@ package struct DurationQuery: Hashable, Sendable {
     /// Bytes of an encoded `DurationBook` on a node or in a message: about 20,000 entries.
     package static let bookBytesMax = 1 << 20
 
-    package let buildClass: String
+    package let partition: String
     package let project: String
     /// An encoded `DurationBook` to add; empty to read the node's.
     package let measured: [UInt8]
 
-    package init(buildClass: String, project: String, measured: [UInt8] = []) {
-        self.buildClass = buildClass
+    package init(partition: String, project: String, measured: [UInt8] = []) {
+        self.partition = partition
         self.project = project
         self.measured = measured
     }
@@ -28,13 +29,13 @@ package struct DurationAnswer: Hashable, Sendable {
 
 extension DurationQuery: Message {
     package func write(to fields: inout FieldWriter) {
-        fields.text(1, buildClass)
+        fields.text(1, partition)
         fields.text(2, project)
         fields.data(3, measured)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        buildClass = try fields.text(1, "buildClass", max: WireName.nodeBytesMax)
+        partition = try fields.text(1, "partition", max: CachePartition.bytesMax)
         project = try fields.text(2, "project")
         measured = try fields.data(3, "measured", max: Self.bookBytesMax)
     }

@@ -2,19 +2,20 @@
 
 package import Digests
 package import RPC
+import Stages
 
 package struct FingerprintQuery: Hashable, Sendable {
     /// The first version of the mesh protocol that has the call.
     package static let version: UInt32 = 10
 
-    package let buildClass: String
+    package let partition: String
     /// A hash of what identifies the image.
     package let image: BlobDigest
     /// Nil to read.
     package let added: StoredFingerprint?
 
-    package init(buildClass: String, image: BlobDigest, added: StoredFingerprint? = nil) {
-        self.buildClass = buildClass
+    package init(partition: String, image: BlobDigest, added: StoredFingerprint? = nil) {
+        self.partition = partition
         self.image = image
         self.added = added
     }
@@ -45,13 +46,13 @@ package struct FingerprintAnswer: Hashable, Sendable {
 
 extension FingerprintQuery: Message {
     package func write(to fields: inout FieldWriter) {
-        fields.text(1, buildClass)
+        fields.text(1, partition)
         fields.digest(2, image)
         fields.message(3, added)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        buildClass = try fields.text(1, "buildClass", max: WireName.nodeBytesMax)
+        partition = try fields.text(1, "partition", max: CachePartition.bytesMax)
         image = try fields.blobDigest(2, "image")
         added = try fields.optionalMessage(3, "added")
     }

@@ -1,28 +1,29 @@
 // The results that a stopping node asks a peer to take over.
 package import RPC
+import Stages
 
 /// Answered with the layers that the peer did not get.
 package struct HandoverRequest: Hashable, Sendable {
     /// The class of the builds that use `steps`.
-    package let buildClass: String
+    package let partition: String
     package let steps: RememberedSteps
     /// The peer fetches them from the caller.
     package let layers: [ShippedLayer]
 
-    package init(buildClass: String, steps: RememberedSteps, layers: [ShippedLayer]) {
-        (self.buildClass, self.steps, self.layers) = (buildClass, steps, layers)
+    package init(partition: String, steps: RememberedSteps, layers: [ShippedLayer]) {
+        (self.partition, self.steps, self.layers) = (partition, steps, layers)
     }
 }
 
 extension HandoverRequest: Message {
     package func write(to fields: inout FieldWriter) {
-        fields.text(1, buildClass)
+        fields.text(1, partition)
         fields.message(2, steps)
         fields.messages(3, layers)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        buildClass = try fields.text(1, "buildClass", max: WireName.nodeBytesMax)
+        partition = try fields.text(1, "partition", max: CachePartition.bytesMax)
         steps = try fields.message(2, "steps")
         layers = try fields.messages(3, "layers")
     }

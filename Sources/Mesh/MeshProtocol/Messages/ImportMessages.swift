@@ -7,14 +7,14 @@ package import Stages
 package struct ImportQuery: Hashable, Sendable {
     /// For fairness between builds, and for logs.
     package let build: String
-    package let buildClass: String
+    package let partition: String
     /// Diff ids of the source image, lowest first.
     package let layers: [BlobDigest]
     package let selection: ImportSelection
 
-    package init(build: String, buildClass: String, layers: [BlobDigest], selection: ImportSelection) {
+    package init(build: String, partition: String, layers: [BlobDigest], selection: ImportSelection) {
         self.build = build
-        self.buildClass = buildClass
+        self.partition = partition
         self.layers = layers
         self.selection = selection
     }
@@ -31,14 +31,14 @@ package enum ImportAnswer: Hashable, Sendable {
 extension ImportQuery: Message {
     package func write(to fields: inout FieldWriter) {
         fields.text(1, build)
-        fields.text(2, buildClass)
+        fields.text(2, partition)
         fields.digests(3, layers)
         fields.message(4, selection)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         build = try fields.text(1, "build", max: WireName.nodeBytesMax)
-        buildClass = try fields.text(2, "buildClass", max: WireName.nodeBytesMax)
+        partition = try fields.text(2, "partition", max: CachePartition.bytesMax)
         layers = try fields.blobDigests(3, "layers")
         guard layers.count <= Manifest.layersMax else {
             throw MessageError("layers", .tooMany(max: Manifest.layersMax))

@@ -10,9 +10,12 @@ package struct NeedsQuery: Hashable, Sendable {
     package let takers: [String]
     /// The build that is going to send the objects that the node lacks. Empty from nodes and from older clients.
     package let sender: String
+    /// From a node: the answer has those of `objects` that are in none of these access lists, whatever the store has.
+    package var accessLists: [String] = []
 
     /// Names of takers in one message: each is asked.
     package static let takersMax = 8
+    private static let accessListsMax = 1_024
 
     package init(objects: [BlobDigest], layers: [ShippedLayer], takers: [String] = [], sender: String = "") {
         self.objects = objects
@@ -38,6 +41,7 @@ extension NeedsQuery: Message {
         fields.messages(2, layers)
         fields.texts(3, takers)
         fields.text(4, sender)
+        fields.texts(5, accessLists)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -45,6 +49,7 @@ extension NeedsQuery: Message {
         layers = try fields.messages(2, "layers")
         takers = try fields.nodeNames(3, "takers", max: Self.takersMax)
         sender = try fields.text(4, "sender", max: WireName.buildBytesMax)
+        accessLists = try fields.texts(5, "accessLists", max: Self.accessListsMax)
     }
 }
 

@@ -9,13 +9,13 @@ package struct PatchQuery: Hashable, Sendable {
     package static let protocolVersion: UInt32 = 5
 
     package let build: String
-    package let buildClass: String
+    package let partition: String
     /// Diff ids of the image, lowest first.
     package let layers: [BlobDigest]
     package let check: PatchCheck
 
-    package init(build: String, buildClass: String, layers: [BlobDigest], check: PatchCheck) {
-        (self.build, self.buildClass, self.layers, self.check) = (build, buildClass, layers, check)
+    package init(build: String, partition: String, layers: [BlobDigest], check: PatchCheck) {
+        (self.build, self.partition, self.layers, self.check) = (build, partition, layers, check)
     }
 }
 
@@ -36,7 +36,7 @@ extension PatchQuery: Message {
 
     package func write(to fields: inout FieldWriter) {
         fields.text(1, build)
-        fields.text(2, buildClass)
+        fields.text(2, partition)
         fields.digests(3, layers)
         fields.count(4, check.before)
         fields.count(5, check.after)
@@ -48,7 +48,7 @@ extension PatchQuery: Message {
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             build: try fields.text(1, "build", max: WireName.nodeBytesMax),
-            buildClass: try fields.text(2, "buildClass", max: WireName.nodeBytesMax),
+            partition: try fields.text(2, "partition", max: CachePartition.bytesMax),
             layers: try fields.blobDigests(3, "layers"),
             check: PatchCheck(
                 before: try fields.count(4, "before"), after: try fields.count(5, "after"),

@@ -5,8 +5,8 @@ package import Stages
 
 package struct StepQuery: Hashable, Sendable {
     package let steps: [StageDigest]
-    /// The class of the build that asks: one of the client's certificate, or of an order that the node was given.
-    package let buildClass: String
+    /// `CachePartition.name` of the build that asks.
+    package let partition: String
     /// A node that does not know its fields reports nothing of them.
     package let caches: CacheQuery
     /// The node looks in its remote cache instead of its store.
@@ -17,10 +17,10 @@ package struct StepQuery: Hashable, Sendable {
     /// With `asksRemoteCache`: the node has answered this build before, so its listing of the cache is recent enough.
     package var isRepeated = false
 
-    package init(steps: [StageDigest], buildClass: String, caches: CacheQuery = CacheQuery()) {
+    package init(steps: [StageDigest], partition: String, caches: CacheQuery = CacheQuery()) {
         self.caches = caches
         self.steps = steps
-        self.buildClass = buildClass
+        self.partition = partition
     }
 }
 
@@ -42,7 +42,7 @@ package struct RememberedSteps: Hashable, Sendable {
 extension StepQuery: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digests(1, steps)
-        fields.text(2, buildClass)
+        fields.text(2, partition)
         fields.messages(3, caches.uses)
         fields.messages(4, caches.items)
         fields.flag(5, asksRemoteCache)
@@ -52,7 +52,7 @@ extension StepQuery: Message {
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         steps = try fields.stageDigests(1, "steps")
-        buildClass = try fields.text(2, "buildClass", max: WireName.nodeBytesMax)
+        partition = try fields.text(2, "partition", max: CachePartition.bytesMax)
         caches = CacheQuery(
             uses: try fields.messages(3, "caches", max: CacheUse.countMax),
             items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
@@ -74,6 +74,7 @@ extension StepRecord: Message {
         fields.digest(5, cacheWrite)
         fields.count(6, createdAt ?? 0)
         fields.digests(7, keys)
+        fields.taint(8, taint)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -92,6 +93,23 @@ extension StepRecord: Message {
         let created: Int64 = try fields.count(6, "createdAt")
         createdAt = Self.creationTime(created)
         keys = Array(try fields.stageDigests(7, "keys").prefix(Self.keysMax))
+        taint = try fields.taint(8)
+    }
+}
+
+extension FieldWriter {
+    /// Takes `tag` and the next one. The default taint writes nothing.
+    mutating func taint(_ tag: Int, _ taint: StepTaint) {
+        count(tag, taint.audience.rawValue)
+        texts(tag + 1, taint.actors)
+    }
+}
+
+extension FieldReader {
+    /// An audience that only a later version knows counts as the narrowest.
+    mutating func taint(_ tag: Int) throws(MessageError) -> StepTaint {
+        let audience = StepAudience(rawValue: try count(tag, "audience")) ?? .scope
+        return StepTaint(audience: audience, actors: try texts(tag + 1, "actors", max: StepTaint.actorsMax))
     }
 }
 
@@ -208,19 +226,19 @@ extension StepStatement: Message {
 
     /// All but the certificate.
     fileprivate func writeWords(to fields: inout FieldWriter) {
-        fields.text(2, buildClass)
+        fields.text(2, partition)
         fields.count(3, madeAt)
         fields.data(4, signature)
     }
 
     fileprivate init(wordsOf certificate: [UInt8], from fields: inout FieldReader) throws(MessageError) {
         self.init(
-            certificate: certificate, buildClass: try fields.text(2, "buildClass", max: WireName.nodeBytesMax),
+            certificate: certificate, partition: try fields.text(2, "partition", max: CachePartition.bytesMax),
             madeAt: try fields.count(3, "madeAt"),
             signature: try fields.data(4, "signature", max: Self.signatureBytesMax))
     }
 
     fileprivate func by(_ certificate: [UInt8]) -> StepStatement {
-        StepStatement(certificate: certificate, buildClass: buildClass, madeAt: madeAt, signature: signature)
+        StepStatement(certificate: certificate, partition: partition, madeAt: madeAt, signature: signature)
     }
 }

@@ -14,8 +14,10 @@ package struct ShippedOrder: Sendable {
     package let secrets: [ShippedSecret]
     /// Name of the actor at the other end of the link that hears what the stage says.
     package let watcher: String
-    /// The class that the build is of: one of its client's certificate.
-    package let buildClass: String
+    /// `CachePartition.name` of the build.
+    package internal(set) var partition: String
+    /// From a server, `CertifiedPeer.actor` of the caller that it builds for. Otherwise empty.
+    package var caller = ""
     /// The rest of the shard: the node makes them after this one, on what it made. A node of a version that does not know of
     /// them makes this one only, and is asked again.
     package internal(set) var following: [ShippedOrder]
@@ -32,7 +34,7 @@ package struct ShippedOrder: Sendable {
 
     package init(
         build: String, order: StageOrder, contexts: [ShippedContext], layers: [ShippedLayer], secrets: [ShippedSecret],
-        watcher: String, buildClass: String, following: [ShippedOrder] = [], groups: [String] = []
+        watcher: String, partition: String, following: [ShippedOrder] = [], groups: [String] = []
     ) {
         self.build = build
         self.order = order
@@ -40,7 +42,7 @@ package struct ShippedOrder: Sendable {
         self.layers = layers
         self.secrets = secrets
         self.watcher = watcher
-        self.buildClass = buildClass
+        self.partition = partition
         self.following = following
         self.groups = groups
     }
@@ -81,10 +83,11 @@ extension ShippedOrder: Message {
         fields.messages(4, layers)
         fields.messages(5, secrets)
         fields.text(6, watcher)
-        fields.text(7, buildClass)
+        fields.text(7, partition)
         fields.messages(8, following)
         fields.texts(9, groups)
         fields.message(10, earlier)
+        fields.text(11, caller)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -94,7 +97,7 @@ extension ShippedOrder: Message {
         layers = try fields.messages(4, "layers")
         secrets = try fields.messages(5, "secrets", max: ShippedSecret.secretsMax)
         watcher = try fields.buildName(6, "watcher")
-        buildClass = try fields.text(7, "buildClass", max: WireName.nodeBytesMax)
+        partition = try fields.text(7, "partition", max: CachePartition.bytesMax)
         following = try fields.messages(8, "following", max: Scheduler.Shard.stagesMax - 1)
         guard following.allSatisfy({ $0.following.isEmpty }) else {
             throw MessageError("following", .invalid("has a request with nested requests"))
@@ -102,6 +105,7 @@ extension ShippedOrder: Message {
         groups = try fields.texts(9, "groups", max: Self.groupsMax)
         guard groups.allSatisfy(WireName.isBuild) else { throw MessageError("groups", .invalid("has an invalid name")) }
         earlier = try fields.optionalMessage(10, "earlier")
+        caller = try fields.text(11, "caller", max: StepTaint.actorBytesMax)
     }
 }
 

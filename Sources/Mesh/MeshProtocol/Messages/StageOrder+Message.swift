@@ -26,6 +26,7 @@ extension StageOrder: Message {
         fields.count(16, refreshedAt)
         fields.flag(17, hasCacheImports)
         fields.flag(18, skipsRemoteCache)
+        fields.taint(19, taint)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -53,6 +54,7 @@ extension StageOrder: Message {
         refreshedAt = try fields.count(16, "refreshedAt")
         hasCacheImports = try fields.flag(17, "hasCacheImports")
         skipsRemoteCache = try fields.flag(18, "skipsRemoteCache")
+        taint = try fields.taint(19)
     }
 }
 

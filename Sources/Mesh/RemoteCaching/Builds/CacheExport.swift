@@ -39,7 +39,7 @@ package final class CacheExport: Sendable {
         var problems: [String] = []
         do { try await exportSteps(used, since: since) } catch { problems.append("\(error)") }
         problems += await mountProblems
-        do { try await cache.commit(target.buildClass) } catch { problems.append("\(error)") }
+        do { try await cache.commit(target.partition) } catch { problems.append("\(error)") }
         // Later ones mostly have the same cause.
         if let first = problems.first { warn(first) }
     }
@@ -52,11 +52,11 @@ package final class CacheExport: Sendable {
 
     private func exportSteps(_ used: UsedSteps, since: ContinuousClock.Instant) async throws {
         let keys = Set(used.steps.flatMap { UsedSteps.keys($0.key, $0.value.record) })
-        let known = try await cache.existing(Array(keys), of: target.buildClass, since: since)
+        let known = try await cache.existing(Array(keys), of: target.partition, since: since)
         let plan = ExportPlan(
             used.steps, in: used.order, hasAllSteps: target.hasAllSteps, beside: known, isFresh: host.isFresh)
         for batch in plan.batches { try await write(batch) }
-        if plan.batches.isEmpty { try await cache.append([], of: target.buildClass) }
+        if plan.batches.isEmpty { try await cache.append([], of: target.partition) }
     }
 
     /// After a failed upload it still writes the steps whose layers have arrived, and the refreshes of the others.
@@ -68,7 +68,7 @@ package final class CacheExport: Sendable {
         } catch  where !Task.isCancelled { failure = error }
         let new = batch.new.map(withBlob)
         if new.contains(where: { !$0.isOmitted || $0.generation > 0 }) {
-            do { try await cache.append(new + batch.inputs.map(withBlob), of: target.buildClass) } catch {
+            do { try await cache.append(new + batch.inputs.map(withBlob), of: target.partition) } catch {
                 throw failure ?? error
             }
         }
@@ -137,14 +137,14 @@ package final class CacheExport: Sendable {
         let (own, latest) = (
             MountSummary.key(of: mount.id, step: mount.use.step), MountSummary.key(of: mount.id, step: nil)
         )
-        for source in [target] + imports.sources where source.hasMounts && source.buildClass == target.buildClass {
-            let entries = await MountImport(cache: source.endpoint, buildClass: source.buildClass).entries(
+        for source in [target] + imports.sources where source.hasMounts && source.partition == target.partition {
+            let entries = await MountImport(cache: source.endpoint, partition: source.partition).entries(
                 of: mount.id, for: mount.use.step)
             guard var entry = entries.first else { continue }
             if source.endpoint === cache, host.isFresh(entry) { return }
             for blob in entry.blobs { try await cache.transfers.upload(blob, from: source.endpoint) }
             entry.keys = (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains)
-            if !entry.keys.isEmpty { try await cache.append([entry], of: target.buildClass) }
+            if !entry.keys.isEmpty { try await cache.append([entry], of: target.partition) }
             return
         }
     }

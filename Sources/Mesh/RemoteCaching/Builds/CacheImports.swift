@@ -10,13 +10,13 @@ import Tasks
 /// A cache that a flag names.
 package struct NamedCache: Sendable {
     let endpoint: CacheEndpoint
-    let buildClass: String
+    let partition: String
     /// `mode=max`.
     package var hasAllSteps = false
     package var hasMounts = false
 
-    package init(_ endpoint: CacheEndpoint, buildClass: String) {
-        (self.endpoint, self.buildClass) = (endpoint, buildClass)
+    package init(_ endpoint: CacheEndpoint, partition: String) {
+        (self.endpoint, self.partition) = (endpoint, partition)
     }
 }
 
@@ -74,7 +74,7 @@ package final class CacheImports: StepSource, CachedLayers {
     }
 
     package func reads(_ cache: NamedCache) -> Bool {
-        sources.contains { $0.endpoint === cache.endpoint && $0.buildClass == cache.buildClass }
+        sources.contains { $0.endpoint === cache.endpoint && $0.partition == cache.partition }
     }
 
     func hasFound(_ key: StageDigest) -> Bool {
@@ -95,7 +95,7 @@ package final class CacheImports: StepSource, CachedLayers {
     private func ask(_ number: Int, for keys: [StageDigest]) async -> Found {
         let source = sources[number]
         let open = state.withLock { state in keys.filter { state.found[number]?.entries[$0] == nil } }
-        let lookup = await source.endpoint.lookUp(open, of: source.buildClass, since: nil)
+        let lookup = await source.endpoint.lookUp(open, of: source.partition, since: nil)
         return state.withLock { state in
             var found = state.found.removeValue(forKey: number) ?? Found()
             if !Task.isCancelled { for key in open { found.entries[key] = lookup[key] } }
@@ -110,7 +110,7 @@ package final class CacheImports: StepSource, CachedLayers {
         let latest = found.entries[key] ?? []
         var entries = latest
         for segment in found.segments where !segment[key].allSatisfy(entries.contains) {
-            entries += source.endpoint.trusted(key, in: segment, of: source.buildClass).filter { !latest.contains($0) }
+            entries += source.endpoint.trusted(key, in: segment, of: source.partition).filter { !latest.contains($0) }
         }
         let current = CacheLookup(entries: [key: latest]).current(key)
         return entries.compactMap { entry in
@@ -126,7 +126,7 @@ package final class CacheImports: StepSource, CachedLayers {
     private func note(blobsOf entry: CacheEntry, in source: NamedCache) {
         let cache = source.endpoint
         for blob in entry.blobs {
-            let isTrusted = cache.host.trust.vouches(for: entry, of: source.buildClass)
+            let isTrusted = cache.host.trust.vouches(for: entry, of: source.partition)
             state.withLock { state in
                 let known = state.locations[blob.diffID] ?? []
                 guard !known.contains(where: { $0.cache === cache && $0.blob == blob }) else { return }

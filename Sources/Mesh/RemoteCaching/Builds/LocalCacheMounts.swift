@@ -21,7 +21,7 @@ package final class LocalCacheMounts: RemoteCacheMounts {
 
     package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
         for source in imports.sources where source.hasMounts {
-            let mounts = MountImport(cache: source.endpoint, buildClass: source.buildClass, audience: mountAudience)
+            let mounts = MountImport(cache: source.endpoint, partition: source.partition, audience: mountAudience)
             if let restored = await mounts.restore(request, for: step, into: caches) { return restored }
         }
         return nil

@@ -73,8 +73,8 @@ struct CacheEntry: Equatable, Sendable {
 
     /// What a seal signs. It is the checksum of a manifest of format 1 with only this entry, so the seals of both formats are
     /// the same. No step has a layer of zero bytes, so no build can obtain this signature.
-    func sealed(for buildClass: String) -> (key: StageDigest, step: StepRecord) {
-        let lines = [Format1.version, "class " + buildClass] + blobs.map { "blob \($0.diffID)" } + [line]
+    func sealed(for partition: String) -> (key: StageDigest, step: StepRecord) {
+        let lines = [Format1.version, "class " + partition] + blobs.map { "blob \($0.diffID)" } + [line]
         let checksum = Format1.checksum(of: lines.joined(separator: "\n"), blobs)
         return (
             StageDigest(of: [Format1.version]),

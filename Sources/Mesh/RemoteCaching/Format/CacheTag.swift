@@ -15,7 +15,7 @@ package enum CacheTag {
     }
 
     /// The name of the log of one class in one cache. The version is hashed, so that a later format has tags of its own.
-    static func log(scope: String, buildClass: String) -> String { name([scope, buildClass]) }
+    static func log(scope: String, partition: String) -> String { name([scope, partition]) }
 
     fileprivate static func name(_ parts: [String]) -> String {
         String(StageDigest(of: [version] + parts).hex.prefix(nameCount))

@@ -10,8 +10,8 @@ package enum Format1 {
     private static let sealKey = "weft.cache.seal"
     private static let entriesMax = 64
 
-    static func tag(of key: StageDigest, buildClass: String, scope: String) -> String {
-        CacheTag.prefix + StageDigest(of: [version, scope, buildClass, key.hex]).hex
+    static func tag(of key: StageDigest, partition: String, scope: String) -> String {
+        CacheTag.prefix + StageDigest(of: [version, scope, partition, key.hex]).hex
     }
 
     /// A manifest that is read by its tag has no digest to be checked against.
@@ -21,10 +21,10 @@ package enum Format1 {
 
     /// The first entry is the one that the tags name, and the others are steps that it depends on. Nil for a damaged
     /// manifest, or one of another class than the given one. Signatures are not checked.
-    package static func segment(_ manifest: Manifest, of buildClass: String? = nil) -> CacheSegment? {
+    package static func segment(_ manifest: Manifest, of partition: String? = nil) -> CacheSegment? {
         let text = manifest.annotations[textKey, default: ""]
         let lines = text.split(separator: "\n")
-        guard lines.count > 2, lines[0] == version, buildClass.map({ lines[1] == "class " + $0 }) ?? true else {
+        guard lines.count > 2, lines[0] == version, partition.map({ lines[1] == "class " + $0 }) ?? true else {
             return nil
         }
         let diffIDs = lines.dropFirst(2).prefix { $0.hasPrefix("blob ") }.compactMap { BlobDigest($0.dropFirst(5)) }

@@ -29,18 +29,18 @@ struct MountExport: Sendable {
     ///
     /// - Parameter since: as in `CacheLister.listing`.
     func export(_ use: MountUse, patience: Int64, since: ContinuousClock.Instant) async throws {
-        let (buildClass, mount) = (use.request.buildClass, use.request.need.cache)
+        let (partition, mount) = (use.request.partition, use.request.need.cache)
         let isAllowed = caches.mayExport(use.request, to: audience)
         guard isAllowed || use.wasEmptied else { return }
         let steps: [BlobDigest?] = use.steps.sorted().prefix(StepRecord.keysMax - 1).map(Optional.some) + [nil]
         let keys = steps.map { MountSummary.key(of: mount, step: $0) }
-        let known = try await cache.existing([keys[0], keys[keys.count - 1]], of: buildClass, since: since)
+        let known = try await cache.existing([keys[0], keys[keys.count - 1]], of: partition, since: since)
         let (own, latest) = (known.current(keys[0]), known.current(keys[keys.count - 1]))
         var summary = MountSummary(directory: use.request.directory)
         summary.epoch = max(latest?.generation ?? 0, own?.generation ?? 0) + (use.wasEmptied ? 1 : 0)
         func append(_ summary: MountSummary, _ blobs: [CacheBlob]) async throws {
             let entry = CacheEntry(keys: keys, content: .mount(summary), blobs: blobs)
-            try await cache.append([entry], of: buildClass, isRefresh: use.wasEmptied)
+            try await cache.append([entry], of: partition, isRefresh: use.wasEmptied)
         }
         guard isAllowed else {
             // An entry without blobs only ends the earlier epoch.
@@ -75,7 +75,7 @@ struct MountExport: Sendable {
         var (need, summary) = (use.request.need, summary)
         need.patience = patience
         let copy = try await caches.sender.freeze(
-            CacheRequest(buildClass: use.request.buildClass, directory: use.request.directory, need: need))
+            CacheRequest(partition: use.request.partition, directory: use.request.directory, need: need))
         defer { withExtendedLifetime(copy) {} }
         let history = caches.history(of: use.request)
         let runs = CacheHistory(encoded: history)?.steps.filter { use.steps.contains($0.name) } ?? []

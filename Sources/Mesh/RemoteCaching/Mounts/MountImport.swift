@@ -10,7 +10,7 @@ import Tasks
 
 struct MountImport {
     let cache: CacheEndpoint
-    let buildClass: String
+    let partition: String
     var audience: BlobDigest?
     /// As in `CacheLister.listing`.
     var since: ContinuousClock.Instant?
@@ -18,7 +18,7 @@ struct MountImport {
     /// The entry that the step exported last, then that of any step: unrelated projects often share a mount's ID.
     func entries(of mount: BlobDigest, for step: BlobDigest) async -> [CacheEntry] {
         let keys = [MountSummary.key(of: mount, step: step), MountSummary.key(of: mount, step: nil)]
-        let lookup = await cache.lookUp(keys, of: buildClass, since: since)
+        let lookup = await cache.lookUp(keys, of: partition, since: since)
         let (own, latest) = (lookup.current(keys[0]), lookup.current(keys[1]))
         let all = own == latest ? [latest] : [own, latest]
         return all.compactMap(\.self).filter { $0.mount?.epoch ?? -1 >= latest?.mount?.epoch ?? 0 }

@@ -111,20 +111,20 @@ package final class CacheWriter: Sendable {
         let entry: CacheEntry?
     }
 
-    /// A result goes to the class that it was built for, whichever class used it.
+    /// A result goes to the partition that it was built for, whichever one used it.
     private func writeSteps(_ jobs: [WriteQueue.Job]) async -> [WriteQueue.Outcome] {
-        var byClass: [String: [Step]] = [:]
+        var byPartition: [String: [Step]] = [:]
         for (number, job) in jobs.enumerated() {
             guard case .step(let key, let scope) = job.key else { continue }
             let record = steps.records([key], by: scope)[key].flatMap { $0.statement == nil ? nil : $0 }
-            byClass[record?.statement?.buildClass ?? scope.buildClass, default: []].append(
+            byPartition[record?.statement?.partition ?? scope.partition, default: []].append(
                 Step(job: number, key: key, entry: record.map { CacheEntry(keys: [key], content: .step($0)) }))
         }
         var outcomes = [WriteQueue.Outcome](repeating: .touched, count: jobs.count)
         let start = ContinuousClock.now
-        for (buildClass, steps) in byClass {
+        for (partition, steps) in byPartition {
             var failed: Set<StageDigest>
-            do { failed = try await write(steps, of: buildClass, since: start) } catch {
+            do { failed = try await write(steps, of: partition, since: start) } catch {
                 _ = fail(error)
                 failed = Set(steps.map(\.key))
             }
@@ -136,20 +136,20 @@ package final class CacheWriter: Sendable {
     }
 
     /// Gives the keys whose layers could not be uploaded.
-    private func write(_ steps: [Step], of buildClass: String, since: ContinuousClock.Instant) async throws
+    private func write(_ steps: [Step], of partition: String, since: ContinuousClock.Instant) async throws
         -> Set<StageDigest>
     {
-        let known = try await cache.existing(steps.map(\.key), of: buildClass, since: since)
+        let known = try await cache.existing(steps.map(\.key), of: partition, since: since)
         let new = steps.compactMap(\.entry).filter { !known.outdates($0) && !known.has($0, isFresh: host.isFresh) }
         let blobs = try await upload(Set(new.compactMap(\.record?.layer)))
         let whole = new.map { known.backdating($0).withBlob { blobs[$0] } }.filter(\.isWhole)
         let isRefresh = whole.contains(where: known.isRefresh)
-        try await cache.append(whole, of: buildClass, isRefresh: isRefresh)
+        try await cache.append(whole, of: partition, isRefresh: isRefresh)
         counts.add(.written, whole.count)
         // This fails if a blob is gone, and no retry would help.
         let used = steps.filter { $0.entry == nil }.compactMap { known.current($0.key) }.filter { !host.isFresh($0) }
-        try? await cache.append(used.filter { !$0.blobs.contains(where: host.isDamaged) }, of: buildClass)
-        let count = await cache.segmentCount(of: buildClass)
+        try? await cache.append(used.filter { !$0.blobs.contains(where: host.isDamaged) }, of: partition)
+        let count = await cache.segmentCount(of: partition)
         queue.withLock { $0.note(segmentCount: count) }
         return Set(new.flatMap(\.keys)).subtracting(whole.flatMap(\.keys))
     }

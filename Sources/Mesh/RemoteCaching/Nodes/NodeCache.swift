@@ -45,22 +45,23 @@ package final class NodeCache: RemoteCacheMounts {
         func fetch(_ candidate: StepCandidate) async -> Bool { await cache.fetch(candidate) }
     }
 
-    /// For each key, the record of the first class of `scope` that has one.
+    /// For each key, the record of the first partition of `scope` that has one.
     ///
     /// - Parameter time: as in `CacheLister.listing`.
     package func candidates(for keys: [StageDigest], by scope: StepScope, since time: ContinuousClock.Instant?) async
         -> [StepCandidate]
     {
         var (open, hits) = (keys, [StepCandidate]())
-        for buildClass in scope.buildClasses {
-            let lookup = await cache.lookUp(open, of: buildClass, since: time)
+        for partition in scope.partitions {
+            let lookup = await cache.lookUp(open, of: partition, since: time)
             for key in open {
-                guard let entry = lookup.current(key), let record = entry.record else { continue }
-                if !cache.host.isFresh(entry) { writer.add(record, as: key, by: StepScope(buildClass: buildClass)) }
+                guard let entry = lookup.current(key), let record = entry.record, scope.permits(record, of: partition)
+                else { continue }
+                if !cache.host.isFresh(entry) { writer.add(record, as: key, by: StepScope(partition: partition)) }
                 if let blob = entry.blobs.first { blobs.withLock { $0[blob.diffID] = blob } }
                 hits.append(StepCandidate(record, as: key, at: .remoteCache, by: scope))
             }
-            open.removeAll { lookup.current($0)?.record != nil }
+            open.removeAll { key in lookup.current(key)?.record.map { scope.permits($0, of: partition) } == true }
         }
         writer.counts.add(.hit, hits.count)
         writer.counts.add(.miss, open.count)
@@ -88,7 +89,7 @@ package final class NodeCache: RemoteCacheMounts {
 
     package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
         guard let mounts else { return nil }
-        return await MountImport(cache: cache, buildClass: request.buildClass, audience: mountAudience, since: .now)
+        return await MountImport(cache: cache, partition: request.partition, audience: mountAudience, since: .now)
             .restore(
                 request, for: step, into: mounts)
     }

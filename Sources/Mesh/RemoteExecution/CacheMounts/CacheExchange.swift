@@ -78,8 +78,9 @@ package final class CacheExchange: Sendable {
 
     private func takeOver(_ offer: CacheTransfer, from node: String) async throws {
         let card = host.card()
-        guard !card.isDraining, !card.isFull, card.slots > 0, host.surroundings.policy(offer.buildClass) != nil else {
-            throw CacheUnavailable("it runs no steps of class `\(offer.buildClass)` now")
+        let buildClass = CachePartition(name: offer.partition).buildClass
+        guard !card.isDraining, !card.isFull, card.slots > 0, host.surroundings.policy(buildClass) != nil else {
+            throw CacheUnavailable("it runs no steps of class `\(buildClass)` now")
         }
         try await caches.takeOver(offer.request, history: offer.history, from: node)
     }

@@ -69,8 +69,8 @@ package struct CacheFetcher: CacheMountPeers {
 
 extension CacheTransfer {
     init(_ request: CacheRequest, history: [UInt8] = []) {
-        self.init(buildClass: request.buildClass, directory: request.directory, need: request.need, history: history)
+        self.init(partition: request.partition, directory: request.directory, need: request.need, history: history)
     }
 
-    var request: CacheRequest { CacheRequest(buildClass: buildClass, directory: directory, need: need) }
+    var request: CacheRequest { CacheRequest(partition: partition, directory: directory, need: need) }
 }

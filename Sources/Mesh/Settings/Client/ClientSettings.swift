@@ -12,7 +12,9 @@ package struct ClientSettings: Equatable, Sendable {
     package let authority: String
     /// At least one.
     package var join: [Endpoint]
-    package let buildClass: String
+    package var buildClass: String
+    /// A server sets it for the builds of callers with a scope.
+    package var servesScopes = false
     package let workHere: Work
     /// Stages at once on this host.
     package let slots: Int

@@ -109,7 +109,8 @@ extension KeyTable {
                 + "auto (own, or else host with a warning), host (root is the host's root)."),
         DocumentedKey(
             "classes[].publish", "['**']",
-            "Repos its builds may publish to: shop/** in any registry, or registry.example.com/shop/**. Default: none."
+            "Repos its builds may publish to: shop/** in any registry, or registry.example.com/shop/**. `{repository}` is the path "
+                + "of a job's repository. Default: none."
         ),
         DocumentedKey(
             "classes[].memory", "4GiB",
@@ -119,6 +120,10 @@ extension KeyTable {
         DocumentedKey("classes[].shellTime", "30m", "Timeout of a shell from `--introspect-…`; 0s forbids shells."),
         DocumentedKey(
             "classes[].reuse", "[]", "Classes whose stages its builds may reuse, besides its own."),
+        DocumentedKey(
+            "classes[].reuseSecrets", "false",
+            "Its reviews may reuse steps and cache mounts of their repository's protected refs that a secret has touched."
+        ),
         DocumentedKey(
             "administrators", "['client:ci']",
             "Identities that may drain this node, see and cancel all builds, initialize the ledger and change its "
@@ -216,8 +221,13 @@ extension KeyTable {
         DocumentedKey(
             "login.issuers[].rules[].lifetime", "2h",
             "Of the certificate, up to 24h. Default: 2h on GitHub, otherwise that of the token, up to 6h."),
+        DocumentedKey(
+            "login.issuers[].rules[].scope", "auto",
+            "The job's part of the cache: auto (its repository's, and its ref's unless that is protected), protected (as for a "
+                + "protected ref), none (the whole class's)."),
         DocumentedKey("login.builders", "", "The servers that `weft mesh login --buildx` uses. Default: none."),
-        DocumentedKey("login.builders[].class", "default", "The class that the server builds with."),
+        DocumentedKey(
+            "login.builders[].class", "default", "The class whose jobs use it. Default: all that have no other server."),
         DocumentedKey("login.builders[].address", "builder.example.com:7411", "Where jobs reach it."),
         DocumentedKey(
             "login.builders[].authority", "tls/builder-ca.pem",

@@ -41,11 +41,12 @@ extension BuildClass {
         name = try section.required("name", try section.name("name"))
         network = try section.word("network", Network.self) ?? .nat
         users = try section.word("users", Users.self) ?? .own
-        publish = try section.patterns("publish") ?? []
+        publish = try section.patterns("publish", mayNameRepository: true) ?? []
         memory = try section.size("memory", in: CapacitySettings.memoryRange) ?? capacity.memory
         processes = try section.integer("processes", in: Self.processRange) ?? 4_096
         time = try section.span("time", in: Self.timeRange) ?? .seconds(3_600)
         reuse = try section.names("reuse") ?? []
+        reusesSecrets = try section.bool("reuseSecrets") ?? false
         shellTime = try section.span("shellTime", in: .zero ... .seconds(12 * 3_600)) ?? shellTime
         guard memory <= capacity.memory || capacity.slots == 0 || section.value("memory") == nil else {
             throw section.refuse(

@@ -1,4 +1,5 @@
 // One rule of an issuer: the claims that a token must have, and what its job gets.
+import YAML
 
 package struct LoginRule: Equatable, Sendable {
     package struct Condition: Equatable, Sendable {
@@ -7,8 +8,11 @@ package struct LoginRule: Equatable, Sendable {
         package let patterns: [ClaimPattern]
     }
 
+    package enum Scope: String, CaseIterable, Sendable { case auto, protected, none }
+
     /// Leaves room for the repository in a certificate's name.
     private static let nameBytesMax = 20
+    private static let booleanClaims: Set = ["ref_protected", "environment_protected"]
     private static let lifetimeRange: ClosedRange<Duration> = .seconds(1) ... .seconds(86_400)
 
     package let buildClass: String
@@ -17,6 +21,7 @@ package struct LoginRule: Equatable, Sendable {
     package private(set) var conditions: [Condition] = []
     /// Nil: by the token.
     package let lifetime: Duration?
+    package let scope: Scope
 
     init(_ section: SectionReader, _ kind: IssuerSettings.Kind, classes: [String], allowsAnyOwner: Bool)
         throws(SettingsError)
@@ -29,6 +34,7 @@ package struct LoginRule: Equatable, Sendable {
                 "Write up to \(Self.nameBytesMax) characters without dots; the repository's name is appended.")
         }
         lifetime = try section.span("lifetime", in: Self.lifetimeRange)
+        scope = try section.word("scope", Scope.self) ?? .auto
         let claims = try section.required("claims", section.value("claims"))
         guard case .mapping(let pairs) = claims.content else { throw section.wrong("claims", claims, "a mapping", nil) }
         for pair in pairs { conditions.append(try Self.condition(pair, section)) }
@@ -61,14 +67,25 @@ package struct LoginRule: Equatable, Sendable {
                     "claims", item, "has \(item.kind) for `\(SettingsText.shown(pair.key))`.",
                     "Write a single value or a list of them, and nested claims with dots.")
             }
-            // YAML has three spellings of each boolean, and tokens one.
-            let isBoolean =
-                if case .scalar(_, isPlain: true) = item.content {
-                    ["True", "TRUE", "False", "FALSE"].contains(text)
-                } else { false }
-            patterns.append(ClaimPattern(isBoolean ? text.lowercased() : text))
+            patterns.append(ClaimPattern(try value(text, item, of: pair.key, section)))
         }
         return Condition(claim: pair.key, patterns: patterns)
+    }
+
+    /// YAML has many spellings of each boolean, and tokens one. A branch may be called `no`, so those count only in a boolean claim.
+    private static func value(_ text: String, _ item: SettingsNode, of claim: String, _ section: SectionReader)
+        throws(SettingsError) -> String
+    {
+        guard booleanClaims.contains(claim), text != "*" else {
+            guard case .scalar(_, isPlain: true) = item.content else { return text }
+            return ["True", "TRUE", "False", "FALSE"].contains(text) ? text.lowercased() : text
+        }
+        guard let value = YAMLText.bool(text) else {
+            throw section.refuse(
+                "claims", item, "has `\(SettingsText.shown(text))` for `\(claim)`, so the rule can never match.",
+                "Write true or false.")
+        }
+        return "\(value)"
     }
 
     /// Claims whose values another user of the issuer can't get.

@@ -1,16 +1,18 @@
 // `login` of a node's config: the OIDC issuers whose jobs get certificates (Security.md#oidc-login).
 
 package struct LoginSettings: Equatable, Sendable {
-    /// The server for buildx of one class.
+    /// A server for buildx.
     package struct Builder: Equatable, Sendable {
         package let address: Endpoint
-        /// A file with the CA of its certificate.
+        /// A file with the CA of its certificate. It may be missing: only `weft mesh login --buildx` needs it.
         package let authority: String?
     }
 
     package private(set) var issuers: [IssuerSettings] = []
-    /// By class.
-    package private(set) var builders: [String: Builder] = [:]
+    /// By class; nil for all other classes.
+    private var builders: [String?: Builder] = [:]
+
+    package func builder(for buildClass: String) -> Builder? { builders[buildClass] ?? builders[nil] }
 
     /// The rules that could give a job this name.
     package func rules(naming name: String) -> [LoginRule] {
@@ -32,8 +34,9 @@ package struct LoginSettings: Equatable, Sendable {
         for item in try section.sections("builders") ?? [] {
             let builder = Builder(
                 address: try item.required("address", try item.endpoint("address")),
-                authority: try item.file("authority"))
-            guard builders.updateValue(builder, forKey: try item.buildClass(among: classes)) == nil else {
+                authority: try item.folder("authority")?.path)
+            let buildClass = item.value("class") == nil ? nil : try item.buildClass(among: classes)
+            guard builders.updateValue(builder, forKey: buildClass) == nil else {
                 throw item.refuse("class", item.node, "is that of an earlier builder.", "List one for each class.")
             }
         }

@@ -130,9 +130,12 @@ package struct BuildClass: Equatable, Sendable {
     package let reuse: [String]
     /// Of an introspection shell; zero forbids them.
     package var shellTime = Duration.seconds(30 * 60)
+    /// Its reviews may use what a secret has touched on the protected refs of their repository.
+    package var reusesSecrets = false
 
-    package func mayPublish(to repo: String) -> Bool {
-        publish.contains { $0.matchesInRegistry(repo) }
+    /// - Parameter repository: that of the job's scope; empty without one.
+    package func mayPublish(to repo: String, from repository: String = "") -> Bool {
+        publish.contains { $0.expanded(for: repository)?.matchesInRegistry(repo) == true }
     }
 }
 

@@ -125,12 +125,12 @@ extension SectionReader {
         return endpoint
     }
 
-    func patterns(_ key: String) throws(SettingsError) -> [RepoPattern]? {
+    func patterns(_ key: String, mayNameRepository: Bool = false) throws(SettingsError) -> [RepoPattern]? {
         guard let items = try list(key) else { return nil }
         var patterns: [RepoPattern] = []
         for item in items {
             let text = try text(of: item, key)
-            guard let pattern = RepoPattern(text) else {
+            guard let pattern = RepoPattern(text), mayNameRepository || !pattern.namesRepository else {
                 throw refuse(
                     key, item, "has `\(SettingsText.shown(text))`, which is not a valid repo pattern.",
                     "Write it as in `shop/api`, `shop/*` (one level) or `shop/**` (any depth).")

@@ -1,0 +1,102 @@
+// Starts a review's cache mounts from copies of those of its repository's protected refs (Scopes.md#cache-mounts).
+import BlobStore
+import Digests
+import Sandbox
+import Stages
+
+/// A review never mounts a protected copy, and nothing that it sends changes the state of one.
+struct MountSeeds {
+    /// Milliseconds for which a review may hold back the protected refs' steps while it waits for their copy.
+    private static let patienceMax: Int64 = 5_000
+
+    private let scope: StepScope
+    private let host: HostCaches
+
+    init(for scope: StepScope, on host: HostCaches) {
+        self.scope = scope
+        self.host = host
+    }
+
+    /// The best first. Classes without logins share no mounts.
+    private var partitions: [String] {
+        CachePartition(name: scope.partition).isScoped ? scope.trusted + scope.protected : []
+    }
+
+    private func permits(_ copy: CacheCopy, of partition: String) -> Bool {
+        !copy.hasSecrets || scope.trusted.contains(partition)
+    }
+
+    /// Adds the protected copies to this host's answer. Their partitions hear only which writes are asked for.
+    func add(to report: inout CacheReport, for query: CacheQuery) {
+        for partition in partitions {
+            let items = query.items.filter { isOpen($0.cache, of: partition) }
+                .map { CacheQuery.Item(cache: $0.cache, writes: $0.writes) }
+            let seeds = host.answer(CacheQuery(uses: query.uses, items: items), for: partition)
+            report.warmth.merge(seeds.warmth) { own, _ in own }
+            for seed in seeds.items {
+                let own = report.items.firstIndex { $0.cache == seed.cache }.map { report.items.remove(at: $0) }
+                report.items.append(
+                    CacheReport.Item(
+                        cache: seed.cache, generation: max(own?.generation ?? 0, seed.generation),
+                        copies: (own?.copies ?? []) + seed.copies))
+            }
+        }
+    }
+
+    private func isOpen(_ cache: BlobDigest, of partition: String) -> Bool {
+        let key = CacheKey(cache: cache, partition: partition)
+        guard host.copies.store.cacheFolder.hasRecord(key.digest) else { return false }
+        let isOpen = try? host.copies.update(key, directory: nil) { record in
+            record.entries.allSatisfy { permits($0.copy, of: partition) || $0.copy.generation < record.generation }
+        }
+        return isOpen ?? false
+    }
+
+    /// Gives the scope a copy for `request`, unless it has one. False if it has one, or no protected copy fits.
+    ///
+    /// - Parameters:
+    ///   - mount: with the ID that all partitions share.
+    ///   - remote: asked for a protected copy that no node has.
+    func seed(
+        _ request: CacheRequest, of mount: CacheMounts.Request, for step: BlobDigest, remote: (any RemoteCacheMounts)?
+    ) async throws -> Bool {
+        for partition in partitions where !host.hasCopy(for: request) {
+            var need = request.need
+            need.keepsSpare = false
+            need.patience = min(need.patience, Self.patienceMax)
+            let source = CacheRequest(partition: partition, directory: mount.named(in: partition).directory, need: need)
+            do {
+                _ = try? await host.obtain(source)
+                if let remote { _ = try await host.restore(source, for: step, from: remote) }
+                if try await copy(source, to: request) { return true }
+            } catch is CacheUnavailable {}
+            try Task.checkCancellation()
+        }
+        return false
+    }
+
+    private func copy(_ source: CacheRequest, to request: CacheRequest) async throws -> Bool {
+        var need = source.need
+        // No link is in the way, so any warm copy is worth it.
+        need.saving = .max
+        let frozen = try await host.sender.freeze(
+            CacheRequest(partition: source.partition, directory: source.directory, need: need))
+        defer { withExtendedLifetime(frozen) {} }
+        guard permits(frozen.state, of: source.partition) else { return false }
+        var header = CopyHeader(of: frozen.entry, in: host.copies.store.cacheFolder)
+        header.entry.log.reservation = nil
+        let receiver = try CacheReceiver(
+            request, header: header, listing: frozen.listing, host.copies, origin: .duplicate)
+        try receiver.commit()
+        return true
+    }
+}
+
+extension CacheMounts.Request {
+    /// The same mount in one partition, which shares its directory with no other. No partition's name has a line break.
+    func named(in partition: String) -> CacheMounts.Request {
+        var named = self
+        if !partition.isEmpty { named.id = "class \(partition)\n" + id }
+        return named
+    }
+}

@@ -1,0 +1,39 @@
+// A node's answers to lookups of cached steps and cache mounts.
+import BlobExchange
+import BlobStore
+import Executor
+import MeshProtocol
+import RPC
+import Stages
+
+struct StepQueries {
+    let host: NodeHost
+
+    /// A node asks for the builds whose requests it has, in any partition. A client asks in its own.
+    func answer(_ query: StepQuery, from peer: PeerIdentity?) async -> RememberedSteps {
+        guard let peer, peer.role == .client else {
+            return await answer(query, by: host.surroundings.scope(query.partition))
+        }
+        guard let partition = peer.partition(named: query.partition) else { return RememberedSteps(steps: [:]) }
+        let answer = await answer(query, by: host.surroundings.scope(partition.name).forClient)
+        host.gate.access.reader(for: peer)?.grant(answer.steps.values.compactMap(\.layer?.diffID))
+        return answer
+    }
+
+    private func answer(_ query: StepQuery, by scope: StepScope) async -> RememberedSteps {
+        if query.asksRemoteCache {
+            return await host.surroundings.remoteCache?.answer(query, by: scope, on: host)
+                ?? RememberedSteps(steps: [:])
+        }
+        let (steps, caches) = await host.store.pins.serving { [host] in
+            await withTaskExecutorPreference(host.threads) {
+                (
+                    host.runner.steps.records(query.steps, by: scope),
+                    host.runner.hostCaches.answer(query.caches, for: scope)
+                )
+            }
+        }
+        host.noteUse(Array(steps.keys), [], scope.partition)
+        return RememberedSteps(steps: steps, caches: caches)
+    }
+}

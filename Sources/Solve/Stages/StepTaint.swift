@@ -1,0 +1,66 @@
+// What went into a step's result that its key does not cover (Scopes.md#what-is-shared).
+
+/// The builds that may take a result as a cache hit. Raw values are on the wire, where 0 also stands for unknown.
+package enum StepAudience: UInt8, Comparable, Sendable {
+    /// A secret or an SSH agent has touched it.
+    case scope = 0
+    /// It depends on state of the repository, such as a cache mount. Reviews may take it from the protected refs.
+    case repository = 1
+    /// Its key covers all that its caller controls.
+    case buildClass = 2
+
+    package static func < (left: StepAudience, right: StepAudience) -> Bool { left.rawValue < right.rawValue }
+}
+
+/// It passes from each step to those that are built on it or read it.
+package struct StepTaint: Hashable, Sendable {
+    /// The taint of a step without inputs.
+    package static let clean = StepTaint(audience: .buildClass)
+    /// Further actors are dropped, so their revocation does not reach the record.
+    package static let actorsMax = 256
+    package static let actorBytesMax = 128
+
+    package var audience: StepAudience
+    /// The certificates that could influence the result, as `CertifiedPeer.actor`. Revoking one of them drops it.
+    package private(set) var actors: [String] = []
+
+    package init(audience: StepAudience = .scope, actors: [String] = []) {
+        self.audience = audience
+        add(actors)
+    }
+
+    package mutating func formUnion(_ other: StepTaint) {
+        audience = min(audience, other.audience)
+        add(other.actors)
+    }
+
+    /// A text that would break the record's format is no actor, and is left out.
+    package mutating func add(_ more: [String]) {
+        for actor in more where actors.count < Self.actorsMax && !actors.contains(actor) {
+            let isPlain = actor.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != UInt8(ascii: ",") }
+            if isPlain, (1...Self.actorBytesMax).contains(actor.utf8.count) { actors.append(actor) }
+        }
+    }
+}
+
+extension StageWork {
+    /// The widest audience that the work allows, whatever it is built on.
+    package var audience: StepAudience {
+        if case .copy(let copy) = self, !copy.remoteFiles.isEmpty || !copy.repositories.isEmpty { return .repository }
+        return mounts.map(\.audience).reduce(process?.proxies.isEmpty == false ? .repository : .buildClass, min)
+    }
+}
+
+extension RunMount {
+    /// Ends the ID of an optional secret that was not given, so that the step has another key than with the secret.
+    package static let absentSecretSuffix = " (not given)"
+
+    fileprivate var audience: StepAudience {
+        switch self {
+        case .bind, .tmpfs: .buildClass
+        case .secret(let id, _, _, _, _, _, _): id.hasSuffix(Self.absentSecretSuffix) ? .buildClass : .scope
+        case .cache, .temporary: .repository
+        case .ssh, .hostPath: .scope
+        }
+    }
+}
