@@ -5,6 +5,19 @@ import Testing
 @testable import Registry
 
 @Suite struct `Logins of CI jobs` {
+    @Test(arguments: ["https://git.example.com", "https://Git.Example.com/"])
+    func `of Enterprise Server stay on that server`(_ url: String) throws {
+        let environment = [
+            "GITHUB_ACTOR": "bot", "GITHUB_TOKEN": "token", "GITHUB_SERVER_URL": url, "GITHUB_REPOSITORY": "A/B",
+        ]
+        let job = CIJob(.github, environment: environment)
+        #expect(
+            try job.login()
+                == RegistryLogin(server: LoginServer("containers.git.example.com"), user: "bot", password: "token"))
+        let values = job.sections(dockerConfig: "", project: "p").flatMap(\.variables).map(\.value)
+        #expect(values.contains("containers.git.example.com/a/b/p") && !values.contains("token"))
+    }
+
     @Test func `on GitHub are the actor's at ghcr`() throws {
         let job = CIJob(.github, environment: ["GITHUB_ACTOR": "bot", "GITHUB_TOKEN": "token"])
         let login = try #require(try job.login())

@@ -33,11 +33,14 @@ package struct CIJob: Sendable {
 
     private subscript(name: String) -> String { environment[name] ?? "" }
 
-    /// Enterprise Server and GHE.com have their own, so their tokens never go to github.com's.
-    private var githubRegistry: String {
-        let host = WebAddress(self["GITHUB_SERVER_URL"])?.hostAndPort.lowercased() ?? "github.com"
-        return host == "github.com" ? "ghcr.io" : "containers." + host
+    /// Nil on github.com. The token of Enterprise Server or GHE.com must reach neither ghcr.io nor the API that cleanup calls.
+    private var enterpriseHost: String? {
+        let url = self["GITHUB_SERVER_URL"].lowercased()
+        let host = WebAddress(url)?.hostAndPort ?? url
+        return ["", "github.com"].contains(host) ? nil : host
     }
+
+    private var githubRegistry: String { enterpriseHost.map { "containers." + $0 } ?? "ghcr.io" }
 
     /// Whether the default repo is named after the project of werf.yaml.
     package var needsProjectName: Bool {
@@ -94,7 +97,7 @@ package struct CIJob: Sendable {
         let deploy =
             annotations(url: url, commit: self["GITHUB_SHA"], tag: tag)
             + [annotation("GITHUB_ACTIONS_RUN_URL", "github.ci.werf.io/workflow-run-url", runURL)]
-        var token = unlessSet("WERF_REPO_GITHUB_TOKEN", self["GITHUB_TOKEN"])
+        var token = unlessSet("WERF_REPO_GITHUB_TOKEN", enterpriseHost == nil ? self["GITHUB_TOKEN"] : "")
         token.isSecret = true
         return [
             Section(title: "REPO", variables: [unlessSet("WERF_REPO", repo ?? "")]),
