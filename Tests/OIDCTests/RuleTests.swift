@@ -32,10 +32,13 @@ import Testing
         return try #require(try NodeSettings.read(text, from: source).login).issuers
     }
 
-    private func grant(_ issuer: String, _ claims: [String: String], _ changes: [String: String] = [:]) throws
+    private func grant(
+        _ issuer: String, _ claims: [String: String], _ changes: [String: String] = [:], denied: DenyList = DenyList()
+    ) throws
         -> LoginGrant
     {
-        try LoginGrant(TokenClaims(claims.merging(changes) { $1 }.mapValues { [$0] }), read(issuer)[0], now: 1_000)
+        try LoginGrant(
+            TokenClaims(claims.merging(changes) { $1 }.mapValues { [$0] }), read(issuer)[0], denied: denied, now: 1_000)
     }
 
     private let twoRules = """
@@ -95,13 +98,78 @@ import Testing
         #expect(isAccepted ? text.isEmpty : text.contains("`pipeline_source`"), "\(text)")
     }
 
+    private static let anyGitLabJob =
+        "{kind: gitlab, url: 'https://gitlab.com', rules: [{class: ci, claims: {project_path: 'acme/*', pipeline_source: '*'}}]}"
+    private static let mergeRequest = [
+        "pipeline_source": "merge_request_event", "ref": "fix", "ref_protected": "false",
+    ]
+
+    private func scope(_ changes: [String: String] = [:], denied: DenyList = DenyList()) throws -> String {
+        try #require(try grant(Self.anyGitLabJob, Self.gitlab, changes, denied: denied).subject.scope).id
+    }
+
+    @Test func `give a repository one scope for its protected refs and one for each other ref`() throws {
+        // Stores are keyed by these.
+        #expect(try [scope(), scope(Self.mergeRequest)] == ["GWHWfbXmVa5T8zuP", "GWHWfbXmVa5T8zuP.XadMEi47aIJC"])
+        #expect(try scope(["ref": "release", "project_path": "acme/renamed"]) == scope())
+        let fork = Self.mergeRequest.merging(["job_project_id": "20", "project_id": "99"]) { $1 }
+        let reviews = try [
+            Self.mergeRequest, fork, ["ref": "fix", "ref_protected": "false"],
+            ["pipeline_source": "merge_request_event"],
+            ["ref": "fix", "ref_type": "tag", "ref_protected": "false"],
+        ].map { try scope($0) }
+        let prefix = try scope() + "."
+        #expect(Set(reviews).count == reviews.count && reviews.allSatisfy { $0.hasPrefix(prefix) })
+        #expect(
+            try Set([scope(), scope(["project_id": "21"]), scope(["iss": "https://gitlab.example.com"])]).count == 3)
+    }
+
+    @Test func `keep GitHub's events that build a fork's code out of the protected scope`() throws {
+        let issuer = "{kind: github, rules: [{class: ci, claims: {repository_owner_id: 65, event_name: '*'}}]}"
+        let changes: [[String: String]] = [
+            [:], ["ref_protected": "false"], ["event_name": "pull_request_target", "actor_id": "1"],
+            ["event_name": "pull_request_target", "actor_id": "2"],
+            ["event_name": "pull_request", "ref": "refs/pull/7/merge"],
+        ]
+        let claims = Self.github.merging(["ref_protected": "true"]) { $1 }
+        let ids = try changes.map { try #require(try grant(issuer, claims, $0).subject.scope).id }
+        #expect(Set(ids).count == ids.count && ids.map { $0.contains(".") } == [false, true, true, true, true])
+    }
+
+    @Test func `start a scope anew when one of its jobs is revoked`() throws {
+        func revoking(_ changes: [String: String]) throws -> DenyList {
+            let tag = try grant(Self.anyGitLabJob, Self.gitlab, changes).serialTag
+            return try DenyList(
+                "serial 41" + (tag + [UInt8](repeating: 7, count: 15)).map { String(format: "%02x", $0) }.joined())
+        }
+        let all = [[:], Self.mergeRequest, ["project_id": "21"]]
+        func changed(by denied: DenyList) throws -> [Bool] {
+            try all.map { try scope($0, denied: denied) != scope($0) }
+        }
+        #expect(try changed(by: revoking([:])) == [true, true, false])
+        #expect(try changed(by: revoking(Self.mergeRequest)) == [false, true, false])
+    }
+
+    @Test(arguments: [("no", "false"), ("Off", "false"), ("'yes'", "true"), ("TRUE", "true")])
+    func `read every spelling of a boolean claim`(_ written: String, _ claim: String) throws {
+        let issuer =
+            "{kind: gitlab, url: 'https://gitlab.com', rules: [{class: ci, claims: {project_id: 20, ref: no, ref_protected: \(written)}}]}"
+        #expect(try grant(issuer, Self.gitlab, ["ref": "no", "ref_protected": claim]).subject.classes == ["ci"])
+        let error = #expect(throws: SettingsError.self) {
+            try read(issuer.replacing("ref_protected: \(written)", with: "ref_protected: 0"))
+        }
+        #expect(error.map { "\($0)".contains("node.yaml:5") && "\($0)".contains("can never match") } == true)
+    }
+
     @Test func `are not reached by a token for another mesh`() async throws {
         let issuers = try read(
             "{kind: gitlab, url: 'https://127.0.0.1:1', rules: [{class: ci, claims: {project_id: 20}}]}")
         let verifier = try TokenVerifier(issuers, audience: "ours", environment: [:], logger: Logger(label: "test"))
         let parts = [#"{"alg":"RS256"}"#, #"{"iss":"https://127.0.0.1:1","aud":"theirs"}"#, ""]
         let token = parts.map { Data($0.utf8).base64EncodedString() }.joined(separator: ".")
-        let error = await #expect(throws: LoginRefusal.self) { try await verifier.grant(for: token) }
+        let error = await #expect(throws: LoginRefusal.self) {
+            try await verifier.grant(for: token, denied: DenyList())
+        }
         #expect(error?.description.hasPrefix("the token's `aud` is `theirs`") == true)
     }
 

@@ -89,7 +89,7 @@ struct MeshBuild {
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "",
             capacity: .init(run: ownSlots, transfer: transfers, capabilities: capabilities.rawValue),
-            worker: NotingWorker(worker: own, note: note),
+            worker: NotingWorker(worker: own, note: note, hasSteps: environment.tenant?.partition.isScoped != true),
             platforms: client.settings.emulates ? platforms : platforms.withoutEmulation)
         // Beside nodes it keeps its slots only for Stapel stages that cannot run on one.
         var standby = here
@@ -262,9 +262,11 @@ struct MeshBuild {
 private struct NotingWorker: WorkerLink {
     let worker: any WorkerLink
     let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
+    /// False for a server's own store, whose steps are in no caller's scope.
+    var hasSteps = true
 
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
-        try await worker.remembered(steps)
+        hasSteps ? try await worker.remembered(steps) : [:]
     }
 
     func caches(_ query: CacheQuery) async throws -> CacheReport { try await worker.caches(query) }

@@ -1,7 +1,5 @@
 // What the claims of GitHub, GitLab and Kubernetes say about a job.
 
-import Digests
-import GoCompat
 import HTTPClient
 import PKI
 import Settings
@@ -87,8 +85,7 @@ struct JobClaims {
     /// An outsider's job never is, even where its token names a protected ref. A service account has no refs.
     var isProtected: Bool { kind == .kubernetes || untrustedTrigger == nil && claims["ref_protected"] == "true" }
 
-    /// Stored caches are keyed by the ID, so it must stay the same in later releases.
-    func scope(isProtected: Bool) -> CertifiedScope {
+    func scope(isProtected: Bool) -> JobScope {
         func texts(_ names: String...) -> [String] { names.map { claims[$0] ?? "" } }
         let repository: [String]
         let path: String
@@ -110,14 +107,8 @@ struct JobClaims {
             path = repository.joined(separator: "/")
             ref = []
         }
-        let id = Self.hash([IssuerSettings.normalized(claims["iss"] ?? "")] + repository, bytes: 12)
-        return CertifiedScope(id: isProtected ? id : id + "." + Self.hash(ref, bytes: 9), repository: path)
-    }
-
-    /// It is short because clients before protocol version 12 read only 63 bytes of a class with its scope.
-    private static func hash(_ texts: [String], bytes: Int) -> String {
-        let digest = BlobDigest(of: Array(texts.map { "\($0.utf8.count) \($0)" }.joined().utf8))
-        return Base64.encode(Array(digest.rawBytes.prefix(bytes))).replacing("+", with: "-").replacing("/", with: "_")
+        let issuer = IssuerSettings.normalized(claims["iss"] ?? "")
+        return JobScope(repository: [issuer] + repository, ref: isProtected ? nil : ref, path: path)
     }
 
     /// The issuer of Enterprise Server is a path of its site, and that of GHE.com a subdomain.

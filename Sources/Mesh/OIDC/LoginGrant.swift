@@ -9,9 +9,11 @@ package struct LoginGrant: Sendable {
 
     package private(set) var subject: CertificateSubject
     package let seconds: Int64
+    /// For `MeshAuthority.issue`.
+    package private(set) var serialTag: [UInt8] = []
 
     /// - Parameter now: Unix seconds.
-    package init(_ claims: TokenClaims, _ issuer: IssuerSettings, now: Int64) throws(LoginRefusal) {
+    package init(_ claims: TokenClaims, _ issuer: IssuerSettings, denied: DenyList, now: Int64) throws(LoginRefusal) {
         let job = JobClaims(claims, issuer.kind)
         let failed = issuer.rules.map { Self.mismatches(of: job, $0) }
         guard let index = failed.firstIndex(where: \.isEmpty) else {
@@ -26,7 +28,10 @@ package struct LoginGrant: Sendable {
         }
         seconds = rule.lifetime?.components.seconds ?? job.expectedSeconds(now: now)
         subject.job = job.certified
-        if rule.scope != .none { subject.scope = job.scope(isProtected: rule.scope == .protected || job.isProtected) }
+        guard rule.scope != .none else { return }
+        let scope = job.scope(isProtected: rule.scope == .protected || job.isProtected)
+        subject.scope = scope.certified(after: denied)
+        serialTag = scope.serialTag
     }
 
     private static func mismatches(of job: JobClaims, _ rule: LoginRule) -> [String] {

@@ -2,6 +2,7 @@
 
 import CommandSupport
 package import Logging
+package import PKI
 package import Settings
 import Synchronization
 import Tasks
@@ -25,7 +26,7 @@ package final class TokenVerifier: Sendable {
     }
 
     /// Throws `LoginRefusal` and `CancellationError`. Only a token with a valid signature learns anything about the rules.
-    package func grant(for text: String) async throws -> LoginGrant {
+    package func grant(for text: String, denied: DenyList) async throws -> LoginGrant {
         let token = try IDToken(text)
         guard let issuer = issuers.first(where: { $0.endpoint.url == token.issuer }) else {
             throw LoginRefusal("the token's \(token.claims.described("iss")), which is not in `login.issuers`")
@@ -33,7 +34,7 @@ package final class TokenVerifier: Sendable {
         try token.requireAudience(audience)
         try token.requireCurrent(now: Clock.seconds)
         try token.requireSignature(by: try await keys(of: issuer.endpoint, for: token.keyID))
-        return try LoginGrant(token.claims, issuer.settings, now: Clock.seconds)
+        return try LoginGrant(token.claims, issuer.settings, denied: denied, now: Clock.seconds)
     }
 
     private var now: Duration { start.duration(to: .now) }

@@ -12,11 +12,14 @@ enum CertificateShape {
     private static let digitalSignatureOnly: [UInt8] = [0x80]
 
     /// Random, positive, and always of the same length.
-    /// - Parameter old: of the certificate that is renewed; nil: this one begins a lineage.
-    static func serial(after old: String? = nil) -> [UInt8] {
+    /// - Parameters:
+    ///   - old: of the certificate that is renewed; nil: this one begins a lineage.
+    ///   - tag: up to four bytes that follow the first, by which `DenyList.serials(tagged:)` finds a new lineage.
+    static func serial(after old: String? = nil, tag: [UInt8] = []) -> [UInt8] {
         var random = SystemRandomNumberGenerator()
         var bytes = (0..<serialBytes).map { _ in UInt8.random(in: .min ... .max, using: &random) }
         bytes[0] = bytes[0] & 0x3F | 0x40
+        for (index, byte) in tag.prefix(4).enumerated() { bytes[1 + index] = byte }
         if let inherited = old.flatMap({ Hexadecimal.bytes(lineage(of: $0)) }) {
             bytes.replaceSubrange(..<inherited.count, with: inherited)
         }

@@ -104,6 +104,12 @@ package struct DenyList: Equatable, Sendable {
         return names[String(actor[..<colon])] != nil || serials[String(actor[colon...].dropFirst())] != nil
     }
 
+    /// The revoked lineages whose certificates were issued with this tag, sorted.
+    package func serials(tagged tag: [UInt8]) -> [String] {
+        let digits = Hexadecimal.text(tag)
+        return serials.keys.filter { $0.dropFirst(2).hasPrefix(digits) }.sorted()
+    }
+
     package var deniedNames: [String] { names.keys.sorted() }
 
     package func isDenied(name: String) -> Bool { names[name] != nil }

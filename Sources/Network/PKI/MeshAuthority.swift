@@ -59,10 +59,12 @@ package struct MeshAuthority: Sendable {
     /// - Parameters:
     ///   - publicKey: Ed25519, 32 bytes.
     ///   - old: the certificate that this one renews, so that who denies one denies both.
+    ///   - serialTag: as for `DenyList.serials(tagged:)`.
     ///   - seconds: how long from `now` on; never longer than the authority's own.
     ///   - now: Unix seconds.
     package func issue(
-        _ subject: CertificateSubject, to publicKey: [UInt8], after old: CertifiedPeer? = nil, seconds: Int64,
+        _ subject: CertificateSubject, to publicKey: [UInt8], after old: CertifiedPeer? = nil, serialTag: [UInt8] = [],
+        seconds: Int64,
         now: Int64
     ) throws(AuthorityError) -> IssuedCertificate {
         guard now <= certificate.notAfter else { throw .authorityEnded(name: certificate.name) }
@@ -71,7 +73,7 @@ package struct MeshAuthority: Sendable {
             let issuer = certificate.certificate
             let made = try Certificate.signed(
                 by: key.certificateKey, issuer: issuer.subject, subject: DistinguishedName(commonName: subject.name),
-                publicKey: owner, serial: CertificateShape.serial(after: old?.serial),
+                publicKey: owner, serial: CertificateShape.serial(after: old?.serial, tag: serialTag),
                 validity: CertificateTime(from: now, seconds: seconds).ending(noLaterThan: certificate.notAfter),
                 extensions: CertificateShape.leaf(
                     subject.role, names: SubjectNames.names(of: subject), key: owner, authority: issuer))

@@ -128,6 +128,7 @@ package final class HostCaches: Sendable {
         guard CachePartition(name: scope.partition).isProtected else { return false }
         return MountedCache.all(in: order.work.mounts, of: order.title).contains { cache in
             let key = CacheKey(cache: cache.id, partition: scope.partition)
+            guard copies.store.cacheFolder.hasRecord(key.digest) else { return false }
             let found = try? copies.update(key, directory: nil) { record in
                 record.entries.contains { $0.copy.hasSecrets && $0.copy.generation >= record.generation }
             }

@@ -73,7 +73,7 @@ package struct LoginService: HTTPService {
     }
 
     private func logIn(_ request: LoginRequest, from caller: Caller) async throws -> LoginResponse {
-        let grant = try await verifier.grant(for: request.token)
+        let grant = try await verifier.grant(for: request.token, denied: denied.current)
         let (name, buildClass) = (grant.subject.name, grant.subject.classes[0])
         guard let wanted = try? CertificateRequest(der: Hexadecimal.bytes(request.request) ?? []) else {
             throw LoginRefusal("the certificate request is malformed, or not signed with its key")
@@ -82,7 +82,7 @@ package struct LoginService: HTTPService {
             throw LoginRefusal("`\(name)` is the name of a node: set another `name` in the rule")
         }
         let issued = try authority.issue(
-            grant.subject, to: wanted.publicKey, seconds: grant.seconds, now: Clock.seconds)
+            grant.subject, to: wanted.publicKey, serialTag: grant.serialTag, seconds: grant.seconds, now: Clock.seconds)
         if let reason = denied.refusal(of: issued.der) { throw LoginRefusal(reason) }
         logger.notice(
             "a job logged in",
