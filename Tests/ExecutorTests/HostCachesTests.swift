@@ -47,7 +47,7 @@ import Testing
         var need = CacheNeed(cache: cache, writes: writes.map { CacheWrite(id: id($0)) }, generation: generation)
         (need.fallback, need.holders) = (fallback, ["a"])
         change(&need)
-        return CacheRequest(buildClass: "", directory: cache, need: need)
+        return CacheRequest(partition: "", directory: cache, need: need)
     }
 
     /// Starts a step that is known by `name`, and makes a file of that name unless `isIdle`.
@@ -210,7 +210,7 @@ import Testing
     @Test func `a reader of another build leaves a reserved copy alone`() async throws {
         var need = Self.request(of: "1").need
         (need.job.protection, need.job.hasReaders) = (.build, true)
-        try await start("program", on: a, CacheRequest(buildClass: "", directory: Self.cache, need: need))
+        try await start("program", on: a, CacheRequest(partition: "", directory: Self.cache, need: need))
         #expect(try await names(start("foreign", on: a, Self.request(of: "2", ["program"]))) == ["foreign", "program"])
         #expect(try await names(start("own", on: a, Self.request(of: "1", ["program"]))).contains("foreign") == false)
     }
@@ -222,7 +222,7 @@ import Testing
             usedAt: 4)
         (entry.copy.untrackedUntil, entry.copy.moveTime, entry.measureAt, entry.isUpdating) = (5, 6, 7, true)
         (entry.steps, entry.origin) = ([Self.id("d"): 8], CacheCopies.Origin(head: Self.id("e"), files: Self.id("f")))
-        var record = CacheRecord(key: CacheKey(cache: Self.cache, buildClass: "ci"))
+        var record = CacheRecord(key: CacheKey(cache: Self.cache, partition: "ci"))
         (record.copies.generation, record.copies.entries) = (2, [entry])
         let released = record
         var job = CacheJob(build: Self.id("g"), image: Self.id("h"), platform: "linux/arm64")

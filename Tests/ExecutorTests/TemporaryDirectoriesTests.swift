@@ -9,7 +9,7 @@ import Testing
 @Suite struct `A tmp_dir` {
     private let scratch: Scratch
     private let directories: TemporaryDirectories
-    private let key = TemporaryDirectories.Key(buildClass: "ci", id: "a")
+    private let key = TemporaryDirectories.Key(partition: "ci", id: "a")
 
     init() throws {
         scratch = try Scratch()
@@ -32,7 +32,7 @@ import Testing
         #expect(try stage() == nil)
         let first = try #require(try stage(isFirst: true))
         #expect(try stage() == first && exists(first))
-        #expect(try directories.take(.init(buildClass: "other", id: "a"), mustExist: true) == nil)
+        #expect(try directories.take(.init(partition: "other", id: "a"), mustExist: true) == nil)
         directories.remove(key)
         #expect(try stage() == nil && !exists(first))
     }

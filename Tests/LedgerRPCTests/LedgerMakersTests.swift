@@ -25,7 +25,7 @@ import Transport
         LedgerService(
             LedgerService.World(
                 voters: { [] }, ledger: { throw CancellationError() }, initialise: { $0.first ?? "" },
-                mayPublish: { _, _ in false },
+                mayPublish: { _, _, _ in false },
                 administration: LedgerService.Administration(
                     isNamed: !administrators.isEmpty, isAllowed: { administrators.contains($0.name) },
                     status: { VoterStatus() }, admit: { _ in VoterStatus() }, dismiss: { _ in VoterStatus() },

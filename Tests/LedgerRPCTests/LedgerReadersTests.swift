@@ -14,7 +14,7 @@ import Transport
         LedgerService.World(
             voters: { [] }, ledger: { throw CancellationError() }, initialise: { _ in "" },
             names: { repo in ["h", "h.corp"].map { host in host + repo.drop { $0 != "/" } } },
-            mayPublish: { $0 == "ci" && ["h/shop", "h.corp/api"].contains($1) },
+            mayPublish: { name, repo, _ in name == "ci" && ["h/shop", "h.corp/api"].contains(repo) },
             administration: LedgerService.Administration(
                 isNamed: true, isAllowed: { $0.name == "root" }, status: { VoterStatus() },
                 admit: { _ in VoterStatus() },

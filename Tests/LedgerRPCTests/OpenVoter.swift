@@ -10,7 +10,7 @@ extension LedgerService {
     static func open(_ ledger: MeshLedger, now: Int64 = 0, configs: ConfigCache? = nil) -> LedgerService {
         LedgerService(
             LedgerService.World(
-                voters: { [] }, ledger: { ledger }, initialise: { _ in "" }, mayPublish: { _, _ in true },
+                voters: { [] }, ledger: { ledger }, initialise: { _ in "" }, mayPublish: { _, _, _ in true },
                 administration: LedgerService.Administration(
                     isNamed: true, isAllowed: { _ in false }, status: { VoterStatus() }, admit: { _ in VoterStatus() },
                     dismiss: { _ in VoterStatus() }, join: { _ in VoterStatus() }, restore: { _, _ in }, keys: { [] }),

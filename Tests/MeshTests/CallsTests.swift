@@ -40,7 +40,7 @@ import Testing
             diary.write("\(try await desk.members().rows.count)")
             diary.write("\(try await desk.gossip(GossipPacket(bytes: [1, 2, 3])).bytes)")
             diary.write("\(try await desk.availability(AvailabilityQuery(names: [])).rows.count)")
-            diary.write("\(try await desk.remembered(StepQuery(steps: [], buildClass: "")).steps.count)")
+            diary.write("\(try await desk.remembered(StepQuery(steps: [], partition: "")).steps.count)")
             diary.write("\(try await desk.lacking(NeedsQuery(objects: [], layers: [])).objects.count)")
             diary.write("\(try await desk.layerBlobs(LayerQuery(diffIDs: [])).blobs.count)")
             diary.write("\(try await desk.importChecksum(GoldenMessages.importQuery))")
@@ -52,7 +52,7 @@ import Testing
             diary.write("\(try await desk.ledger(LedgerQuery(.repos)))")
             diary.write("\(try await desk.takeOver(GoldenMessages.handoverRequest).layers.count)")
             _ = try await desk.report(BuildDemand(build: "b", backlog: 1, runningElsewhere: 2))
-            _ = try await desk.durations(DurationQuery(buildClass: "", project: "p"))
+            _ = try await desk.durations(DurationQuery(partition: "", project: "p"))
             _ = try await desk.fingerprints(GoldenMessages.fingerprintQuery)
             try await desk.recall(RecallRequest(watcher: "ear"))
             // An offer is accepted, declined, and made by a node that was not asked.

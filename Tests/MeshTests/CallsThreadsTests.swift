@@ -94,7 +94,7 @@ import Testing
             let desk = try NodeDesk.at("right", from: systems[0])
             _ = try await desk.gossip(GossipPacket(bytes: [1]))
             _ = try await desk.gossip(GossipPacket(bytes: Array(repeating: 1, count: 64 << 10)))
-            _ = try await desk.remembered(StepQuery(steps: [], buildClass: ""))
+            _ = try await desk.remembered(StepQuery(steps: [], partition: ""))
             systems[0].leave("done")
         }
         withExtendedLifetime(served) {}

@@ -13,7 +13,7 @@ import Testing
             stage: StageIndex(image: 0, number: 1), title: Drawn.title, digest: StageDigest(of: ["a"]), work: .collect,
             parent: parent, sources: [:], isRemembered: isRemembered, origins: nil)
         return ShippedOrder(
-            build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "ear", buildClass: "ci")
+            build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "ear", partition: "ci")
     }
 
     private static func accepts(_ parent: StageContent, _ base: StepBase) -> Bool {
@@ -56,7 +56,7 @@ import Testing
 
     @Test func `is wanted for steps that are remembered only`() {
         let content = StageContent(root: .scratch)
-        #expect(Self.order(on: content).want?.key == ClaimKey(buildClass: "ci", digest: StageDigest(of: ["a"])))
+        #expect(Self.order(on: content).want?.key == ClaimKey(partition: "ci", digest: StageDigest(of: ["a"])))
         #expect(Self.order(on: content, isRemembered: false).want == nil)
     }
 }

@@ -13,5 +13,5 @@ enum ClaimNames {
         Homes(numbers.map { (name: node($0), weight: 2) })
     }
 
-    static func key(_ number: Int) -> ClaimKey { ClaimKey(buildClass: "", digest: StageDigest(of: ["k\(number)"])) }
+    static func key(_ number: Int) -> ClaimKey { ClaimKey(partition: "", digest: StageDigest(of: ["k\(number)"])) }
 }

@@ -8,7 +8,7 @@ import Testing
 @Suite struct `A home` {
     /// A table that is the home of everything since long.
     struct Told {
-        static let key = ClaimKey(buildClass: "", digest: StageDigest(of: ["a"]))
+        static let key = ClaimKey(partition: "", digest: StageDigest(of: ["a"]))
 
         var table: ClaimTable
         var now = Duration.seconds(100)

@@ -18,6 +18,6 @@ enum Drawn {
                 stage: StageIndex(image: 0, number: 1), title: title, digest: StageDigest(of: ["a"]), work: .config,
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: true,
                 origins: nil),
-            contexts: contexts, layers: [], secrets: [], watcher: watcher, buildClass: "default")
+            contexts: contexts, layers: [], secrets: [], watcher: watcher, partition: "default")
     }
 }

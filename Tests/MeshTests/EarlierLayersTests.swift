@@ -14,7 +14,7 @@ import Testing
             ShippedLayer(diffID: $1.diffID, blob: nil, byteCount: 9, holders: [$0 < movedFrom ? "a" : "b"])
         }
         return ShippedOrder(
-            build: "b", order: order, contexts: [], layers: shipped, secrets: [], watcher: "w", buildClass: "ci")
+            build: "b", order: order, contexts: [], layers: shipped, secrets: [], watcher: "w", partition: "ci")
     }
 
     @Test func `is completed to what it was`() throws {

@@ -27,14 +27,14 @@ extension GoldenMessages {
             (
                 "cache.order",
                 ShippedOrder(
-                    build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", buildClass: "ci")
+                    build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
             ),
             ("cache.step", RememberedSteps(steps: [digest: step])),
             ("cache.result", StageOutcome.made(result)),
-            ("cache.query", StepQuery(steps: [], buildClass: "ci", caches: query)),
+            ("cache.query", StepQuery(steps: [], partition: "ci", caches: query)),
             ("cache.report", RememberedSteps(steps: [:], caches: report)),
             ("cache.outcome", StageOutcome.lacksCache(message: "a")),
-            ("cache.transfer", CacheTransfer(buildClass: "ci", directory: blob, need: need, history: [5])),
+            ("cache.transfer", CacheTransfer(partition: "ci", directory: blob, need: need, history: [5])),
         ]
     }
 
@@ -44,7 +44,7 @@ extension GoldenMessages {
         need.job = CacheJob(build: blob, image: other, platform: "linux/amd64")
         (need.job.hasReaders, need.job.protection, need.onOverwrite, need.saving) = (true, .image, .stop, 4)
         need.hasPartners = true
-        var transfer = CacheTransfer(buildClass: "ci", directory: blob, need: need)
+        var transfer = CacheTransfer(partition: "ci", directory: blob, need: need)
         transfer.wantsState = true
         var item = CacheQuery.Item(cache: blob, writes: [])
         (item.job, item.endsReservations) = (need.job, true)
@@ -65,7 +65,7 @@ extension GoldenMessages {
             origins: nil)
         order.refreshedAt = 3
         order.hasCacheImports = true
-        var (skipping, repeated, failed) = (order, StepQuery(steps: [], buildClass: "ci"), RememberedSteps(steps: [:]))
+        var (skipping, repeated, failed) = (order, StepQuery(steps: [], partition: "ci"), RememberedSteps(steps: [:]))
         skipping.skipsRemoteCache = true
         repeated.isRepeated = true
         failed.hasFailed = true
@@ -82,14 +82,14 @@ extension GoldenMessages {
         answer.largeContents = [SizedBlob(digest: blob, byteCount: 7)]
         let whole = ShippedOrder(
             build: "b", order: order.order, contexts: [], layers: order.layers, secrets: [], watcher: "w",
-            buildClass: "ci")
+            partition: "ci")
         return [("list.query", query), ("list.blob", answer), ("short.order", RequestLayers(of: whole).shorten(whole))]
     }
 
     static var remoteCache: [(String, any Message)] {
         var card = lockingCard
         card.hasRemoteCache = true
-        var lookup = StepQuery(steps: [], buildClass: "ci")
+        var lookup = StepQuery(steps: [], partition: "ci")
         lookup.asksRemoteCache = true
         var restore = lookup
         restore.restores = true

@@ -5,7 +5,7 @@ import RPC
 
 extension GoldenMessages {
     static let fingerprintQuery = FingerprintQuery(
-        buildClass: "ci", image: BlobDigest(of: [1]), added: StoredFingerprint(variant: 2, bytes: [3]))
+        partition: "ci", image: BlobDigest(of: [1]), added: StoredFingerprint(variant: 2, bytes: [3]))
 
     static var fingerprints: [(String, any Message)] {
         let step = ImageFingerprint.Step(

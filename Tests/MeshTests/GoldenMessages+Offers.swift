@@ -14,7 +14,7 @@ extension GoldenMessages {
         order.isFinal = true
         let release = ClaimRelease(number: 8, key: claimReleases.releases[0].key, isMade: false, isMoved: true)
         return [
-            ("durations.query", DurationQuery(buildClass: "ci", project: "p", measured: [1])),
+            ("durations.query", DurationQuery(partition: "ci", project: "p", measured: [1])),
             ("durations.answer", DurationAnswer(book: [2])),
             ("offer.request", SlotRequest(taker: "t", buildClass: "ci", running: 3)),
             ("offer.reply", SlotReply(build: "b")),
@@ -27,12 +27,12 @@ extension GoldenMessages {
             (
                 "offer.order",
                 ShippedOrder(
-                    build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", buildClass: "ci")
+                    build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
             ),
             (
                 "slot.groups",
                 ShippedOrder(
-                    build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", buildClass: "ci",
+                    build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci",
                     groups: ["c", "d"])
             ),
         ]

@@ -32,11 +32,11 @@ extension GoldenMessages {
     static var rsyncImportQuery: ImportQuery {
         var selection = ImportSelection(add: "/a")
         selection.hasRsyncGlobs = true
-        return ImportQuery(build: "b", buildClass: "ci", layers: [], selection: selection)
+        return ImportQuery(build: "b", partition: "ci", layers: [], selection: selection)
     }
 
     static let patchQuery = PatchQuery(
-        build: "b", buildClass: "ci", layers: [blob],
+        build: "b", partition: "ci", layers: [blob],
         check: PatchCheck(before: 1, after: 2, owner: "u", group: "g", conflicts: [[PathProbe([97], .metadataSet)]]))
 
     static var interpretersCard: NodeCard {

@@ -104,7 +104,7 @@ enum GoldenMessages {
                 platform: "linux/arm64", below: [.text(digest.hex), .text("scratch")],
                 sources: [StageIndex(image: 2, number: -1): [.text("\(blob)")]])),
         contexts: [context], layers: [shipped], secrets: [ShippedSecret(id: "k", bytes: [7, 8])], watcher: "ear-1",
-        buildClass: "ci")
+        partition: "ci")
 
     /// Its files and folders bear times.
     static let datedOrder = ShippedOrder(
@@ -116,7 +116,7 @@ enum GoldenMessages {
                     ContextEntry(path: Array("src/a.c".utf8), kind: .file, digest: blob, modified: 1_800_000_000)
                 ],
                 folders: [ContextFolder(path: Array("src".utf8), modified: 1_800_000_001)])
-        ], layers: [], secrets: [], watcher: "ear-1", buildClass: "ci")
+        ], layers: [], secrets: [], watcher: "ear-1", partition: "ci")
 
     /// Two stages more, which stand on what is made before them.
     static let shard = order.followed(
@@ -126,7 +126,7 @@ enum GoldenMessages {
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: true, origins: nil,
                 awaited: [AwaitedLayer(maker: order.order.stage, source: source, below: 2, line: source.map(\.number))])
             return ShippedOrder(
-                build: "b-1", order: follower, contexts: [], layers: [], secrets: [], watcher: "ear-1", buildClass: "ci"
+                build: "b-1", order: follower, contexts: [], layers: [], secrets: [], watcher: "ear-1", partition: "ci"
             )
         })
 
@@ -173,7 +173,7 @@ enum GoldenMessages {
     ])
 
     static func statement(by maker: UInt8) -> StepStatement {
-        StepStatement(certificate: [maker, 0], buildClass: "ci", madeAt: 1_800_000_000, signature: [7, 8])
+        StepStatement(certificate: [maker, 0], partition: "ci", madeAt: 1_800_000_000, signature: [7, 8])
     }
 
     /// Two of one maker, one of another, and one that nobody signed.
@@ -186,9 +186,9 @@ enum GoldenMessages {
             }))
 
     static let want = ClaimWant(
-        key: ClaimKey(buildClass: "ci", digest: digest), build: "b-1", isCopy: true, refusesResults: true)
+        key: ClaimKey(partition: "ci", digest: digest), build: "b-1", isCopy: true, refusesResults: true)
     static let importQuery = ImportQuery(
-        build: "b", buildClass: "ci", layers: [blob],
+        build: "b", partition: "ci", layers: [blob],
         selection: ImportSelection(add: "/a", includes: ["i"], excludes: ["e"]))
 
     static let claimQuery = ClaimQuery(number: 300, wants: [want], wait: .milliseconds(1_500))
@@ -261,9 +261,9 @@ enum GoldenMessages {
             ("certificate.granted", CertificateAnswer.granted(pem: "a")),
             ("certificate.refused", CertificateAnswer.refused(reason: "b")),
             ("certificate.keyless", CertificateAnswer.keyless),
-            ("gossip", GossipPacket(bytes: [1, 2, 3])), ("steps", StepQuery(steps: [digest], buildClass: "ci")),
+            ("gossip", GossipPacket(bytes: [1, 2, 3])), ("steps", StepQuery(steps: [digest], partition: "ci")),
             ("remembered", remembered), ("remembered.stated", stated),
-            ("steps.caches", StepQuery(steps: [], buildClass: "ci", caches: CacheQuery(uses: [cacheUse]))),
+            ("steps.caches", StepQuery(steps: [], partition: "ci", caches: CacheQuery(uses: [cacheUse]))),
             (
                 "remembered.caches",
                 RememberedSteps(

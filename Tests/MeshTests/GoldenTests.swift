@@ -14,7 +14,7 @@ import Testing
         GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.offers
         + GoldenMessages.fingerprints
         + GoldenMessages.remoteCache + GoldenMessages.listedLayers + GoldenMessages.stepRecords
-        + GoldenMessages.cacheJobs + GoldenMessages.frames
+        + GoldenMessages.cacheJobs + GoldenMessages.frames + GoldenMessages.scopes
 
     /// Name and bytes of each line.
     private static func lines() throws -> [(name: String, bytes: [UInt8])] {

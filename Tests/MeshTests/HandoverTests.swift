@@ -6,7 +6,7 @@ import RPC
 import Testing
 
 extension GoldenMessages {
-    static let handoverRequest = HandoverRequest(buildClass: "ci", steps: remembered, layers: [shipped])
+    static let handoverRequest = HandoverRequest(partition: "ci", steps: remembered, layers: [shipped])
 
     static var successorCard: NodeCard {
         var card = lockingCard

@@ -29,7 +29,7 @@ extension MessageDrawing {
     mutating func shippedOrder() -> ShippedOrder {
         ShippedOrder(
             build: "b-1", order: order(), contexts: list { $0.context() }, layers: list { $0.shippedLayer() },
-            secrets: list { ShippedSecret(id: $0.text(), bytes: $0.bytes()) }, watcher: "ear-7", buildClass: "default")
+            secrets: list { ShippedSecret(id: $0.text(), bytes: $0.bytes()) }, watcher: "ear-7", partition: "default")
     }
 
     mutating func result() -> StageResult {
@@ -59,7 +59,7 @@ extension MessageDrawing {
     mutating func statement() -> StepStatement {
         // Few makers, so that some share a certificate.
         StepStatement(
-            certificate: random.pick([[], [1], [2, 3]]), buildClass: word(), madeAt: count(),
+            certificate: random.pick([[], [1], [2, 3]]), partition: word(), madeAt: count(),
             signature: list { UInt8(truncatingIfNeeded: $0.small()) })
     }
 
@@ -104,7 +104,7 @@ extension MessageDrawing {
             shippedOrder(), order(), origins(), work(), StageWork.run(run()), StageWork.copy(copy()), run(), mount(),
             copy(),
             content(), change(), base(), layer(), title(), stage(), source(), result(), outcome(), rememberedStep(),
-            rememberedSteps(), StepQuery(steps: list { $0.digest() }, buildClass: word()),
+            rememberedSteps(), StepQuery(steps: list { $0.digest() }, partition: word()),
             NeedsQuery(
                 objects: list { $0.object() }, layers: list { $0.shippedLayer() }, takers: list { $0.word() },
                 sender: word()),
@@ -222,7 +222,7 @@ extension MessageDrawing {
 
     mutating func want() -> ClaimWant {
         ClaimWant(
-            key: ClaimKey(buildClass: random.pick(["", "ci"]), digest: digest()), build: "b-2", isCopy: flag(),
+            key: ClaimKey(partition: random.pick(["", "ci"]), digest: digest()), build: "b-2", isCopy: flag(),
             refusesResults: flag())
     }
 

@@ -73,7 +73,7 @@ import Testing
     @Test func `say which field is wrong`() {
         var drawing = MessageDrawing(seed: 3)
         let order = drawing.shippedOrder().encoded
-        // `buildClass` has nine bytes with its key and length, and is the last; `watcher` has seven before it.
+        // `partition` has nine bytes with its key and length, and is the last; `watcher` has seven before it.
         #expect(Self.error(ShippedOrder.self, order.dropLast(16)) == "watcher is missing")
         #expect(Self.error(ShippedOrder.self, [0x0a, 1, 0x61]) == "order is missing")
         #expect(Self.error(NodeCard.self, [0x0a, 1, 0xff]) == "name isn't UTF-8")
@@ -174,7 +174,7 @@ import Testing
         dump(
             ShippedOrder(
                 build: order.build, order: order.order, contexts: [], layers: [], secrets: [secret],
-                watcher: order.watcher, buildClass: order.buildClass), to: &text)
+                watcher: order.watcher, partition: order.partition), to: &text)
         #expect(!text.contains("hunter2"))
         #expect(!text.contains("104"))
         #expect(!text.contains("token"))

@@ -20,7 +20,7 @@ import Testing
     }
 
     private static func shipped(_ order: StageOrder) -> ShippedOrder {
-        ShippedOrder(build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", buildClass: "ci")
+        ShippedOrder(build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
     }
 
     /// `new` is `old` with one more field at its end, and is read again.

@@ -61,7 +61,7 @@ import Testing
         return ShippedOrder(
             build: "b", order: order,
             contexts: [context, ShippedContext(key: .sources(["src", "b"]), entries: context.entries)], layers: [],
-            secrets: [], watcher: "ear", buildClass: "ci"
+            secrets: [], watcher: "ear", partition: "ci"
         ).nameProblem
     }
 
@@ -149,7 +149,7 @@ import Testing
     @Test func `is kept for its class, and for those that trust it`() {
         let step = StageDigest(of: ["a"])
         let (tests, release) = (
-            StepScope(buildClass: "tests"), StepScope(buildClass: "release", trusted: ["tests"])
+            StepScope(partition: "tests"), StepScope(partition: "release", trusted: ["tests"])
         )
         #expect(release.keys(of: step).contains(tests.key(of: step)))
         #expect(!tests.keys(of: step).contains(release.key(of: step)))

@@ -21,14 +21,14 @@ import Testing
     }
 
     private func add(_ measured: [String: Int64], to project: String = "p", as peer: PeerIdentity? = nil) throws {
-        let query = DurationQuery(buildClass: "ci", project: project, measured: DurationBook(measured).encode())
+        let query = DurationQuery(partition: "ci", project: project, measured: DurationBook(measured).encode())
         _ = try store.answer(query, from: peer ?? client)
     }
 
-    private func book(_ project: String = "p", _ buildClass: String = "ci", as peer: PeerIdentity? = nil) throws
+    private func book(_ project: String = "p", _ partition: String = "ci", as peer: PeerIdentity? = nil) throws
         -> DurationBook?
     {
-        let bytes = try store.answer(DurationQuery(buildClass: buildClass, project: project), from: peer ?? client).book
+        let bytes = try store.answer(DurationQuery(partition: partition, project: project), from: peer ?? client).book
         return bytes.isEmpty ? nil : try DurationBook(decoding: bytes)
     }
 

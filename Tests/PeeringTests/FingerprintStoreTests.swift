@@ -21,11 +21,11 @@ import Testing
 
     /// The variants in the answer.
     @discardableResult
-    private func ask(adding variant: UInt64? = nil, bytes: Int = 1, in buildClass: String = "ci", as own: String = "ci")
+    private func ask(adding variant: UInt64? = nil, bytes: Int = 1, in partition: String = "ci", as own: String = "ci")
         throws -> [UInt64]
     {
         let added = variant.map { StoredFingerprint(variant: $0, bytes: Array(repeating: 7, count: bytes)) }
-        let query = FingerprintQuery(buildClass: buildClass, image: BlobDigest(of: []), added: added)
+        let query = FingerprintQuery(partition: partition, image: BlobDigest(of: []), added: added)
         return try store.answer(query, from: PeerIdentity(name: "c", role: .client, classes: [own])).fingerprints.map(
             \.variant)
     }

@@ -40,7 +40,7 @@ final class Makers: Sendable {
     /// What a peer says and believes that has this certificate; nil for one without.
     func verdicts(_ signer: StepVerdicts.Signer?, ahead: Int64 = 0) -> StepVerdicts {
         StepVerdicts(
-            signer: signer, authority: authority.certificate, denial: { self.denied.withLock { $0 }.isDenied($0) },
+            signer: signer, authority: authority.certificate, denials: { self.denied.withLock { $0 } },
             now: { self.time.withLock { $0 } + ahead }, logger: Logger(label: "test") { _ in self.log })
     }
 }

@@ -13,6 +13,7 @@ import NodeState
 import PKI
 import RPC
 import Reports
+import Stages
 import Synchronization
 import SystemPackage
 import TLS
@@ -141,6 +142,8 @@ final class TestNode: Sendable {
         let refusals = Refusals(at: name, logger: nodes.logger)
         let service = PeerService(
             system: system, blobs: BlobService(store: store, threads: threads, arriving: layers.arriving),
+            access: ScopeAccess(
+                in: store, links: links, threads: threads, nodes: { [] }, scope: { StepScope(partition: $0) }),
             registry: nodes.registry, denied: denied, refusals: refusals, logger: nodes.logger)
         uplink = Uplink(service, partTime: partTime, instead)
         listener = try await Listener.bind(

@@ -18,12 +18,12 @@ import Testing
         let mesh = try await ScriptedMesh()
         let open = Mutex(answers[...])
         let script = ScriptedNode(hashes: { query in
-            #expect(query == ImportQuery(build: "b", buildClass: "ci", layers: Self.layers, selection: Self.selection))
+            #expect(query == ImportQuery(build: "b", partition: "ci", layers: Self.layers, selection: Self.selection))
             return open.withLock { $0.popFirst() } ?? .invalid(message: "asked too often")
         })
         let node = NodePlace(name: "node", address: mesh.node.address)
         let hasher = RemoteImageQueries(
-            links: mesh.client.links, build: "b", buildClass: "ci",
+            links: mesh.client.links, build: "b", partition: "ci",
             candidates: { $0 == Self.layers.last ? [node, node] : [] }, report: { _ in })
         var result: Result<ImportChecksum?, any Error>?
         try await mesh.run(script) { _ in

@@ -94,7 +94,7 @@ struct ScriptedMesh {
                     names += 1
                     return "ear-\(names)"
                 }
-            }, buildClass: "ci", verdicts: verdicts, sshExchange: { _ in throw CancellationError() })
+            }, partition: "ci", verdicts: verdicts, sshExchange: { _ in throw CancellationError() })
         let worker = RemoteWorker(build, at: node.address)
         do {
             try await nodes.running { try await body(worker) }

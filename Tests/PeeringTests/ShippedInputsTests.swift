@@ -36,7 +36,7 @@ import Testing
                 title: StageTitle(image: "app", name: "COPY1", text: "COPY a /", place: ""), digest: nil, work: .config,
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil),
             contexts: [ShippedContext(key: .sources(["a"]), entries: [entry])], layers: [], secrets: [], watcher: "ear",
-            buildClass: "default")
+            partition: "default")
         return try ShippedInputs(order, store: store, gitIDs: gitIDs).snapshot(of: order.order.stage, .sources(["a"]))
     }
 

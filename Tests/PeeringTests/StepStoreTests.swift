@@ -13,8 +13,8 @@ import Testing
 @Suite(.tags(.io)) struct `Results in a node's store` {
     private static let step = StepRecord(layer: nil, on: .anything, reading: [nil, BlobDigest(of: [3])])
     private static let digest = StageDigest(of: ["step"])
-    private static let ci = StepScope(buildClass: "ci")
-    private static let release = StepScope(buildClass: "release", trusted: ["ci"])
+    private static let ci = StepScope(partition: "ci")
+    private static let release = StepScope(partition: "release", trusted: ["ci"])
 
     private let makers: Makers
     private let maker: StepVerdicts
@@ -42,7 +42,7 @@ import Testing
         let (signed, steps) = (signed, try store(of: "taker"))
         try steps.save(signed, as: Self.digest, by: Self.ci)
         #expect(given(steps, to: Self.ci) == signed)
-        #expect(given(steps, to: StepScope(buildClass: "other")) == nil)
+        #expect(given(steps, to: StepScope(partition: "other")) == nil)
         // A class that reuses those of another keeps them in its own name, and still says for whom they were made.
         let taken = try #require(given(steps, to: Self.release))
         try steps.save(taken, as: Self.digest, by: Self.release)
@@ -56,7 +56,7 @@ import Testing
         let steps = try store(of: "taker")
         try steps.save(signed, as: Self.digest, by: Self.release)
         #expect(given(steps, to: Self.release) != nil)
-        #expect(given(steps, to: StepScope(buildClass: "release")) == nil)
+        #expect(given(steps, to: StepScope(partition: "release")) == nil)
     }
 
     @Test func `fall when their maker is denied`() throws {
@@ -74,14 +74,16 @@ import Testing
     private struct EvictingWitness: StepWitness {
         let evict: @Sendable () -> Void
 
-        func statement(of step: StepRecord, as digest: StageDigest, for buildClass: String) -> StepStatement? {
+        func statement(of step: StepRecord, as digest: StageDigest, for partition: String) -> StepStatement? {
             nil
         }
 
-        func stillBelieves(_ statement: StepStatement) -> Bool {
+        func stillBelieves(_ record: StepRecord) -> Bool {
             evict()
             return true
         }
+
+        func signer(of statement: StepStatement) -> String? { nil }
     }
 
     @Test func `may be evicted during a lookup`() throws {
@@ -129,7 +131,7 @@ import Testing
     }
 
     @Test func `are written and read as they are`() {
-        let statement = StepStatement(certificate: [0, 255], buildClass: "a class", madeAt: -1, signature: [])
+        let statement = StepStatement(certificate: [0, 255], partition: "a class", madeAt: -1, signature: [])
         let layer = LayerName(diffID: BlobDigest(of: [1]), byteCount: 9)
         for base in [StepBase.anything, .chain(nil), .chain(BlobDigest(of: [2]))] {
             let step = StepRecord(layer: base == .anything ? nil : layer, on: base, reading: [nil])

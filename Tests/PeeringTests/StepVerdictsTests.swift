@@ -47,7 +47,7 @@ import Testing
 
     @Test func `is signed in these words`() {
         let text = StepStatement.text(
-            of: Self.step, as: Self.digest, buildClass: "ci", maker: "n1", madeAt: 1_900_000_000)
+            of: Self.step, as: Self.digest, partition: "ci", maker: "n1", madeAt: 1_900_000_000)
         #expect(
             String(decoding: text, as: UTF8.self) == """
                 weft-step-result 1
@@ -66,7 +66,7 @@ import Testing
         let stated = made(by: maker)
         #expect(refusal(of: stated, as: StageDigest(of: ["other"])) == "the signature of `maker` does not match it")
         #expect(refusal(of: stated, for: ["release"]) == "it was built for class `ci`")
-        let renamed = stated.changed(buildClass: "release")
+        let renamed = stated.changed(partition: "release")
         #expect(refusal(of: renamed, for: ["release"])?.contains("does not match it") == true)
         let (layer, sources) = (Self.step.layer, Self.step.sources)
         for other in [
@@ -114,17 +114,17 @@ import Testing
     }
 
     @Test func `falls with its maker, and with the certificate that it was signed with`() throws {
-        let (stated, statement) = (made(by: maker), try #require(made(by: maker).statement))
+        let stated = made(by: maker)
         let newer = try makers.signer("maker")
         let renewed = makers.verdicts(maker)
         renewed.replace(by: newer)
         let later = Self.step.signed(renewed.statement(of: Self.step, as: Self.digest, for: "ci"))
         #expect(later.statement?.certificate == newer.certificate)
         #expect(refusal(of: stated) == nil)
-        #expect(taker.stillBelieves(statement))
+        #expect(taker.stillBelieves(stated))
         try makers.deny("serial \(CertifiedPeer(der: maker.certificate).serial) lost\n")
         #expect(refusal(of: stated) == "`maker` is revoked: lost")
-        #expect(!taker.stillBelieves(statement))
+        #expect(!taker.stillBelieves(stated))
         #expect(refusal(of: later) == nil)
         try makers.deny("name maker broken into\n")
         #expect(refusal(of: later) == "`maker` is revoked: broken into")
@@ -167,12 +167,12 @@ import Testing
 
 extension StepRecord {
     fileprivate func changed(
-        certificate: [UInt8]? = nil, buildClass: String? = nil, madeAt: Int64? = nil, signature: [UInt8]? = nil
+        certificate: [UInt8]? = nil, partition: String? = nil, madeAt: Int64? = nil, signature: [UInt8]? = nil
     ) -> StepRecord {
         signed(
             statement.map {
                 StepStatement(
-                    certificate: certificate ?? $0.certificate, buildClass: buildClass ?? $0.buildClass,
+                    certificate: certificate ?? $0.certificate, partition: partition ?? $0.partition,
                     madeAt: madeAt ?? $0.madeAt, signature: signature ?? $0.signature)
             })
     }

@@ -19,7 +19,7 @@ import Testing
     private func segment(
         _ entries: [CacheEntry], scope: String = "", sequence: Int64, usedAt: Int64 = 0, isDamaged: Bool = false
     ) throws -> Segment {
-        let (log, contents) = (CacheTag.log(scope: scope, buildClass: ""), CacheSegment(entries))
+        let (log, contents) = (CacheTag.log(scope: scope, partition: ""), CacheSegment(entries))
         let image = try CacheImage(
             .segment(isRefresh: entries.contains { $0.generation > 0 }, usedAt: usedAt), log: log, sequence: sequence,
             contents: contents.encoded, blobs: contents.blobs)

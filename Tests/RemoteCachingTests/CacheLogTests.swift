@@ -10,7 +10,7 @@ import Wire
 
 /// One log's tags and blobs.
 private final class StoredLog: Sendable {
-    private static let name = CacheTag.log(scope: "", buildClass: "")
+    private static let name = CacheTag.log(scope: "", partition: "")
 
     private let state = Mutex((blobs: [LogTag: [UInt8]](), version: 0))
 

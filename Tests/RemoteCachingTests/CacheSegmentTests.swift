@@ -15,7 +15,7 @@ import Testing
         step.cacheWrite = Sample.digest("write")
         step.createdAt = 6
         step.keys = [Sample.key("b"), Sample.key("content"), Sample.key("output")]
-        let statement = StepStatement(certificate: [1], buildClass: "c i", madeAt: 2, signature: [3])
+        let statement = StepStatement(certificate: [1], partition: "c i", madeAt: 2, signature: [3])
         let top = CacheEntry(
             keys: [Sample.key("b"), Sample.key("content")], content: .step(step.signed(statement)),
             blobs: [Sample.blob("b")], seal: statement)
@@ -71,13 +71,13 @@ import Testing
     }
 
     @Test func `counts only under the tag that it was written for`() throws {
-        let log = CacheTag.log(scope: "main", buildClass: "")
+        let log = CacheTag.log(scope: "main", partition: "")
         let image = try CacheImage(
             .segment(isRefresh: false, usedAt: 9), log: log, sequence: 5, contents: [1, 2], blobs: [])
         let (tag, blob) = (image.tag, image.parts[0].bytes)
         #expect(LogTag(tag.description) == tag)
         #expect(CacheImage.contents(of: blob, at: tag) == [1, 2])
-        let others = [("-s-5-", "-s-6-"), ("-s-", "-i-"), (log, CacheTag.log(scope: "main", buildClass: "ci"))]
+        let others = [("-s-5-", "-s-6-"), ("-s-", "-i-"), (log, CacheTag.log(scope: "main", partition: "ci"))]
         for (old, new) in others {
             let other = try #require(LogTag(tag.description.replacing(old, with: new)))
             #expect(CacheImage.contents(of: blob, at: other) == nil)
@@ -86,7 +86,7 @@ import Testing
 
     @Test func `has the tags that it had, and no others count as a cache's`() {
         let tag = LogTag(
-            log: CacheTag.log(scope: "mesh", buildClass: "ci"), kind: .index, sequence: LogTag.sequenceMax,
+            log: CacheTag.log(scope: "mesh", partition: "ci"), kind: .index, sequence: LogTag.sequenceMax,
             digest: Sample.digest("a"), size: Int64(LogTag.Kind.index.bytesMax))
         let marker = RefreshMarker(scope: "mesh").next.description
         #expect(tag.description == "weft-cache-795da73516732c4e-i-999999999999-134217728-\(Sample.digest("a").hex)")

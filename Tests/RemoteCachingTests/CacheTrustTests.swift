@@ -10,24 +10,25 @@ import Testing
 private struct PlainWitness: StepWitness {
     let name: String
 
-    func statement(of step: StepRecord, as digest: StageDigest, for buildClass: String) -> StepStatement? {
-        let text = StepStatement.text(of: step, as: digest, buildClass: buildClass, maker: name, madeAt: 0)
-        return StepStatement(certificate: Array(name.utf8), buildClass: buildClass, madeAt: 0, signature: text)
+    func statement(of step: StepRecord, as digest: StageDigest, for partition: String) -> StepStatement? {
+        let text = StepStatement.text(of: step, as: digest, partition: partition, maker: name, madeAt: 0)
+        return StepStatement(certificate: Array(name.utf8), partition: partition, madeAt: 0, signature: text)
     }
 
-    func stillBelieves(_ statement: StepStatement) -> Bool { true }
+    func stillBelieves(_ record: StepRecord) -> Bool { true }
+    func signer(of statement: StepStatement) -> String? { nil }
 }
 
 @Suite struct `Trust in a remote cache` {
-    private static let check: CacheTrust.Check = { record, key, buildClass in
-        record.statement == PlainWitness(name: "node").statement(of: record, as: key, for: buildClass)
+    private static let check: CacheTrust.Check = { record, key, partition in
+        record.statement == PlainWitness(name: "node").statement(of: record, as: key, for: partition)
     }
 
     private var client: CacheTrust { .client(Self.check) }
     private var node: CacheTrust { .node(Self.check, PlainWitness(name: "node")) }
 
-    private func signed(by name: String = "node", for buildClass: String = "ci") -> CacheEntry {
-        let statement = PlainWitness(name: name).statement(of: Sample.step("a"), as: Sample.key("a"), for: buildClass)
+    private func signed(by name: String = "node", for partition: String = "ci") -> CacheEntry {
+        let statement = PlainWitness(name: name).statement(of: Sample.step("a"), as: Sample.key("a"), for: partition)
         var entry = Sample.entry()
         entry.updateRecord { $0.statement = statement }
         return entry

@@ -54,7 +54,7 @@ import Testing
     @Test func `has the tags that it had`() throws {
         let key = try read("steps-1")[0].keys[0]
         let (local, mesh) = (
-            Format1.tag(of: key, buildClass: "", scope: ""), Format1.tag(of: key, buildClass: "ci", scope: "mesh")
+            Format1.tag(of: key, partition: "", scope: ""), Format1.tag(of: key, partition: "ci", scope: "mesh")
         )
         #expect(local == "weft-cache-a587a4f825375848f52983aec714baa0cd97679eae8b302cb32ffff0")
         #expect(mesh == "weft-cache-1a3e88156583e9aea352e3fb29d70fae83b58369e449dba2421552d9")

@@ -17,7 +17,7 @@ import Testing
 
     private func addMount(step: String, wasEmptied: Bool = false) {
         let place = CacheCopies.Place(directory: Sample.digest("directory"), number: 0)
-        let request = CacheRequest(buildClass: "", directory: place.directory, need: CacheNeed(cache: place.directory))
+        let request = CacheRequest(partition: "", directory: place.directory, need: CacheNeed(cache: place.directory))
         let use = MountUse(
             copy: place, request: request, steps: [Sample.digest(step)], wasEmptied: wasEmptied,
             wasRestored: false, hasDependents: false)

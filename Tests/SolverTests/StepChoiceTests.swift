@@ -12,14 +12,14 @@ private func chain(_ names: [String]) -> BlobDigest? { BlobDigest.chain(names.ma
 /// The layer's name begins with the letter of its step, whose key is that letter.
 private func result(
     _ name: String, on below: [String] = [], reading source: [String]? = nil, refreshed: Int64 = 0, created: Int64 = 1,
-    at place: StepCandidate.Place = .store, isAvailable: Bool = true, for buildClass: String = "own"
+    at place: StepCandidate.Place = .store, isAvailable: Bool = true, for partition: String = "own"
 ) -> StepCandidate {
     var record = StepRecord(
         layer: layer(name), on: .chain(chain(below)), reading: source.map { [chain($0)] } ?? [], refreshedAt: refreshed)
     record.createdAt = created
-    record.statement = StepStatement(certificate: [], buildClass: buildClass, madeAt: 0, signature: [])
+    record.statement = StepStatement(certificate: [], partition: partition, madeAt: 0, signature: [])
     var candidate = StepCandidate(
-        record, as: StageDigest(of: [String(name.prefix(1))]), at: place, by: StepScope(buildClass: "own"))
+        record, as: StageDigest(of: [String(name.prefix(1))]), at: place, by: StepScope(partition: "own"))
     candidate.isAvailable = isAvailable
     return candidate
 }

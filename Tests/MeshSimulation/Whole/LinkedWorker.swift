@@ -25,7 +25,7 @@ struct LinkedWorker: WorkerLink {
 
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
         let desk = try await client.links.node(at: address).desk
-        let query = StepQuery(steps: steps, buildClass: SimulatedClient.buildClass)
+        let query = StepQuery(steps: steps, partition: SimulatedClient.buildClass)
         return try await desk.remembered(query).steps
     }
 
@@ -90,7 +90,7 @@ struct LinkedWorker: WorkerLink {
             rooted.isFinal = order.isFinal && offersSlots
             return ShippedOrder(
                 build: build, order: rooted, contexts: order.contexts, layers: layers, secrets: [],
-                watcher: name, buildClass: SimulatedClient.buildClass)
+                watcher: name, partition: SimulatedClient.buildClass)
         }
         let part = progress.part(shipped)
         let watcher = BuildWatcher.open(name, on: client.links.system, hear: report) {

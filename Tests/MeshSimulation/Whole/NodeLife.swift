@@ -275,7 +275,7 @@ extension NodeLife {
         let step =
             holder == node.name.text
             ? node.disk.remembered([digest])[digest]
-            : await claims.remembered(digest, of: shipped.buildClass, at: holder)
+            : await claims.remembered(digest, of: shipped.partition, at: holder)
         guard let step, order.accepts(step) else { return nil }
         voice.begin()
         if let layer = step.layer, try await !maker.layers.bring(layer.diffID, hints: [holder]) { return nil }

@@ -1,0 +1,148 @@
+// What a node decides for a job with a scope: its partition, its steps' audience, and what it may read.
+import BlobStore
+import Digests
+import Executor
+import Fetching
+import Foundation
+import MeshProtocol
+import RPC
+import Stages
+import SystemPackage
+import TestSupport
+import Testing
+
+@testable import RemoteExecution
+
+@Suite(.tags(.io)) struct `Scopes on a node` {
+    private static let digest = StageDigest(of: ["step"])
+    private static let review = StepScope(CachePartition(name: "pr/shop.fix"), reusing: ["ci"], reusesSecrets: false)
+
+    private let makers: Makers
+    private let temporary: TemporaryStore
+
+    init() throws {
+        makers = try Makers()
+        temporary = try TemporaryStore()
+    }
+
+    private static func peer(scope: String) -> PeerIdentity {
+        var peer = PeerIdentity(name: "job", role: .client, classes: ["ci"])
+        peer.scope = scope
+        peer.actor = "job:41"
+        return peer
+    }
+
+    @Test func `give a job only its own partition, and a server any of its class`() {
+        let names = ["ci", "ci/shop", "ci/cart", "ci/shop.fix", "pr/shop", "ci/a\nb"]
+        #expect(
+            names.map { Self.peer(scope: "shop").partition(named: $0)?.name } == [
+                "ci/shop", "ci/shop", nil, nil, nil, nil,
+            ])
+        #expect(
+            names.map { Self.peer(scope: "").partition(named: $0)?.name } == [
+                "ci", "ci/shop", "ci/cart", "ci/shop.fix", nil, nil,
+            ])
+    }
+
+    private func admitted(
+        _ mounts: [RunMount] = [], proxies: [String] = [], change: (inout StageOrder) -> Void = { _ in }
+    ) throws -> StepTaint {
+        let work = RunWork(
+            arguments: ["true"], environment: [], proxies: proxies, workingDirectory: "/", user: "", mounts: mounts,
+            network: .none,
+            hosts: [], script: nil, scriptName: nil)
+        var order = StageOrder(
+            stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "", name: "", text: "", place: ""),
+            digest: nil,
+            work: .run(work), parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil)
+        order.taint = .clean
+        change(&order)
+        let shipped = ShippedOrder(
+            build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
+        return try #require(shipped.admitted(for: Self.peer(scope: "shop"), after: [])).order.taint
+    }
+
+    @Test func `narrow the audience that a client claims`() throws {
+        let secret = RunMount.secret(
+            id: "key", target: "/key", environment: nil, required: true, mode: 0, uid: 0, gid: 0)
+        let (repository, scope) = (StepTaint(audience: .repository, actors: ["job:41"]), StepTaint(actors: ["job:41"]))
+        #expect(try admitted() == .clean && admitted { $0.taint = StepTaint() } == StepTaint())
+        #expect(
+            try admitted([secret]) == scope
+                && admitted([.ssh(agent: "a", target: "/s", mode: 0, uid: 0, gid: 0)]) == scope)
+        #expect(
+            try admitted(proxies: ["http_proxy=x"]) == repository
+                && admitted([.temporary(id: "a", target: "/t")]) == repository)
+        #expect(try admitted { $0.ignoresCache = true } == repository && admitted { $0.refreshedAt = 1 } == repository)
+    }
+
+    @discardableResult
+    private func save(_ taint: StepTaint, for producer: String, refreshedAt: Int64 = 0, in steps: StepStore) throws
+        -> StepRecord
+    {
+        var record = StepRecord(layer: nil, on: .anything, refreshedAt: refreshedAt)
+        record.taint = taint
+        record.statement = makers.verdicts(try makers.signer("maker")).statement(
+            of: record, as: Self.digest, for: producer)
+        try steps.save(record, as: Self.digest, by: StepScope(partition: producer))
+        return record
+    }
+
+    private var steps: StepStore { StepStore(store: temporary.store, witness: makers.verdicts(nil)) }
+
+    @Test(arguments: [
+        ("pr/shop.fix", StepAudience.scope), ("ci/shop", .repository), ("pr/shop", .repository), ("ci", .buildClass),
+        ("pr", .buildClass), ("ci/cart", nil), ("pr/shop.other", nil), ("other/shop", nil), ("other", nil),
+    ])
+    func `give a review the records that their audience allows`(_ producer: String, _ least: StepAudience?) throws {
+        for audience in [StepAudience.scope, .repository, .buildClass] {
+            let record = try save(StepTaint(audience: audience), for: producer, in: steps)
+            let isGiven = least.map { audience >= $0 } ?? false
+            #expect(steps.records([Self.digest], by: Self.review)[Self.digest] == (isGiven ? record : nil))
+            #expect(
+                steps.records([Self.digest], by: Self.review.forClient).isEmpty == (!isGiven || least == .buildClass))
+        }
+    }
+
+    @Test func `do not let a review's copy hide the protected refs' refresh`() throws {
+        try steps.save(save(.clean, for: "ci/shop", in: steps), as: Self.digest, by: Self.review)
+        let refreshed = try save(.clean, for: "ci/shop", refreshedAt: 5, in: steps)
+        #expect(steps.records([Self.digest], by: Self.review)[Self.digest] == refreshed)
+    }
+
+    @Test(arguments: ["name ann gone", "serial 4142 stolen"]) func `drop a record when an actor is revoked`(
+        _ line: String
+    ) throws {
+        let record = try save(StepTaint(actors: ["bob:4143", "ann:4142"]), for: "ci", in: steps)
+        try makers.deny("name an other\nserial 41 other\n")
+        #expect(steps.records([Self.digest], by: StepScope(partition: "ci"))[Self.digest] == record)
+        try makers.deny(line)
+        #expect(steps.records([Self.digest], by: StepScope(partition: "ci")).isEmpty)
+        #expect(!makers.verdicts(nil).acceptsCached(record, as: Self.digest, for: "ci"))
+    }
+
+    private static let digests = (0..<12).map { BlobDigest(of: [$0]) }
+
+    private func listFiles() throws -> [String] {
+        let directory = temporary.store.root.appending("access-lists").string
+        return try FileManager.default.contentsOfDirectory(atPath: directory).map { "\(directory)/\($0)" }
+    }
+
+    @Test func `keep access lists over a restart and a torn write`() throws {
+        AccessLists(in: temporary.store).add(Array(Self.digests[..<3]), to: "shop")
+        let file = try #require(try listFiles().first)
+        try Data(contentsOf: URL(filePath: file)).dropLast(5).write(to: URL(filePath: file))
+        AccessLists(in: temporary.store).add([Self.digests[3]], to: "shop")
+        let lists = AccessLists(in: temporary.store)
+        #expect(lists.missing(Array(Self.digests[..<5]), in: ["cart", "shop"]) == [Self.digests[2], Self.digests[4]])
+        #expect(lists.missing(Self.digests, in: ["cart"]) == Self.digests)
+    }
+
+    @Test func `bound access lists, and keep their newest entries`() throws {
+        let lists = AccessLists(in: temporary.store, entriesMax: 8, listsMax: 2)
+        for digest in Self.digests { lists.add([digest], to: "shop") }
+        #expect(lists.missing(Self.digests, in: ["shop"]) == Array(Self.digests[..<5]))
+        for name in ["a", "b", "c"] { lists.add(Self.digests, to: name) }
+        #expect(try listFiles().count == 2)
+    }
+}
