@@ -29,14 +29,14 @@ class NetworkServer(Server):
 
     FILES = 'cacert=CA_FILE,cert=CERTIFICATE_FILE,key=KEY_FILE'
 
-    def __init__(self, world, mesh, *flags, listen='tcp://127.0.0.1:0', env=None, **config):
+    def __init__(self, world, mesh, *flags, listen='tcp://127.0.0.1:0', env=None, store=None, **config):
         self.mesh, self.registry, self.certificate, key = mesh, None, world.path('server.pem'), world.path('server.key')
         if not os.path.exists(key):
             subprocess.run([need('openssl'), 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
                             '-subj', '/CN=builder', '-addext', 'subjectAltName=IP:127.0.0.1', '-out', self.certificate,
                             '-keyout', key], check=True, capture_output=True)
         super().__init__(world, *mesh.flags(**config), '--insecure-registry', f'--tls-cert={self.certificate}',
-                         f'--tls-key={key}', *flags, listen=listen, env=env)
+                         f'--tls-key={key}', *flags, listen=listen, env=env, store=store)
         assert self.create.startswith(f'{CREATE}--driver-opt {self.FILES} tcp://127.0.0.1:'), self.create
 
     def caller(self, name):

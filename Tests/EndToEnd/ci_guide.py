@@ -28,7 +28,7 @@ PASSWORD, JOBS = 'the-token-of-a-job', ('weft', 'buildx')
 
 
 class GuideMesh(Hosts):
-    """The nodes a and b and the servers for buildx, as the page sets them up. `variables` are the jobs' values."""
+    """The nodes a and b and the server for buildx, as the page sets them up. `variables` are the jobs' values."""
 
     def __init__(self, world):
         super().__init__(world)
@@ -40,11 +40,10 @@ class GuideMesh(Hosts):
         self.init(extra=classes + login)
         self.add_second_node(login)
         pem = certificate(world, 'builder', self.github.authority, 'DNS:builder.example.com')
-        for builder in config['login']['builders']:
-            name, port = builder['class'], builder['address'].rpartition(':')[2]
-            identity = self.ok(CLIENT, *self.token('client', f'--name={name}', f'--class={name}'), '--print-identity').output
-            Server(world, '--insecure-registry', f'--tls-cert={pem}', f'--tls-key={pem}.key', listen=f'tcp://127.0.0.1:{port}',
-                   env={'WEFT_MESH': '', 'WEFT_MESH_IDENTITY': identity.strip()})
+        [builder], [create] = config['login']['builders'], re.findall('weft mesh token create (.*)', manual_block('CI.md', 'weft mesh token'))
+        identity = self.ok(CLIENT, *self.token(*create.split()), '--print-identity').output
+        Server(world, '--insecure-registry', f'--tls-cert={pem}', f'--tls-key={pem}.key',
+               listen=f'tcp://127.0.0.1:{builder["address"].rpartition(":")[2]}', env={'WEFT_MESH': '', 'WEFT_MESH_IDENTITY': identity.strip()})
         shown = self.ok('a', 'ca', 'show', self.directory('a') / 'authority.pem').output
         self.variables = {'WEFT_MESH_JOIN': ','.join(f'{self.addresses[name]}:5090' for name in 'ab'),
                           'WEFT_MESH_CA': authority_hash(shown)}
@@ -74,6 +73,7 @@ class Pipelines:
         # The test has its own mounts, and a network with no way out.
         Path(world.path('names')).write_text(f'127.0.0.1 localhost builder.example.com\n{NET}.1 ghcr.io\n')
         output('mount', '--bind', world.path('names'), '/etc/hosts')
+        self.world = world
         self.mesh = mesh = GuideMesh(world)
         self.ghcr = TokenRegistry(mesh.network, f'ann:{PASSWORD}', name='ghcr.io', port=80)
         self.registry = TokenRegistry(mesh.network, f'gitlab-ci-token:{PASSWORD}')
@@ -112,8 +112,17 @@ class Pipelines:
                      'GITHUB_REPOSITORY': 'Acme/Shop', 'GITHUB_SHA': self.head, 'GITHUB_ACTOR': 'ann'}
         return run_github_job(self.user, checkout, self.workflow, job, self.mesh.github.job(variables, **claims), PASSWORD)
 
-    def on_gitlab(self, job, is_request, owns_checkout=True, **more):
-        (temporary, checkout), claims = self.directories(), GitLab.CLAIMS | (GitLab.MERGE_REQUEST if is_request else {})
+    def on_github_for_fork(self, job):
+        """Without a token, and as root: the runner's user may call sudo."""
+        temporary, checkout = self.directories()
+        variables = {'RUNNER_TEMP': temporary, 'GITHUB_EVENT_NAME': 'pull_request', 'GITHUB_REPOSITORY': 'Acme/Shop',
+                     'GITHUB_SHA': self.head, 'GITHUB_ACTOR': 'ann', 'GITHUB_ACTIONS': 'true', **self.user.variables}
+        need('sudo')
+        return run_github_job(self.world, checkout, self.workflow, job, variables, PASSWORD)
+
+    def on_gitlab(self, job, is_request, owns_checkout=True, fork=None, **more):
+        temporary, checkout = self.directories()
+        claims = GitLab.CLAIMS | (GitLab.MERGE_REQUEST if is_request else {}) | (fork or {})
         output('chmod', '-R', 'a+rwX', checkout)
         if owns_checkout:
             give(checkout)
@@ -157,6 +166,13 @@ def test_protected_branches_publish_and_requests_only_build(world):
     assert run.code == 1 and 'may not publish' in run.all, run
     assert ci.images() == [sha256(b'merged\n')] * 4, ci.images()
     assert not Path(ci.user.home, '.docker/buildx').exists() and not Path(ci.user.store).exists()
+
+    fork = {'project_id': '99', 'project_path': 'ann/shop', 'namespace_id': '5', 'job_project_id': '20',
+            'job_project_path': 'acme/shop', 'job_namespace_id': '72'}
+    run = ci.on_gitlab('weft', is_request=True, fork=fork)
+    assert run.code == 0 and 'of class review' in run.all, run
+    run = ci.on_github_for_fork('weft')
+    assert run.code == 0 and 'Logged in' not in run.all and 'Building' in run.all, run
 
     ci.commit('without-oidc')
     identity = ci.mesh.ok(CLIENT, *ci.mesh.token('client', '--name=jobs', '--class=ci'), '--print-identity').output.strip()

@@ -1,20 +1,21 @@
 """Makes a history from a seed, and runs nothing.
 
 A history is a JSON object. `recipes` has what each Dockerfile is made from, `settings` the options of the hosts, and `events` a
-list of objects whose `do` is `build` or names a function of history_events.py.
+list of objects whose `do` is `build`, `probe`, or names a function of history_events.py.
 """
 import random
 
 from history_events import EVENTS
 from history_jobs import SERVED_WAYS, WAYS, server_of
 from history_recipes import BULK_IMAGES, DOCKERFILE_IMAGES, SERVICES, STAPEL_IMAGE, STEPS
+from history_tenants import LOGINS
 from history_world import NODES
 
 # Setting → the share of the histories that have it.
 SETTINGS = {'three_nodes': 0.3, 'nodes_pull': 0.5, 'cache_repo': 0.2, 'on_disk': 0.25}
 # Option of a job → the share of the jobs that have it.
 OPTIONS = {'no_cache': 0.05, 'here': 0.1, 'cache_min': 0.25}
-OTHER_OPTIONS = ['mesh', 'host', 'push', 'cache_from', 'cache_to', 'back', 'during']
+OTHER_OPTIONS = ['mesh', 'login', 'probe', 'host', 'push', 'cache_from', 'cache_to', 'back', 'during']
 # A series of builds has one way and place, so that each finds the caches of the one before it warm.
 SERIES_BUILDS = 5
 EDITS = ('file', 'stage', 'project')
@@ -24,7 +25,7 @@ FOCUSES = [('file',), ('file',), ('file',), ('stage',), ('stage',), ('project',)
 
 class Generator:
     def __init__(self, seed):
-        self.random, self.decks, self.usual = random.Random(seed), {}, {}
+        self.random, self.decks, self.usual, self.has_probed = random.Random(seed), {}, {}, False
 
     def chance(self, share):
         return self.random.random() < share
@@ -87,6 +88,8 @@ class Generator:
 
     def job(self):
         job = self.usual | {name: True for name, share in OPTIONS.items() if self.chance(share)}
+        if 'login' in job and self.chance(0.4):
+            job['login'] = self.random.choice(LOGINS)
         if 'cache_to' in job and self.chance(0.3):
             job.pop('host', None)
         useless = ['here'] * ('mesh' not in job or job['way'] in SERVED_WAYS) + ['cache_min'] * ('cache_to' not in job)
@@ -114,8 +117,17 @@ class Generator:
         """A warm server takes nothing from a remote cache."""
         return self.usual['way'] in SERVED_WAYS and 'cache_from' in self.usual and 'mesh' not in self.usual and self.chance(0.6)
 
+    def probe(self):
+        """Rounds repeat, so that some probes are cache hits. The protected branch comes first, for reviews to start from."""
+        logins = self.deal('probes', [LOGINS[1:3], LOGINS[3:], [LOGINS[0], LOGINS[4]]]) if self.has_probed else LOGINS[:1]
+        self.has_probed = True
+        return {'do': 'probe', 'logins': logins, 'way': 'buildx' if self.usual['way'] in SERVED_WAYS else 'docker',
+                'number': self.random.randrange(3)}
+
     def series(self, way, on_mesh):
         self.usual = self.usual_job(way, on_mesh)
+        if on_mesh and self.deal('logins', [True, False]):
+            self.usual['login'] = LOGINS[0]
         focus = self.deal('focus', FOCUSES) if set(BULK_IMAGES) & set(self.usual['images']) else EDITS
         for number in range(SERIES_BUILDS):
             if number and self.chance(0.45):
@@ -129,10 +141,12 @@ class Generator:
             if number == SERIES_BUILDS // 2 and way != 'werf' and self.chance(0.6):
                 yield self.refresh()
             yield self.build()
+            if 'login' in self.usual and number % 2 == 0:
+                yield self.probe()
 
 
 def generate(seed):
-    """It has a series for each way, on one host and on a mesh. Its first event makes the services look alike."""
+    """It has a series for each way, on one host and on a mesh, where half log in. Its first event makes the services alike."""
     generator = Generator(seed)
     places = [(way, on_mesh) for way in WAYS for on_mesh in (False, True)]
     generator.random.shuffle(places)

@@ -4,6 +4,7 @@ A job is a dictionary with `way` and `images`. Its other keys are optional:
 
 host        the client's name; without it, the client is new and its store is empty
 mesh        the steps run on nodes
+login       on a mesh, the job logs in as PROJECT-REF, and so has a scope
 here        on a mesh, the client runs steps too
 push        the images go to a registry, and not into an OCI layout
 no_cache    --no-cache
@@ -34,7 +35,7 @@ def way(function):
 
 
 def server_of(job):
-    return 'mesh-server' if job.get('mesh') else 'server'
+    return 'login-server' if job.get('mesh') and 'login' in job else 'mesh-server' if job.get('mesh') else 'server'
 
 
 class Job:
@@ -47,6 +48,7 @@ class Job:
         self.store = self.hosts.store(options['host']) if 'host' in options else f'{self.directory}/store'
         if options['way'] in SERVED_WAYS:
             self.store = self.hosts.store(server_of(options))
+        self.login = options.get('mesh') and options.get('login')
         self.is_cold = not os.path.exists(self.store)
         self.command = WAYS[options['way']](self)
         self.started = self.run = self.images = None
@@ -66,12 +68,15 @@ class Job:
         return self
 
     def weft(self, *words):
-        flags = self.hosts.flags(self.options.get('mesh'), 'always' if self.options.get('here') else 'never')
-        return self.hosts.world.command(*words, *flags, store=self.store, home=f'{self.store}-home')
+        """The words of a command, and its variables."""
+        here = 'always' if self.options.get('here') else 'never'
+        flags = ['--require-mesh', '--insecure-registry'] if self.login else self.hosts.flags(self.options.get('mesh'), here)
+        variables = self.hosts.login_variables(self.login, here) if self.login else {}
+        return self.hosts.world.command(*words, *flags, store=self.store, home=f'{self.store}-home'), variables
 
     def buildx(self, *words):
         """The words of a command, and its variables."""
-        variables = self.hosts.buildx_variables(server_of(self.options), self.options.get('host', self.directory))
+        variables = self.hosts.buildx_variables(server_of(self.options), self.options.get('host', self.directory), self.login)
         return [*self.hosts.buildx(variables), *words], variables | {'BUILDX_BAKE_ENTITLEMENTS_FS': '0'}
 
     def caches(self, image):
@@ -109,7 +114,7 @@ class Job:
 
 @way
 def docker(job):
-    return Command(job.weft('docker', 'build', *job.docker_arguments()), {}, job.read_outputs)
+    return Command(*job.weft('docker', 'build', *job.docker_arguments()), job.read_outputs)
 
 
 @way
@@ -144,8 +149,8 @@ def werf(job):
         return {name: images[name] | ({'history': None} if name == STAPEL_IMAGE else {}) for name in names}
 
     job.checkout.commit()
-    words = job.weft(*command, *names, '--backend-network=none', *job.cache_flags('werf'))
-    return Command(words, {'WERF_STAGED_DOCKERFILE_VERSION': 'v2'}, read)
+    words, variables = job.weft(*command, *names, '--backend-network=none', *job.cache_flags('werf'))
+    return Command(words, variables | {'WERF_STAGED_DOCKERFILE_VERSION': 'v2'}, read)
 
 
 class CleanBuilds:

@@ -10,6 +10,7 @@ from history_events import EVENTS
 from history_jobs import Job
 from history_promises import Promises, uptime
 from history_sources import Checkout, Sources
+from history_tenants import probe
 from history_world import Hosts, own_world
 from services import wait_until
 from world import RUN_SECONDS_MAX
@@ -40,6 +41,8 @@ class Play:
         arguments = {key: value for key, value in event.items() if key != 'do'}
         if event['do'] == 'build':
             return self.build(**arguments)
+        if event['do'] == 'probe':
+            return probe(self, **arguments)
         EVENTS[event['do']].function(self, **arguments)
         self.promises.note_event(event['do'], EVENTS[event['do']].group)
         self.sources.render()

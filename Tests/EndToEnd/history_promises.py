@@ -16,14 +16,14 @@ def uptime(text=None):
 
 
 def place_of_cache(job, option, image):
-    """A mesh has its own class, and each image its own directory."""
+    """A mesh has its own class, a login its own scope, and each image its own directory."""
     kind = job.options.get(option)
-    return kind and ('cache', kind, 'mesh' in job.options, image if kind == 'local' else None)
+    return kind and ('cache', kind, 'mesh' in job.options, job.login, image if kind == 'local' else None)
 
 
 def place_of_steps(job):
     if 'mesh' in job.options:
-        return ('nodes',)
+        return ('nodes', job.login)
     return ('store', job.options.get('host', job.directory) if job.options['way'] == 'docker' else server_of(job.options))
 
 

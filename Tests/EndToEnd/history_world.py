@@ -4,18 +4,24 @@ import functools
 import os
 import signal
 import subprocess
+from pathlib import Path
 
+from buildx_mesh import NetworkServer
 from buildx_world import Server, docker_variables
 from docker_world import SERIALS, pulling_from
 from history_images import Images
 from history_recipes import push_base
 from mesh_world import Mesh
+from oidc_world import GitLab, accept_logins
+from released_world import attempt
 from remote_cache_world import LocalCache, RegistryCache
+from scope_world import RULES, Tenant, builder_flags, claims
 from world import RUN_SECONDS_MAX, World
 
 NODES = ['n1', 'n2', 'n3']
 # The same in every play, so that the base has one name and a shrinking run can reuse clean builds.
-REGISTRY_PORT, CACHE_PORT = 5001, 5002
+REGISTRY_PORT, CACHE_PORT, SERVER_PORT = 5001, 5002, 5003
+PROJECT_IDS = {'shop': 20, 'cart': 21}
 
 
 class FrugalWorld(World):
@@ -51,7 +57,8 @@ def own_world(parent, is_on_disk, keeps):
 
 
 class Hosts:
-    """`settings` are those of a history. A host's name is `client`, `runner`, `server`, `mesh-server`, or one of NODES."""
+    """`settings` are those of a history. A host's name is `client`, `runner`, `server`, `mesh-server`, `login-server`, or one
+    of NODES. A login is `PROJECT-REF`."""
 
     def __init__(self, world, settings):
         self.world, self.settings, self.images = world, settings, Images()
@@ -88,7 +95,23 @@ class Hosts:
             settings['cache'] = {'repo': f'{self.cache_registry.host}/mesh-cache', 'plainHTTP': True}
         for node in self.mesh.nodes.values():
             node.settings = settings
+        # One class for all, so that only their scopes keep the jobs apart.
+        rules = [rule | {'class': 'default'} for rule in RULES]
+        self.gitlab = GitLab(self.mesh)
+        self.variables = accept_logins(self.mesh, list(self.mesh.nodes), {'issuers': [self.gitlab.config(*rules)]})
         self.mesh.start()
+
+    def login_variables(self, login, here='never'):
+        self.start_nodes()
+        project, ref = login.split('-')
+        config = Path(self.unique('job.yaml'))
+        config.write_text(f'work: {{here: {here}}}\n')
+        return self.gitlab.job(self.variables, **claims(Tenant(project, PROJECT_IDS[project], ref))) | {'WEFT_MESH': str(config)}
+
+    def as_job(self, login, *words, **variables):
+        run = attempt(self.world, *words, **self.login_variables(login), **variables)
+        assert run.code == 0, run
+        return run.output
 
     def flags(self, on_mesh, here='never'):
         if not on_mesh:
@@ -102,16 +125,25 @@ class Hosts:
                 server.process.send_signal(signal.SIGKILL)
             server.stop()
 
-    def buildx_variables(self, host, caller):
+    def start_server(self, host):
+        if host != 'login-server':
+            return Server(self.world, *self.flags(host == 'mesh-server'), store=self.store(host),
+                          listen=f'unix://{self.world.path(host)}.sock')
+        self.start_nodes()
+        return NetworkServer(self.world, self.mesh, store=self.store(host), listen=f'tcp://127.0.0.1:{SERVER_PORT}')
+
+    def buildx_variables(self, host, caller, login=None):
         """The environment of a Docker config whose builder is the server `host`."""
         if host not in self.servers:
-            self.servers[host] = Server(self.world, *self.flags(host == 'mesh-server'), store=self.store(host),
-                                        listen=f'unix://{self.world.path(host)}.sock')
-        if (host, caller) not in self.builders:
-            variables = self.builders[host, caller] = docker_variables(self.unique('docker'))
-            subprocess.run([*self.world.prefix, *self.buildx(variables), *self.servers[host].create.split()[2:]], check=True,
-                           env=self.world.environment(**variables), capture_output=True, timeout=RUN_SECONDS_MAX)
-        return self.builders[host, caller]
+            self.servers[host] = self.start_server(host)
+        if (host, caller, login) not in self.builders:
+            variables = self.builders[host, caller, login] = docker_variables(self.unique('docker'))
+            if login:
+                self.as_job(login, 'mesh', 'login', *builder_flags(self.servers[host]), RUNNER_TEMP=self.unique('keys'), **variables)
+            else:
+                subprocess.run([*self.world.prefix, *self.buildx(variables), *self.servers[host].create.split()[2:]], check=True,
+                               env=self.world.environment(**variables), capture_output=True, timeout=RUN_SECONDS_MAX)
+        return self.builders[host, caller, login]
 
     @staticmethod
     def buildx(variables):

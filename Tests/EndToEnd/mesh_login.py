@@ -169,7 +169,7 @@ def test_a_server_of_another_class_leaves_no_builder(world):
     job = gitlab.job(variables) | buildx.variables | {'TMPDIR': world.path('job')}
     assert_error(log_in(world, job, '--buildx'), 'no server for the class `pr`')
     run = log_in(world, job, '--buildx', f'--buildx-address={server.create.split()[-1]}', f'--buildx-ca={server.certificate}')
-    assert run.code == 1 and 'a server of your own class' in run.errors, run
+    assert run.code == 1 and 'an identity that has your class too' in run.errors, run
     assert not os.listdir(world.path('job')) and not os.listdir(f'{buildx.config}/buildx/instances')
 
 
@@ -202,8 +202,8 @@ def test_the_dashboard_links_to_the_job(world):
 
 
 @long
-def test_a_job_builds_on_an_older_node(world):
-    older, (mesh, gitlab, variables) = older_binary(), with_gitlab(world, 'ab')
+def test_a_job_without_a_scope_builds_on_an_older_node(world):
+    older, (mesh, gitlab, variables) = older_binary(), with_gitlab(world, 'ab', rule=PROTECTED | {'scope': 'none'})
     mesh['a'].settings['capacity'] = {'slots': 0}
     with running(world, older):
         mesh['b'].start()
