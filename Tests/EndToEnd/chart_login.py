@@ -37,7 +37,8 @@ def voter_of(world, **values):
 
 
 def test_only_voters_get_issuers_and_builders(world):
-    rules = [{'class': 'ci', 'claims': {'project_id': 1234567890, 'ref_protected': True, 'ref': [ODD, '*']}, 'lifetime': '90m'}]
+    rules = [{'class': 'ci', 'claims': {'project_id': 1234567890, 'ref_protected': True, 'ref': [ODD, '*']}, 'lifetime': '90m',
+              'scope': 'protected'}]
     private = {'kind': 'gitlab', 'url': 'https://localhost:1', 'authority': {'configMap': 'cas', 'key': 'a.pem'}, 'rules': rules}
     other = {'class': 'review', 'address': 'localhost:2', 'authority': '/own/ca.pem'}
     pod, config, login = voter_of(world, login={'issuers': [OWN_CLUSTER, private], 'builders': [other]}, ci={'class': 'ci'},
@@ -49,6 +50,17 @@ def test_only_voters_get_issuers_and_builders(world):
     assert login == {
         'issuers': [OWN_CLUSTER, {**private, 'authority': paths['configMap', 'cas', 'a.pem', False]}],
         'builders': [{'class': 'ci', 'address': 'localhost:3', 'authority': paths['secret', 'served', 'ca.crt', True]}, other]}
+
+
+def test_the_servers_get_an_identity_of_several_classes(world):
+    other = {'address': 'localhost:2'}
+    values = {'login': {'issuers': [OWN_CLUSTER], 'builders': [other]},
+              'buildx': {**BUILDX, 'address': 'localhost:3', 'classes': ['review', 'ci']}}
+    pod, _, login = voter_of(world, **values)
+    assert login['builders'] == [{'class': 'review', 'address': 'localhost:3'}, {'class': 'ci', 'address': 'localhost:3'}, other]
+    assert {'name': 'WEFT_NODE_SERVER_CLASSES', 'value': 'review,ci'} in pod['containers'][0]['env']
+    assert '{key: server, path: identity}' in render(world, **values).output
+    assert '{key: identity, path: identity}' in render(world, buildx=BUILDX).output
 
 
 def test_released_values_need_no_new_key(world):
@@ -66,6 +78,7 @@ def test_bad_values_are_refused(world):
     twice = {'issuers': [OWN_CLUSTER], 'builders': [{'class': 'default', 'address': 'localhost:1'}]}
     for values, says in (
             (issuer(kind='gitlab'), "'url'"), (issuer(rules=[{'class': 'ci', 'claims': {}}]), '/rules/0/claims'),
+            (issuer(rules=[{**RULES[0], 'scope': 'all'}]), '/rules/0/scope'),
             (issuer(authority={'key': 'ca.crt'}), '/issuers/0/authority'), ({'config': issuer()}, 'config.login is set by'),
             ({'buildx': {'authority': {'secret': 'served', 'key': 'tls.key'}}}, '/buildx/authority/key'),
             ({'buildx': BUILDX, 'login': twice}, 'use buildx.address')):

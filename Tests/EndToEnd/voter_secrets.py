@@ -1,7 +1,10 @@
 """The chart's voters as processes beside a real API server: whatever is lost, there is one CA and one ledger."""
+import base64
 import json
 import os
+import re
 import shutil
+import subprocess
 from pathlib import Path
 
 from chart_world import API_SERVICE, PodCluster, Release
@@ -12,7 +15,7 @@ from services import wait_until
 from tiers import slow
 
 # More memory than the voters have.
-CLASSES = "classes: [{name: default, publish: ['**'], memory: 512MiB}]\n"
+CLASSES = "classes: [{name: default, publish: ['**'], memory: 512MiB}, {name: review}]\n"
 NAMES = ['v-0', 'v-1', 'v-2']
 # Arguments: the hosts file, the service account's directory, and the command.
 POD = '''mount --bind "$0" /etc/hosts; mount -t tmpfs none /run; mkdir -p /run/secrets/kubernetes.io
@@ -59,7 +62,7 @@ class Voters(Containers):
             os.chown(self.directory(name), NOBODY, NOBODY)
             self.launch(
                 name, [*self.pod, *self.nobody['prefix']], self.nobody['program'], {**api, 'HOME': self.nobody['HOME']},
-                VOTERS=','.join(f'{each}.weft.test' for each in among), SECRETS='weft',
+                VOTERS=','.join(f'{each}.weft.test' for each in among), SECRETS='weft', SERVER_CLASSES='default,review',
                 CLIENT_ADDRESS=f'{self.addresses["v-0"]}:5090', EXTRA_CONFIG=self.account / 'voter.yaml')
 
     def ask(self, *words, via='v-0'):
@@ -86,6 +89,13 @@ class Voters(Containers):
         self.wait_alive('w', 'w')
 
 
+def classes_of(identity):
+    pem = json.loads(base64.b64decode(identity.partition('.')[2]))['certificate']
+    shown = subprocess.run(['openssl', 'x509', '-noout', '-ext', 'subjectAltName'], input=pem, capture_output=True,
+                           text=True, check=True)
+    return re.findall(r'class/(\w+)', shown.stdout)
+
+
 @slow
 def test_no_loss_makes_a_second_ca_or_ledger(world):
     voters = Voters(world)
@@ -108,6 +118,8 @@ def test_no_loss_makes_a_second_ca_or_ledger(world):
     voters.start_worker()
     assert 'memory: 512MiB' in (voters.directory('w') / 'node.yaml').read_text()
     [mark] = publish('first')
+    wait_until(lambda: 'server' in secret('ci'), "the servers' identity", SECONDS_MAX, 0.3)
+    assert classes_of(secret('ci')['identity']) == ['default'] and classes_of(secret('ci')['server']) == ['default', 'review']
     logs = ''.join(map(voters.log, NAMES))
     assert 'PRIVATE KEY' not in logs and token['token'][-32:] not in logs and 'weft-identity' not in logs
     voters.empty('worker')

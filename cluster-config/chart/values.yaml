@@ -114,6 +114,8 @@ workers:
 # `weft docker serve`, a builder for `docker buildx`. It builds on the workers, with the identity in RELEASE-ci.
 buildx:
   enabled: false
+  # The classes of its callers. With them the servers get an identity of their own. Default: the identity and class of `ci`.
+  classes: []
   # A Secret with the server's tls.crt and tls.key, from any issuer. Required.
   tlsSecret: ''
   # For `weft mesh login --buildx`: its CA, such as {secret: NAME}; see `login`. Default: those of the job's system.

@@ -8,12 +8,15 @@ names. Empty without issuers. With --reuse-values, a release of an earlier chart
   {{- $login := deepCopy .Values.login -}}
   {{- $builders := $login.builders | default list -}}
   {{- if (.Values.buildx).enabled -}}
-    {{- range $builders }}{{ if eq .class $.Values.ci.class -}}
+    {{- $classes := .Values.buildx.classes | default (list .Values.ci.class) -}}
+    {{- range $builders }}{{ if has .class $classes -}}
       {{- fail (printf "login.builders: the chart's own servers have the class %s; use buildx.address" .class) -}}
     {{- end }}{{ end -}}
-    {{- $own := dict "class" .Values.ci.class "address" (include "weft.buildxAddress" .) -}}
-    {{- with .Values.buildx.authority }}{{ $_ := set $own "authority" . }}{{ end -}}
-    {{- $builders = prepend $builders $own -}}
+    {{- range reverse $classes -}}
+      {{- $own := dict "class" . "address" (include "weft.buildxAddress" $) -}}
+      {{- with $.Values.buildx.authority }}{{ $_ := set $own "authority" . }}{{ end -}}
+      {{- $builders = prepend $builders $own -}}
+    {{- end -}}
   {{- end -}}
   {{- $config := dict "issuers" $login.issuers -}}
   {{- with $builders }}{{ $_ := set $config "builders" . }}{{ end -}}
@@ -23,7 +26,7 @@ names. Empty without issuers. With --reuse-values, a release of an earlier chart
     {{- /* Only this key: the Secret may also hold a server's private key. */ -}}
     {{- $items := list (dict "key" (.authority.key | default "ca.crt") "path" $file) -}}
     {{- range $kind, $name := omit .authority "key" -}}
-      {{- /* Optional: a voter then names the missing file in its log, and starts once it is there. */ -}}
+      {{- /* A server's CA is optional, since a voter needs it only for `weft mesh login --buildx`. */ -}}
       {{- $sources = append $sources (dict $kind (dict "name" $name "items" $items "optional" (eq $section "builders"))) -}}
     {{- end -}}
     {{- $_ := set $entry "authority" (print "/etc/weft-login/" $file) -}}

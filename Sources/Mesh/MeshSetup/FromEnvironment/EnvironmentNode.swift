@@ -79,7 +79,9 @@ package struct EnvironmentNode: Sendable {
         jobs.append(
             Job(what: "keep the workers' token", interval: Self.secretInterval) { try await secrets.keepWorkerToken() })
         jobs.append(
-            Job(what: "keep the CI identity", interval: Self.secretInterval) { try await secrets.keepClientIdentity() })
+            Job(what: "keep the CI identity", interval: Self.secretInterval) {
+                try await secrets.keepClientIdentities()
+            })
     }
 
     private static func retry(_ logger: Logger, _ attempt: () async throws -> Void) async throws {

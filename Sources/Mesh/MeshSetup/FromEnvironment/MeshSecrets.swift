@@ -1,4 +1,4 @@
-// Keeps the chart's Secrets: the CA, the workers' token and the identity for CI jobs (Chart.md).
+// Keeps the chart's Secrets: the CA, the workers' token, and the identities of CI jobs and servers (Chart.md).
 import CommandSupport
 import Enrollment
 import Kubernetes
@@ -10,14 +10,14 @@ import Settings
 import SystemPackage
 
 struct MeshSecrets: Sendable {
-    private static let clientName = "ci"
     private static let clientLifetime = 90 * MeshAuthority.day
 
     private let api: PodSecrets
     private let prefix: String
     private let node: AuthorityNode
     private let voters: VoterSet
-    private let client: CertificateSubject
+    /// By their keys in the Secret `PREFIX-ci`.
+    private let clients: [(key: String, subject: CertificateSubject)]
     private let clientAddress: String
     private let logger: Logger
 
@@ -30,8 +30,12 @@ struct MeshSecrets: Sendable {
                     + "$WEFT_NODE_CLIENT_ADDRESS, as HOST:PORT")
         }
         api = try PodSecrets(environment: variables.environment) { try CertificateFiles.readBytes(FilePath($0)) }
-        client = try CertificateSubject(
-            name: Self.clientName, role: .client, classes: [variables.buildClass("CLIENT_CLASS")])
+        let jobs = try CertificateSubject(name: "ci", role: .client, classes: [variables.buildClass("CLIENT_CLASS")])
+        let servers = try variables.value("SERVER_CLASSES") { text in
+            let classes = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+            return try CertificateSubject(name: "ci-server", role: .client, classes: classes)
+        }
+        clients = [("identity", jobs)] + (servers.map { [("server", $0)] } ?? [])
         (self.prefix, self.node, self.voters, clientAddress, self.logger) = (prefix, node, voters, address, logger)
     }
 
@@ -83,10 +87,14 @@ struct MeshSecrets: Sendable {
         try await update(secret)
     }
 
-    func keepClientIdentity() async throws {
+    func keepClientIdentities() async throws {
+        for (key, subject) in clients { try await keepIdentity(of: subject, as: key) }
+    }
+
+    private func keepIdentity(of client: CertificateSubject, as entry: String) async throws {
         var secret = try await read("ci")
         let authority = try node.enrollment.files.authority()
-        let identity = secret["identity"].flatMap { try? MeshIdentity($0) }
+        let identity = secret[entry].flatMap { try? MeshIdentity($0) }
         let file = identity.flatMap { try? CertificateFile(pem: $0.certificate, what: secret.name) }
         let old = file.flatMap { authority.certificate.hasSigned($0.leafDER) ? $0.leaf : nil }
         if let old, let identity, old.subject == client, identity.join == [clientAddress],
@@ -99,7 +107,7 @@ struct MeshSecrets: Sendable {
         let issued = try authority.issue(
             client, to: key.publicKey, after: old?.subject == client ? old : nil, seconds: Self.clientLifetime,
             now: Clock.seconds)
-        secret["identity"] = try MeshIdentity(certificate: issued.pem, key: key.pem(), join: [clientAddress]).text()
+        secret[entry] = try MeshIdentity(certificate: issued.pem, key: key.pem(), join: [clientAddress]).text()
         try await update(secret)
         try node.enrollment.record(issued)
     }
