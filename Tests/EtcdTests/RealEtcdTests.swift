@@ -157,11 +157,7 @@ struct `With etcd` {
     @Test func `a full database takes nothing more, and says so`() async throws {
         try await RealCluster.run(1, change: { $0.quotaBytes = 1 << 20 }) { cluster in
             let client = try cluster.client()
-            let value = [UInt8](repeating: 7, count: 100_000)
-            var refusal: EtcdError?
-            for place: UInt8 in 0..<50 where refusal == nil {
-                do { try await client.put([place], value) } catch let error as EtcdError { refusal = error }
-            }
+            let refusal = await #expect(throws: EtcdError.self) { try await client.fill() }
             #expect(refusal?.isFull == true && refusal?.outcome == .notApplied, "\(String(describing: refusal))")
             let alarm = try await client.alarms().first
             #expect(alarm?.kind == "NOSPACE")
