@@ -145,9 +145,7 @@ extension BuildSession {
             isVerified: verifies || client.settings.verifies, note: mesh.note,
             noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths,
             chainsSteps: environment.siblings == nil || !mesh.nodes.hasOlderNodes, meshDurations: await books ?? [],
-            explainer: MeshFingerprints(connection, for: mesh.tenant).map {
-                MissExplainer($0, build: mesh.name, self, reading)
-            })
+            explainer: MissExplainer(connection, mesh, self, reading))
         if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)

@@ -35,7 +35,7 @@ package struct OpenedProject {
     /// The git remote without credentials, and the commit. Runs git. Each is empty where it is not known.
     var revision: (source: String, commit: String) {
         if let identity = dockerIdentity?() { return (identity.source, identity.commit) }
-        return (git?.repository.originURL?.publicText ?? "", commit)
+        return (git.flatMap { CheckoutOrigin(of: $0.repository).url }?.publicText ?? "", commit)
     }
 
     package var commitFacts: CommitFacts {

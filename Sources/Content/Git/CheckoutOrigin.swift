@@ -12,15 +12,12 @@ package struct CheckoutOrigin: Sendable {
     /// Nil outside a repository. Runs git, without the network.
     package init?(of directory: FilePath) {
         guard let repository = try? Repository.discover(from: directory) else { return nil }
-        url = repository.originURL
+        self.init(of: repository)
+    }
+
+    package init(of repository: Repository) {
+        url = (try? GitConfig(repository.git, in: repository.workTree))?["remote.origin.url"].map { RemoteURL($0) }
         commit = repository.head.hex
         path = repository.projectPath
-    }
-}
-
-extension Repository {
-    /// Runs git, without the network.
-    package var originURL: RemoteURL? {
-        (try? GitConfig(git, in: workTree))?["remote.origin.url"].map { RemoteURL($0) }
     }
 }

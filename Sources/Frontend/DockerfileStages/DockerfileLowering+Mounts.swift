@@ -75,7 +75,7 @@ extension DockerfileLowering {
     private func secret(
         _ mount: Dockerfiles.RunMount, _ target: String?, _ place: String
     ) throws(StagingError) -> Stages.RunMount {
-        let id = Self.secretID(mount, target: target ?? "")
+        let id = mount.secretID(target: target ?? "")
         guard !id.isEmpty else {
             throw StagingError(place: place, reason: "a secret mount needs an id or a target")
         }
@@ -86,7 +86,7 @@ extension DockerfileLowering {
             throw StagingError(place: place, reason: "RUN requires the secret \"\(id)\", which \(cure)")
         }
         let isFile = target != nil || mount.environmentVariable == nil
-        let path = isFile ? target ?? "/run/secrets/" + Self.lastElement(id) : nil
+        let path = isFile ? target ?? "/run/secrets/" + lastElement(id) : nil
         // Releases before scopes cached an optional secret's step under one key with and without it. Neither has that key.
         let isGiven = recipe.hasSecret(id)
         return .secret(
@@ -94,13 +94,6 @@ extension DockerfileLowering {
             environment: mount.environmentVariable, required: isGiven,
             mode: mount.mode ?? 0o400, uid: mount.uid ?? 0, gid: mount.gid ?? 0)
     }
-
-    static func secretID(_ mount: Dockerfiles.RunMount, target: String) -> String {
-        let named = mount.source.isEmpty ? mount.id : mount.source
-        return named.isEmpty ? lastElement(target) : named
-    }
-
-    private static func lastElement(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
     /// The files behind `from=`.
     private func content(
@@ -123,3 +116,12 @@ extension DockerfileLowering {
         return .stage(stage)
     }
 }
+
+extension Dockerfiles.RunMount {
+    func secretID(target: String) -> String {
+        let named = source.isEmpty ? id : source
+        return named.isEmpty ? lastElement(target) : named
+    }
+}
+
+private func lastElement(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }

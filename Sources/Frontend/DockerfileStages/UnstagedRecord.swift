@@ -204,7 +204,7 @@ package struct UnstagedRecord {
         for mount in run.mounts {
             hasher.add(mount.kind.rawValue)
             if mount.kind == .secret {
-                let id = DockerfileLowering.secretID(mount, target: PathText.absolute(mount.target, from: "/"))
+                let id = mount.secretID(target: PathText.absolute(mount.target, from: "/"))
                 hasher.add(id)
                 hasher.add(recipe.hasSecret(id))
             } else if !mount.from.isEmpty {

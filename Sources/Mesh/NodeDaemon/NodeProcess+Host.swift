@@ -103,13 +103,15 @@ extension NodeProcess {
             share: { bounds.share(of: $0) }, policy: { bounds.policy(of: $0) },
             scope: settings.scope,
             verdicts: trust.verdicts, claims: claims,
-            ledger: LedgerService(settings, ledger, view, refusals, configs: configCache(in: store.blobs)),
+            ledger: LedgerService(settings, ledger, view, refusals, configs: .init(in: store.blobs)),
             ledgerWord: { ledger.word })
     }
+}
 
-    /// Garbage collection removes them like any blob that was not used for long.
-    private static func configCache(in blobs: BlobFolder) -> LedgerService.ConfigCache {
-        LedgerService.ConfigCache(
+extension LedgerService.ConfigCache {
+    /// Garbage collection removes the configs like any blob that was not used for long.
+    fileprivate init(in blobs: BlobFolder) {
+        self.init(
             read: { try? blobs.read($0, atMost: StageDocuments.configBytesMax) },
             write: { config in _ = try? blobs.write { try $0.append(config) } })
     }

@@ -64,7 +64,7 @@ extension NodeProcess {
             group.addTask { await host.lasting.run() }
             group.addTask { await host.demands.run() }
             group.addTask { await host.recordStore.run() }
-            group.addTask { await host.expireTemporaries() }
+            group.addTask { await host.expireClients() }
             group.addTask { await ledger.run() }
             group.addTask { await locks?.run() }
             group.addTask { await host.health.run() }

@@ -79,7 +79,7 @@ extension NodeHost {
         {
             return .unsupplied(message: "\(facts.name) has no \(input) that this job's scope may read")
         }
-        retainTemporaries(of: order, for: call)
+        temporaries.renew(for: order, by: call)
         noteUse(of: order)
         return await lasting.perform(order, for: call, events) { voice in
             await self.store.pins.serving(order, of: call) { await self.perform(order, policy, voice) }

@@ -19,6 +19,7 @@ import Reports
 package import Stages
 import Synchronization
 import SystemPackage
+import Tasks
 package import Transport
 
 package final class NodeHost: NodeServices {
@@ -151,8 +152,7 @@ package final class NodeHost: NodeServices {
     let logger: Logger
     /// As they were when the node started.
     private let interpreters = Capabilities.ofHost
-    /// By `tmp_dir`, the last request that named it.
-    let temporaryUsers = Mutex<[TemporaryDirectories.Key: IncomingCall]>([:])
+    let temporaries: TemporaryLeases
     let clients = ClientTable()
     let requests = ReceivedRequests()
     let gitIDs = VerifiedGitIDs()
@@ -174,6 +174,7 @@ package final class NodeHost: NodeServices {
             in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
             logger: logger)
         gate = ScopeGate(access, downloader: runner.fetcher.blobs)
+        temporaries = TemporaryLeases(runner.temporaries)
         self.threads = threads
         self.health = health
         recordStore = records
@@ -184,6 +185,14 @@ package final class NodeHost: NodeServices {
         admission = Admission(slots: facts.slots, memory: facts.memoryBytes ?? .max, node: facts.name)
         memoryAdmission = MemoryAdmission(admission, node: facts.name, total: facts.memoryBytes ?? .max, logger: logger)
         demands = ClientDemands(admission)
+    }
+
+    /// Drops what disconnected clients have left. Runs until it is cancelled.
+    package func expireClients() async {
+        while await Ticks.next(.seconds(1)) {
+            clients.expire()
+            await withTaskExecutorPreference(threads) { await temporaries.removeExpired() }
+        }
     }
 
     package func card() -> NodeCard {

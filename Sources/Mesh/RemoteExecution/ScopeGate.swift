@@ -4,6 +4,7 @@ import Digests
 import Fetching
 import Images
 import MeshProtocol
+import RPC
 import Stages
 import Tasks
 
@@ -23,9 +24,10 @@ struct ScopeGate: Sendable {
         self.downloader = downloader
     }
 
-    func lacking(_ query: NeedsQuery, for reader: ScopeAccess.Reader, _ answer: (NeedsQuery) async -> Lacking) async
-        -> Lacking
+    func lacking(_ query: NeedsQuery, for peer: PeerIdentity?, _ answer: (NeedsQuery) async -> Lacking) async -> Lacking
     {
+        if peer?.role == .node, !query.accessLists.isEmpty { return access.answer(query) }
+        guard let reader = access.reader(for: peer) else { return await answer(query) }
         let digests = query.objects + query.layers.flatMap { [$0.diffID] + [$0.blob].compactMap(\.self) }
         let closed = await reader.unreadable(digests, hints: query.takers + query.layers.flatMap(\.holders))
         // With a blob, a layer counts as present only once the node knows that the blob holds it.
@@ -41,9 +43,10 @@ struct ScopeGate: Sendable {
             layers: query.layers.map(\.diffID).filter { !present.contains($0) })
     }
 
-    func blobs(_ query: LayerQuery, for reader: ScopeAccess.Reader, _ answer: (LayerQuery) async -> LayerBlobs) async
+    func blobs(_ query: LayerQuery, for peer: PeerIdentity?, _ answer: (LayerQuery) async -> LayerBlobs) async
         -> LayerBlobs
     {
+        guard let reader = access.reader(for: peer) else { return await answer(query) }
         let closed = await reader.unreadable(query.diffIDs)
         let blobs = await answer(
             LayerQuery(

@@ -27,28 +27,27 @@ extension StageOrder {
             holders: machine.places.holders(of: [parent] + sources.values), awaited: awaited)
         ignoresCache = stage.ignoresCache
         refreshedAt = state.refreshedAt
-        taint = machine.taint(below: index)
+        taint = StepTaint(below: index, in: machine)
         isFinal = image.isFinalStep(index.number)
         existingDirectories = machine.carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
     }
 }
 
-extension BuildMachine {
+extension StepTaint {
     /// The union of the taints of a stage's inputs. A record has those of its own inputs, so the search ends there.
-    fileprivate func taint(below index: StageIndex) -> StepTaint {
-        let image = images[index.image]
-        var taint = StepTaint.clean
+    fileprivate init(below index: StageIndex, in machine: BuildMachine) {
+        let image = machine.images[index.image]
+        self = .clean
         var open = image.stages[index.number].inputs.map(\.number)
         var seen = Set(open)
         while let number = open.popLast() {
-            if image.states[number].isSettled, let record = image.stepRecord(number, images: { images[$0] }) {
-                taint.formUnion(record.taint)
+            if image.states[number].isSettled, let record = image.stepRecord(number, images: { machine.images[$0] }) {
+                formUnion(record.taint)
                 continue
             }
-            taint.audience = min(taint.audience, image.stages[number].work.audience)
+            audience = min(audience, image.stages[number].work.audience)
             open += image.stages[number].inputs.map(\.number).filter { seen.insert($0).inserted }
         }
-        return taint
     }
 }
 

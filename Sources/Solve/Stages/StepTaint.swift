@@ -36,9 +36,9 @@ package struct StepTaint: Hashable, Sendable {
 
     /// A text that would break the record's format is no actor, and is left out.
     package mutating func add(_ more: [String]) {
-        for actor in more where actors.count < Self.actorsMax && !actors.contains(actor) {
-            let isPlain = actor.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != UInt8(ascii: ",") }
-            if isPlain, (1...Self.actorBytesMax).contains(actor.utf8.count) { actors.append(actor) }
+        for name in more where actors.count < Self.actorsMax && !actors.contains(name) {
+            let isPlain = name.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != UInt8(ascii: ",") }
+            if isPlain, (1...Self.actorBytesMax).contains(name.utf8.count) { actors.append(name) }
         }
     }
 }

@@ -4,6 +4,7 @@ import BuildInputs
 import CommandSupport
 import Digests
 import Linux
+import MeshAccess
 import MeshProtocol
 import Projects
 import RPC
@@ -37,9 +38,11 @@ final class MissExplainer: Sendable {
 
     private var environment: BuildEnvironment { session.environment }
 
-    init(_ mesh: MeshFingerprints, build: String, _ session: BuildSession, _ reading: BuildSession.Reading) {
+    /// Nil where the client's config turns records off.
+    init?(_ connection: MeshConnection, _ build: MeshBuild, _ session: BuildSession, _ reading: BuildSession.Reading) {
+        guard let mesh = MeshFingerprints(connection, for: build.tenant) else { return nil }
         self.mesh = mesh
-        self.build = build
+        self.build = build.name
         self.session = session
         self.reading = reading
     }

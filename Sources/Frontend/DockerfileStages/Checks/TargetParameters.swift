@@ -60,7 +60,7 @@ package struct TargetParameters: Sendable {
                 table[id] = Parameter(name: id, location: location, isRequired: mount.isRequired)
             }
         }
-        if mount.kind == .secret { note(DockerfileLowering.secretID(mount, target: mount.target), in: &secretsByName) }
+        if mount.kind == .secret { note(mount.secretID(target: mount.target), in: &secretsByName) }
         if mount.kind == .ssh { note(mount.id.isEmpty ? SSHSource.defaultID : mount.id, in: &agentsByName) }
     }
 

@@ -74,7 +74,7 @@ extension StepRecord: Message {
         fields.digest(5, cacheWrite)
         fields.count(6, createdAt ?? 0)
         fields.digests(7, keys)
-        fields.taint(8, taint)
+        taint.write(to: &fields, at: 8)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -93,23 +93,22 @@ extension StepRecord: Message {
         let created: Int64 = try fields.count(6, "createdAt")
         createdAt = Self.creationTime(created)
         keys = Array(try fields.stageDigests(7, "keys").prefix(Self.keysMax))
-        taint = try fields.taint(8)
+        taint = try StepTaint(from: &fields, at: 8)
     }
 }
 
-extension FieldWriter {
-    /// Takes `tag` and the next one. The default taint writes nothing.
-    mutating func taint(_ tag: Int, _ taint: StepTaint) {
-        count(tag, taint.audience.rawValue)
-        texts(tag + 1, taint.actors)
+/// It takes the fields `tag` and `tag + 1` of another message.
+extension StepTaint {
+    /// The default taint writes nothing.
+    func write(to fields: inout FieldWriter, at tag: Int) {
+        fields.count(tag, audience.rawValue)
+        fields.texts(tag + 1, actors)
     }
-}
 
-extension FieldReader {
     /// An audience that only a later version knows counts as the narrowest.
-    mutating func taint(_ tag: Int) throws(MessageError) -> StepTaint {
-        let audience = StepAudience(rawValue: try count(tag, "audience")) ?? .scope
-        return StepTaint(audience: audience, actors: try texts(tag + 1, "actors", max: StepTaint.actorsMax))
+    init(from fields: inout FieldReader, at tag: Int) throws(MessageError) {
+        let audience = StepAudience(rawValue: try fields.count(tag, "audience")) ?? .scope
+        self.init(audience: audience, actors: try fields.texts(tag + 1, "actors", max: Self.actorsMax))
     }
 }
 

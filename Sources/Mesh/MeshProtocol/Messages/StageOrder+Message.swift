@@ -26,7 +26,7 @@ extension StageOrder: Message {
         fields.count(16, refreshedAt)
         fields.flag(17, hasCacheImports)
         fields.flag(18, skipsRemoteCache)
-        fields.taint(19, taint)
+        taint.write(to: &fields, at: 19)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -54,7 +54,7 @@ extension StageOrder: Message {
         refreshedAt = try fields.count(16, "refreshedAt")
         hasCacheImports = try fields.flag(17, "hasCacheImports")
         skipsRemoteCache = try fields.flag(18, "skipsRemoteCache")
-        taint = try fields.taint(19)
+        taint = try StepTaint(from: &fields, at: 19)
     }
 }
 
