@@ -11,9 +11,8 @@ import Testing
             "GITHUB_ACTOR": "bot", "GITHUB_TOKEN": "token", "GITHUB_SERVER_URL": url, "GITHUB_REPOSITORY": "A/B",
         ]
         let job = CIJob(.github, environment: environment)
-        #expect(
-            try job.login()
-                == RegistryLogin(server: LoginServer("containers.git.example.com"), user: "bot", password: "token"))
+        let login = try #require(try job.login())
+        #expect([login.server.key, login.user, login.password] == ["containers.git.example.com", "bot", "token"])
         let values = job.sections(dockerConfig: "", project: "p").flatMap(\.variables).map(\.value)
         #expect(values.contains("containers.git.example.com/a/b/p") && !values.contains("token"))
     }

@@ -125,7 +125,7 @@ import Testing
             Issue.record("no secret mount")
             return
         }
-        #expect(secret == id)
+        #expect(secret == id + " (not given)")
         #expect(path == target)
         #expect(environment == variable)
         #expect(!required)

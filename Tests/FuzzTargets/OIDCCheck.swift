@@ -35,7 +35,7 @@ func checkOIDC(_ bytes: [UInt8]) throws(BrokenProperty) {
     do { try token.requireCurrent(now: 1_000) } catch { try check(error) }
     for (issuer, (claim, owner)) in zip(issuers, ownerClaims) {
         let grant: LoginGrant
-        do { grant = try LoginGrant(token.claims, issuer, now: 1_000) } catch {
+        do { grant = try LoginGrant(token.claims, issuer, denied: DenyList(), now: 1_000) } catch {
             try check(error)
             try require(error.description.contains("the token's"), "a job gets no valid name: \(error)")
             continue

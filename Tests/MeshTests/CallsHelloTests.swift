@@ -10,14 +10,14 @@ import Testing
     @Test func `that share no version says at both ends who must be upgraded`() throws {
         for seed in Seeds.first(20) {
             let ends = try Simulation.run(seed: seed) { clock in
-                let pair = DeskPair(clock, seed: seed, rightProtocols: 12...13)
+                let pair = DeskPair(clock, seed: seed, rightProtocols: 13...14)
                 async let left = pair.left.serve(pair.leftLink)
                 async let right = pair.right.serve(pair.rightLink)
                 return [await left, await right]
             }
             let words =
-                "left (weft 1.0) supports versions 1 to 11 of the mesh protocol and right (weft 2.0) supports versions "
-                + "12 to 13 of the mesh protocol: upgrade left"
+                "left (weft 1.0) supports versions 1 to 12 of the mesh protocol and right (weft 2.0) supports versions "
+                + "13 to 14 of the mesh protocol: upgrade left"
             #expect(ends == [.unfit(words), .unfit(words)])
         }
     }

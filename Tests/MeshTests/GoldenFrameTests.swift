@@ -38,7 +38,7 @@ import Testing
 
     /// Of versions 1 to 10, to a peer that speaks version 1 only.
     private static let ownHello = text(
-        [1, 0x08, 1, 0x10, 11, 0x1a, 3] + Array("2.0".utf8) + [0x22, 5] + Array("right".utf8))
+        [1, 0x08, 1, 0x10, 12, 0x1a, 3] + Array("2.0".utf8) + [0x22, 5] + Array("right".utf8))
 
     @Test func `of a call that is answered`() throws {
         let (frames, end) = try Self.heard { link, _, _ in

@@ -65,10 +65,10 @@ import Testing
     }
 
     @Test(arguments: [
-        (1, "node 1...1, own 2...11"), (2, "node 1...2, own 3...11"), (3, "node 1...3, own 4...11"),
-        (4, "node 1...4, own 5...11"), (5, "node 1...5, own 6...11"), (6, "node 1...6, own 7...11"),
-        (7, "node 1...7, own 8...11"), (8, "node 1...8, own 9...11"), (9, "node 1...9, own 10...11"),
-        (10, "node 1...10, own 11...11"), (11, "node 1...11, own none"),
+        (1, "node 1...1, own 2...12"), (2, "node 1...2, own 3...12"), (3, "node 1...3, own 4...12"),
+        (4, "node 1...4, own 5...12"), (5, "node 1...5, own 6...12"), (6, "node 1...6, own 7...12"),
+        (7, "node 1...7, own 8...12"), (8, "node 1...8, own 9...12"), (9, "node 1...9, own 10...12"),
+        (10, "node 1...10, own 11...12"), (11, "node 1...11, own 12...12"), (12, "node 1...12, own none"),
     ])
     func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
         let card = NodeCard(

@@ -123,7 +123,7 @@ capacity:
 #     # without it), auto (own, or else host with a warning), host (root is the host's root).
 #     users: own
 #     # Repos its builds may publish to: shop/** in any registry, or registry.example.com/shop/**.
-#     # Default: none.
+#     # `{repository}` is the path of a job's repository. Default: none.
 #     publish: ['**']
 #     # Memory limit per stage, reserved while it runs. Default: the rest of `capacity.memory`.
 #     memory: 4GiB
@@ -135,6 +135,9 @@ capacity:
 #     shellTime: 30m
 #     # Classes whose stages its builds may reuse, besides its own.
 #     reuse: []
+#     # Its reviews may reuse steps and cache mounts of their repository's protected refs that a
+#     # secret has touched.
+#     reuseSecrets: false
 
 # Identities that may drain this node, see and cancel all builds, initialize the ledger and
 # change its voters: client:NAME, node:NAME, class:NAME. Default: none, but any peer may
@@ -234,9 +237,12 @@ capacity:
 #           # Of the certificate, up to 24h. Default: 2h on GitHub, otherwise that of the token, up to
 #           # 6h.
 #           lifetime: 2h
+#           # The job's part of the cache: auto (its repository's, and its ref's unless that is
+#           # protected), protected (as for a protected ref), none (the whole class's).
+#           scope: auto
 #   # The servers that `weft mesh login --buildx` uses. Default: none.
 #   builders:
-#       # The class that the server builds with.
+#       # The class whose jobs use it. Default: all that have no other server.
 #     - class: default
 #       # Where jobs reach it.
 #       address: builder.example.com:7411
