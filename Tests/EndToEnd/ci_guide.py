@@ -40,10 +40,12 @@ class GuideMesh(Hosts):
         self.init(extra=classes + login)
         self.add_second_node(login)
         pem = certificate(world, 'builder', self.github.authority, 'DNS:builder.example.com')
-        [builder], [create] = config['login']['builders'], re.findall('weft mesh token create (.*)', manual_block('CI.md', 'weft mesh token'))
+        [builder] = config['login']['builders']
+        [create] = re.findall('weft mesh token create (.*)', manual_block('CI.md', 'weft mesh token'))
         identity = self.ok(CLIENT, *self.token(*create.split()), '--print-identity').output
         Server(world, '--insecure-registry', f'--tls-cert={pem}', f'--tls-key={pem}.key',
-               listen=f'tcp://127.0.0.1:{builder["address"].rpartition(":")[2]}', env={'WEFT_MESH': '', 'WEFT_MESH_IDENTITY': identity.strip()})
+               listen=f'tcp://127.0.0.1:{builder["address"].rpartition(":")[2]}',
+               env={'WEFT_MESH': '', 'WEFT_MESH_IDENTITY': identity.strip()})
         shown = self.ok('a', 'ca', 'show', self.directory('a') / 'authority.pem').output
         self.variables = {'WEFT_MESH_JOIN': ','.join(f'{self.addresses[name]}:5090' for name in 'ab'),
                           'WEFT_MESH_CA': authority_hash(shown)}

@@ -71,7 +71,8 @@ def count_shortcuts(play, job):
     entries = [entry for image in job.images.values() for entry in image.values() if isinstance(entry, Entry)]
     counts.update({
         'builds': 1, 'images': len(job.images), f'{job.options["way"]} on {"a mesh" if on_mesh else "one host"}': 1,
-        'builds with a scope': bool(job.login), 'cached steps': len(cached), 'imported steps': len(cached) * (job.is_cold and not on_mesh),
+        'builds with a scope': bool(job.login), 'cached steps': len(cached),
+        'imported steps': len(cached) * (job.is_cold and not on_mesh),
         'hits above a rebuilt stage': is_stage_rebuilt * sum('from=build' in title for title in cached),
         'reused werf images': len(re.findall(r'image \S+ \(.*\) reused ', job.run.all)),
         'warm cache mounts': len(re.findall(r'cache mount /cache: (warm|moved|restored)', job.run.all)),

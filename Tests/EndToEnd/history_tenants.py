@@ -9,7 +9,8 @@ from docker_world import SERIALS, Directory
 
 LOGINS = ['shop-main', 'shop-fix', 'shop-feature', 'cart-main', 'cart-fix']
 MARK = re.compile(r'(?:secret|file)-of-\w+-\w+')
-SECRET, OPEN, PRIVATE = '--mount=type=secret,id=key', '--mount=type=cache,id=open,target=/m', '--mount=type=cache,id=private,target=/m'
+SECRET = '--mount=type=secret,id=key'
+OPEN, PRIVATE = '--mount=type=cache,id=open,target=/m', '--mount=type=cache,id=private,target=/m'
 # All tenants build this text, so every step without `--mount=target=/in` has one key in all scopes. Steps print what they find.
 PROBE = f'''FROM {{base}} AS secret
 RUN {SECRET} busybox tee /out/secret < /run/secrets/key

@@ -139,7 +139,8 @@ class Hosts:
         if (host, caller, login) not in self.builders:
             variables = self.builders[host, caller, login] = docker_variables(self.unique('docker'))
             if login:
-                self.as_job(login, 'mesh', 'login', *builder_flags(self.servers[host]), RUNNER_TEMP=self.unique('keys'), **variables)
+                self.as_job(login, 'mesh', 'login', *builder_flags(self.servers[host]), RUNNER_TEMP=self.unique('keys'),
+                            **variables)
             else:
                 subprocess.run([*self.world.prefix, *self.buildx(variables), *self.servers[host].create.split()[2:]], check=True,
                                env=self.world.environment(**variables), capture_output=True, timeout=RUN_SECONDS_MAX)

@@ -265,7 +265,8 @@ def test_each_repository_publishes_under_its_own_path(world):
 
     assert (run := build(SHOP._replace(project='Shop'), 'acme/shop/stages')).code == 0, run
     [row] = tenants.records(SHOP)
-    assert (row['repository'], row['commit']) == ('https://git.example.invalid/acme/shop.git', ours.git('rev-parse', 'HEAD').strip())
+    assert row['repository'] == 'https://git.example.invalid/acme/shop.git'
+    assert row['commit'] == ours.git('rev-parse', 'HEAD').strip()
     assert len(row['images']) == 1, row
     assert (run := build(CART, 'acme/shop/other')).code == 1 and 'may not publish' in run.errors, run
     assert (run := build(CART, 'acme/cart')).code == 0, run
