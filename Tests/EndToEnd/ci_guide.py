@@ -36,6 +36,7 @@ class GuideMesh(Hosts):
         config = manual_yaml(world, 'CI.md', '# node.yaml')
         for issuer, mock in zip(config['login']['issuers'], (self.github, self.gitlab), strict=True):
             issuer |= {'url': mock.url, 'authority': mock.authority}
+        config['classes'].append({'name': 'plain', 'publish': ['acme/**']})
         classes, login = (f'{key}: {json.dumps(config[key])}\n' for key in ('classes', 'login'))
         self.init(extra=classes + login)
         self.add_second_node(login)
@@ -177,7 +178,7 @@ def test_protected_branches_publish_and_requests_only_build(world):
     assert run.code == 0 and 'Logged in' not in run.all and 'Building' in run.all, run
 
     ci.commit('without-oidc')
-    identity = ci.mesh.ok(CLIENT, *ci.mesh.token('client', '--name=jobs', '--class=ci'), '--print-identity').output.strip()
+    identity = ci.mesh.ok(CLIENT, *ci.mesh.token('client', '--name=jobs', '--class=plain'), '--print-identity').output.strip()
     ci.pipeline['plain'] = {'extends': '.setup', 'id_tokens': {}, 'script': [
         'weft docker build -t "$CI_REGISTRY_IMAGE:$CI_COMMIT_SHA" --push="$PUBLISH" .',
         'git config --global --add safe.directory "$CI_PROJECT_DIR"', 'weft build']}

@@ -9,7 +9,7 @@ from world import BUSYBOX, Run, need
 
 
 def shell(user, checkout, command, variables, path):
-    return attempt(*user.prefix, f'PATH={":".join(path)}', *command, cwd=checkout, env=user.environment(**variables))
+    return attempt(*user.prefix, need('env'), f'PATH={":".join(path)}', *command, cwd=checkout, env=user.environment(**variables))
 
 
 def expand(variables, contexts):

@@ -100,7 +100,7 @@ def joined_nodes_keep_their_ledger_registry_steps_and_tokens(world, release):
     assert run.code == 1 and 'used up' in run.errors, run
     hosts.ok('me', *recorded['unused token'], *new)
     status = hosts.ok('me', 'mesh', 'status', '--json', '--mesh', hosts.directory('new') / 'mesh.yaml')
-    assert [(row['version'], row['protocolVersion']) for row in json.loads(status.output)] == [('weft-0.4.0', 11)] * 2, status
+    assert [(row['version'], row['protocolVersion']) for row in json.loads(status.output)] == [('weft-0.4.0', 12)] * 2, status
 
     # With a clock in the past, Dispatch keeps no idle worker: each resumed task needs a new thread (ThreadRelay.swift).
     for node in hosts.network.nodes.values():

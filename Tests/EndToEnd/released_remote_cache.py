@@ -1,5 +1,6 @@
 """CI jobs with empty stores use the remote caches, the fingerprints and the `login` config of a release."""
 import os
+import re
 import shutil
 from pathlib import Path
 from unittest import mock
@@ -10,7 +11,7 @@ from mesh_rebuilds import causes
 from mesh_world import Mesh
 from oidc_world import GitLab, login_variables
 from registry_proxy import error, start_proxy
-from released_docker import assert_mounts_are_kept
+from released_docker import assert_mounts_are_kept, pushed
 from released_world import CACHE_RELEASES, HOUR, FixtureRegistry, for_each
 from remote_cache_world import LocalCache, RegistryCache
 
@@ -55,10 +56,12 @@ class CachingMesh:
         with mock.patch.dict(os.environ, self.clock):
             self.gitlab = GitLab(self.mesh)
 
-    def start(self):
+    def start(self, scope=None):
+        """`scope` is added to the rule for protected branches."""
         shutil.copy(self.gitlab.authority, self.world.path('issuer.pem'))
         config = Path(self.world.path('running.yaml'))
-        config.write_text(Path(self.world.path('node.yaml')).read_text().replace(ISSUER_URL, self.gitlab.url))
+        text = Path(self.world.path('node.yaml')).read_text().replace(ISSUER_URL, self.gitlab.url)
+        config.write_text(re.sub('(?m)^( +)name: main$', rf'\g<0>\n\1scope: {scope}', text) if scope else text)
         self.node.launch(config, **self.clock)
         self.node.wait_up()
 
@@ -75,11 +78,8 @@ class CachingMesh:
 @for_each(CACHE_RELEASES)
 def jobs_log_in_use_the_signed_cache_and_learn_the_cause_of_a_miss(world, release):
     context, team = release.project(world, 'caching-mesh.tar.gz', 'service'), CachingMesh(world, HOUR)
-    team.start()
-    for claims, identity in (({}, 'main.acme.shop.20 of class release'),
-                             (GitLab.MERGE_REQUEST, 'gitlab.acme.shop.20 of class default')):
-        assert (run := log_in(world, team.job(**claims))).code == 0 and identity in run.errors, run
-    assert (run := log_in(world, team.job(namespace_id='73'))).code == 1 and 'namespace_id' in run.errors, run
+    # The release did not record which steps had a secret, so only jobs without a scope get them (Upgrading.md).
+    team.start(scope='none')
 
     # The node's store has only fingerprints, so the steps and the mounts come from `cache.repo`.
     assert_mounts_are_kept(world, context, team.registry, release.expected('caching mesh'), *team.BUILD_FLAGS, env=team.job())
@@ -88,3 +88,12 @@ def jobs_log_in_use_the_signed_cache_and_learn_the_cause_of_a_miss(world, releas
     project.write({'src/edited': 'two\n'})
     run = team.build(project, '--build-arg=EDITED=two')
     assert sorted(causes(run).values()) == ['argument EDITED', 'file src/edited'], run
+
+    team.node.stop()
+    team.start()
+    for claims, identity in (({}, 'main.acme.shop.20 of class release'),
+                             (GitLab.MERGE_REQUEST, 'gitlab.acme.shop.20 of class default')):
+        assert (run := log_in(world, team.job(**claims))).code == 0 and identity in run.errors, run
+    assert (run := log_in(world, team.job(namespace_id='73'))).code == 1 and 'namespace_id' in run.errors, run
+    scoped = pushed(world, context, team.registry, *team.BUILD_FLAGS, env=team.job(), store=world.path('scoped'))
+    assert scoped['stamp'] != release.expected('caching mesh')['stamp'], scoped
