@@ -7,7 +7,7 @@ from pathlib import Path
 from docker_mesh import commands_run
 from docker_world import SERIALS, STAMP, Builder, assert_error, pulling_from
 from images import HandMade, diff_ids, entry, shell_layer, tar
-from mesh_builds import builds, project
+from mesh_builds import project
 from mesh_world import CLIENT
 from released_world import older_binary, running
 from scope_world import CART, CLASSES, FEATURE, FIX, RULES, SHOP, Tenant, Tenants
@@ -291,7 +291,7 @@ def test_fifty_repositories_build_through_one_server(world):
 
 @long
 def test_work_of_a_scope_skips_an_older_node_and_an_older_client_stays_in_its_scope(world):
-    older, tenants = older_binary(), Tenants(world, 'ab')
+    older, tenants = older_binary(), Tenants(world, 'ab', classes=[each | {'publish': ['**']} for each in CLASSES])
     mesh = tenants.mesh
     with running(world, older):
         mesh['b'].start()
@@ -304,4 +304,5 @@ def test_work_of_a_scope_skips_an_older_node_and_an_older_client_stays_in_its_sc
     with running(world, older):
         for tenant, key, got in (CART, 'cart', b'cart'), (CART, 'again', b'cart'), (SHOP, 'old', b'old'), (FIX, 'fix', b'fix'):
             assert with_key(tenants.direct(tenant), STAMP + SECRET, key)['/key'].data == got
-    assert {row['scope'] for row in tenants.records(CART)} == {'acme/cart'} and not builds(mesh)
+    rows = tenants.records(CART)
+    assert [row['scope'] for row in rows] == ['acme/cart'] * 2, rows
