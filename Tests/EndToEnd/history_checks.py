@@ -59,7 +59,7 @@ def has_only_hits(job):
 def logged_steps(log):
     """The titles of the steps that were cache hits, and of those that ran, from a log of weft or of buildx."""
     cached, ran = re.findall(r'(?m)^Use cached step (.*)', log), re.findall(r'(?m)^Building step (.*) seconds\)$', log)
-    for number, title in set(re.findall(r'(?m)^(#\d+) (\[.*\d+/\d+\] (?:RUN|COPY|ADD).*)', log)):
+    for number, title in set(re.findall(r'(?m)^(#\d+) (\[.*\d+/\d+(?: on \S+)?\] (?:RUN|COPY|ADD).*)', log)):
         (cached if f'\n{number} CACHED\n' in log else ran).append(title)
     return cached, ran
 
