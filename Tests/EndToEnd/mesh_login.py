@@ -155,7 +155,8 @@ def test_one_command_leaves_a_builder_and_repositories_stay_apart(world):
     [row] = builds(mesh, '--running')
     assert (row['caller'], row['branch'], row['job']) == (SHOP, 'main', f'{gitlab.site}/acme/shop/-/jobs/302'), row
     assert f'Branch: main\nJob: {row["job"]}\n' in mesh.weft('mesh', 'builds', row['id']).output
-    assert_error(attempt(world, 'mesh', 'cancel', row['id'], **gitlab.job(variables, project_id='21')), 'that this client may see')
+    refused = attempt(world, 'mesh', 'cancel', row['id'], **gitlab.job(variables, project_id='21'))
+    assert_error(refused, 'that this client may see')
     mesh.ca('deny', SHOP, space=CLIENT)
     assert_refused(client.finish(), f'{SHOP} is revoked')
     cart.image(cart.directory(STAMP))
