@@ -191,7 +191,7 @@ package final class NodeHost: NodeServices {
     package func expireClients() async {
         while await Ticks.next(.seconds(1)) {
             clients.expire()
-            await withTaskExecutorPreference(threads) { await temporaries.removeExpired() }
+            await temporaries.removeExpired(on: threads)
         }
     }
 

@@ -1,5 +1,6 @@
 // Removes the `tmp_dir` mounts of builds whose clients have disconnected.
 import Executor
+import Linux
 import MeshProtocol
 import NodeState
 import RPC
@@ -20,12 +21,13 @@ final class TemporaryLeases: Sendable {
         }
     }
 
-    @concurrent func removeExpired() async {
+    func removeExpired(on threads: BlockingThreads) async {
         let expired = users.withLock { users in
             let keys = users.filter { $0.value.disconnectedFor ?? .zero > LastingStages.absenceMax }.map(\.key)
             for key in keys { users[key] = nil }
             return keys
         }
-        expired.forEach(directories.remove)
+        guard !expired.isEmpty else { return }
+        await withTaskExecutorPreference(threads) { expired.forEach(directories.remove) }
     }
 }
