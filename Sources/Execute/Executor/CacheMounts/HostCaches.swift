@@ -127,12 +127,18 @@ package final class HostCaches: Sendable {
     func hasSecrets(for order: StageOrder, in scope: StepScope) -> Bool {
         guard CachePartition(name: scope.partition).isProtected else { return false }
         return MountedCache.all(in: order.work.mounts, of: order.title).contains { cache in
-            let key = CacheKey(cache: cache.id, partition: scope.partition)
-            guard copies.store.cacheFolder.hasRecord(key.digest) else { return false }
-            let found = try? copies.update(key, directory: nil) { record in
-                record.entries.contains { $0.copy.hasSecrets && $0.copy.generation >= record.generation }
+            // An unreadable record may hide a secret.
+            do { return try hasSecrets(CacheKey(cache: cache.id, partition: scope.partition)) ?? false } catch {
+                return true
             }
-            return found ?? true
+        }
+    }
+
+    /// Whether a secret has touched a copy since the cache was last emptied. Nil for a cache that this host does not have.
+    func hasSecrets(_ key: CacheKey) throws -> Bool? {
+        guard copies.store.cacheFolder.hasRecord(key.digest) else { return nil }
+        return try copies.update(key, directory: nil) { record in
+            record.entries.contains { $0.copy.hasSecrets && $0.copy.generation >= record.generation }
         }
     }
 

@@ -22,8 +22,8 @@ struct MountSeeds {
         CachePartition(name: scope.partition).isScoped ? scope.trusted + scope.protected : []
     }
 
-    private func permits(_ copy: CacheCopy, of partition: String) -> Bool {
-        !copy.hasSecrets || scope.trusted.contains(partition)
+    private func permits(hasSecrets: Bool, of partition: String) -> Bool {
+        !hasSecrets || scope.trusted.contains(partition)
     }
 
     /// Adds the protected copies to this host's answer. Their partitions hear only which writes are asked for.
@@ -44,12 +44,8 @@ struct MountSeeds {
     }
 
     private func isOpen(_ cache: BlobDigest, of partition: String) -> Bool {
-        let key = CacheKey(cache: cache, partition: partition)
-        guard host.copies.store.cacheFolder.hasRecord(key.digest) else { return false }
-        let isOpen = try? host.copies.update(key, directory: nil) { record in
-            record.entries.allSatisfy { permits($0.copy, of: partition) || $0.copy.generation < record.generation }
-        }
-        return isOpen ?? false
+        guard let hasSecrets = try? host.hasSecrets(CacheKey(cache: cache, partition: partition)) else { return false }
+        return permits(hasSecrets: hasSecrets, of: partition)
     }
 
     /// Gives the scope a copy for `request`, unless it has one. False if it has one, or no protected copy fits.
@@ -82,7 +78,7 @@ struct MountSeeds {
         let frozen = try await host.sender.freeze(
             CacheRequest(partition: source.partition, directory: source.directory, need: need))
         defer { withExtendedLifetime(frozen) {} }
-        guard permits(frozen.state, of: source.partition) else { return false }
+        guard permits(hasSecrets: frozen.state.hasSecrets, of: source.partition) else { return false }
         var header = CopyHeader(of: frozen.entry, in: host.copies.store.cacheFolder)
         header.entry.log.reservation = nil
         let receiver = try CacheReceiver(
