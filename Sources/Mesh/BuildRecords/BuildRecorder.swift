@@ -10,6 +10,7 @@ package final class BuildRecorder: Sendable {
         var summary: BuildSummary
         var stages: StageTable
         var log: LogWriter
+        var usage = UsageMeter()
         var spools: [RecordStream: StreamSpool] = [:]
 
         mutating func add(_ entry: StageEntry?) { if let entry { spools[.stages]?.append(EntryFrames.frame(entry)) } }
@@ -44,6 +45,7 @@ package final class BuildRecorder: Sendable {
             let now = now
             let (offset, lines) = (state.spools[.log]?.count ?? 0, state.log.step(event, at: now))
             state.add(state.stages.step(event, at: now, log: offset..<offset + lines.count))
+            state.usage.step(event, at: now)
             if !lines.isEmpty { state.spools[.log]?.append(lines) }
         }
     }
@@ -88,6 +90,8 @@ package final class BuildRecorder: Sendable {
                 summary.activeStages = UInt32(clamping: state.stages.count(.running) + state.stages.count(.publishing))
                 summary.queuedStages = UInt32(clamping: state.stages.count(.waiting) + backlog)
             }
+            let end = Int(summary.milliseconds)
+            state.usage.write(to: &summary.counts, at: end)
             if !isLast { summary.outcome = .running }
             return (summary, chunks, isLast)
         }

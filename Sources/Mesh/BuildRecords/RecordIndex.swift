@@ -28,8 +28,9 @@ package struct RecordCaller: Sendable {
 
     /// A job's record has the scope of its certificate, whatever its client wrote.
     func labelled(_ build: BuildSummary) -> BuildSummary {
-        guard !peer.scope.isEmpty else { return build }
         var build = build
+        build.isTenantVerified = !peer.scope.isEmpty
+        guard build.isTenantVerified else { return build }
         build.scope = peer.scope
         build.tenant = peer.repository
         return build

@@ -44,6 +44,8 @@ package struct BuildSummary: Hashable, Sendable {
     /// `CachePartition.scope`, and the repository's path at the login's issuer. Both are empty without a scope.
     package var scope = ""
     package var tenant = ""
+    /// The node took `tenant` from the writer's certificate. Otherwise it is what `owner` reports, as a server does.
+    package var isTenantVerified = false
     /// The git remote of a build that no server ran.
     package var source = ""
     /// The first of the images that were asked for.
@@ -83,6 +85,12 @@ package struct BuildCounts: Hashable, Sendable {
     package var waitMilliseconds: UInt64 = 0
     /// Steps by their time in queues.
     package var waits = [UInt32](repeating: 0, count: waitBounds.count)
+    /// The time that all attempts of steps ran on nodes.
+    package var slotMilliseconds: UInt64 = 0
+    /// Of the uncompressed layers of the steps in `built`.
+    package var builtBytes: UInt64 = 0
+    /// False if an older client or node left out the two numbers above.
+    package var hasUsage = false
 
     package init() {}
 
@@ -105,6 +113,7 @@ extension BuildSummary: Message {
             fields.text(tag, text.cut(toBytes: Self.textBytesMax))
         }
         fields.texts(22, images.prefix(Self.imagesMax).map { $0.cut(toBytes: Self.textBytesMax) })
+        fields.flag(23, isTenantVerified)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -127,6 +136,7 @@ extension BuildSummary: Message {
         tenant = try text(20, "tenant")
         source = try text(21, "source")
         images = try fields.texts(22, "images", max: Self.imagesMax).map { $0.cut(toBytes: Self.textBytesMax) }
+        isTenantVerified = try fields.flag(23, "isTenantVerified")
     }
 }
 
@@ -135,6 +145,9 @@ extension BuildCounts: Message {
         for (tag, count) in zip(1..., [built, failed, repoHits, stepHits, contentHits]) { fields.count(tag, count) }
         fields.count(6, waitMilliseconds)
         for (tag, count) in zip(7..., waits) { fields.count(tag, count) }
+        fields.count(16, slotMilliseconds)
+        fields.count(17, builtBytes)
+        fields.flag(18, hasUsage)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -143,5 +156,8 @@ extension BuildCounts: Message {
         contentHits = try fields.count(5, "contentHits")
         waitMilliseconds = try fields.count(6, "waitMilliseconds")
         for index in waits.indices { waits[index] = try fields.count(7 + index, "waits") }
+        slotMilliseconds = try fields.count(16, "slotMilliseconds")
+        builtBytes = try fields.count(17, "builtBytes")
+        hasUsage = try fields.flag(18, "hasUsage")
     }
 }
