@@ -66,7 +66,7 @@ import Testing
         set.sweep(at: 120_000)
         #expect(fixture.files.count == 2)
         set.sweep(at: 120_001)
-        #expect(fixture.files == [] && set.metrics.bytes == 0)
+        #expect(fixture.files == ["deleted"] && set.metrics.bytes == 0)
     }
 
     @Test func `evict the oldest finished builds of the largest class`() throws {
@@ -78,7 +78,7 @@ import Testing
             #expect(set.metrics.bytes <= 1 << 20)
         }
         #expect(try set.all().map(\.startedAt) == [20, 19, 18, 17, 1, 0])
-        #expect(fixture.files.count == 12)
+        #expect(fixture.files.count { $0 != "deleted" } == 12)
     }
 
     @Test func `cut a log at a quarter of the budget, and keep the outcome`() throws {

@@ -1,4 +1,5 @@
-// The files of a node's records: ID.summary, ID.stages and ID.log. Nothing is synced, as another node has a replica.
+// The files of a node's records: ID.summary, ID.stages, ID.log and `deleted`.
+// Nothing is synced, as another node has a replica.
 import Glibc
 import Linux
 import MeshProtocol
@@ -19,6 +20,21 @@ struct RecordDirectory {
     func save(_ summary: BuildSummary) throws {
         try AtomicFile.write(
             summary.encoded, to: summaryPath(summary.id), draft: path.appending("draft"), durability: .none)
+    }
+
+    private var deletionPath: FilePath { path.appending("deleted") }
+
+    /// `RecordAnswer.deletedUntil`, as a decimal number.
+    func save(deletedUntil time: Int64) throws {
+        try AtomicFile.write(Array("\(time)".utf8), to: deletionPath, draft: path.appending("draft"), durability: .none)
+    }
+
+    /// 0 if the file is missing or damaged.
+    func loadDeletedUntil() -> Int64 {
+        guard let file = try? status(deletionPath),
+            let bytes = try? StreamFile(path: deletionPath).read(from: 0, to: Int(file.size))
+        else { return 0 }
+        return Int64(String(decoding: bytes, as: UTF8.self)) ?? 0
     }
 
     func create() throws { try Kernel.ensureDirectory(path.string) }

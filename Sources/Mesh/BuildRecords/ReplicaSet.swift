@@ -19,10 +19,13 @@ struct ReplicaSet {
     private let directory: RecordDirectory
     private var index: RecordIndex
     private var totals = RecordMetrics()
+    /// As in `RecordAnswer`.
+    private var deletedUntil: Int64
 
     init(_ directory: RecordDirectory, _ limits: RecordLimits, now: Int64) throws {
         self.directory = directory
         index = RecordIndex(limits)
+        deletedUntil = directory.loadDeletedUntil()
         for record in try directory.load() { index[record.summary.id] = record }
         sweep(at: now)
         _ = makeSpace(0, for: nil)
@@ -53,7 +56,10 @@ struct ReplicaSet {
             let open = RecordStream.allCases.filter { $0 != .log || !record.isLogClosed }
             return RecordAnswer(
                 builds: [record.summary], chunks: open.map { RecordChunk($0, at: record.lengths[$0] ?? 0) })
-        case .list(let filter): return RecordAnswer(builds: index.list(filter, for: caller))
+        case .list(let filter):
+            var listed = RecordAnswer(builds: index.list(filter, for: caller))
+            listed.deletedUntil = deletedUntil
+            return listed
         case .read(let id, let start):
             guard let record = index[id], caller.maySee(record.summary) else { return RecordAnswer() }
             let bytes = try directory.file(start.stream, of: id).read(
@@ -149,6 +155,11 @@ struct ReplicaSet {
 
     private mutating func remove(_ id: String) {
         directory.remove(id)
+        if let time = index[id]?.updatedAt, time > deletedUntil {
+            deletedUntil = time
+            // A full disk must not keep records from being deleted.
+            try? directory.save(deletedUntil: time)
+        }
         index[id] = nil
     }
 }

@@ -52,6 +52,8 @@ package struct RecordAnswer: Hashable, Sendable {
     package let builds: [BuildSummary]
     /// After `read`, the bytes. After `append`, the end of each stream that accepts more.
     package let chunks: [RecordChunk]
+    /// After `list`, in Unix milliseconds: the node has deleted no record that was written later. 0 from older nodes.
+    package var deletedUntil: Int64 = 0
 
     package init(builds: [BuildSummary] = [], chunks: [RecordChunk] = []) {
         (self.builds, self.chunks) = (builds, chunks)
@@ -143,9 +145,11 @@ extension RecordAnswer: Message {
     package func write(to fields: inout FieldWriter) {
         fields.messages(1, builds)
         fields.messages(2, chunks)
+        fields.count(3, deletedUntil)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(builds: try fields.messages(1, "builds"), chunks: try fields.messages(2, "chunks"))
+        deletedUntil = try fields.count(3, "deletedUntil")
     }
 }
