@@ -8,7 +8,7 @@ import Stages
 private func clean(_ text: String) -> String { HarmlessText.title(text) }
 private func cleanOrNil(_ text: String) -> String? { text.isEmpty ? nil : clean(text) }
 /// A build with a node's certificate has a dot before the node's name.
-private func identity(_ name: String) -> String { clean(name.hasPrefix(".") ? "node:" + name.dropFirst() : name) }
+func identity(_ name: String) -> String { clean(name.hasPrefix(".") ? "node:" + name.dropFirst() : name) }
 
 package struct BuildRow: Encodable {
     package private(set) var id: String

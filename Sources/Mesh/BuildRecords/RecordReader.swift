@@ -38,15 +38,7 @@ package struct RecordReader: Sendable {
 
     /// The newest first.
     package func list(_ filter: BuildFilter) async throws -> [Build] {
-        let copies = try await ask(nodes, .list(filter)).flatMap { node, answer in
-            answer.builds.map { (node: node, summary: $0) }
-        }
-        let builds = Dictionary(grouping: copies, by: \.summary.id).mapValues { copies in
-            let sorted = copies.sorted { $0.summary.progress > $1.summary.progress }
-            var best = sorted[0].summary
-            if best.origin == nil, let origin = copies.compactMap(\.summary.origin).first { best.setOrigin(origin) }
-            return Build(summary: best, replicas: sorted.map(\.node))
-        }
+        let builds = Self.builds(in: try await ask(nodes, .list(filter)))
         let newest = builds.values.map(\.summary).newest(filter).compactMap { builds[$0.id] }
         guard filter.isRunning else { return newest }
         // A lone running replica may be stale, as nodes leave out the one that has the outcome.
@@ -54,6 +46,32 @@ package struct RecordReader: Sendable {
             $0.replicas.count > 1 ? $0 : try await find($0.summary.id)
         }
         .filter { $0.summary.outcome == .running }
+    }
+
+    /// Sums all records of the builds that started at `since` or later, in Unix milliseconds.
+    package func usage(since: Int64) async throws -> UsageReport {
+        // A node answers with all that it has, or fails: `RecordLimits.count` bounds the answer.
+        var filter = BuildFilter(limit: Int.max)
+        filter.startedSince = since
+        let answers = try await ask(nodes, .list(filter))
+        let answered = Set(answers.map { $0.0.name })
+        return UsageReport(
+            Self.builds(in: answers).values.map(\.summary), since: since, nodeCount: answers.count,
+            unavailableNodes: nodes.map(\.name).filter { !answered.contains($0) },
+            deletedUntil: answers.map { $0.1.deletedUntil }.max() ?? 0)
+    }
+
+    /// By ID.
+    private static func builds(in answers: [(NodePlace, RecordAnswer)]) -> [String: Build] {
+        let copies = answers.flatMap { node, answer in
+            answer.builds.map { (node: node, summary: $0) }
+        }
+        return Dictionary(grouping: copies, by: \.summary.id).mapValues { copies in
+            let sorted = copies.sorted { $0.summary.progress > $1.summary.progress }
+            var best = sorted[0].summary
+            if best.origin == nil, let origin = copies.compactMap(\.summary.origin).first { best.setOrigin(origin) }
+            return Build(summary: best, replicas: sorted.map(\.node))
+        }
     }
 
     /// - Parameter name: an ID, or its beginning.
@@ -199,6 +217,8 @@ package struct RecordReader: Sendable {
 }
 
 extension BuildSummary {
-    /// Orders the replicas of one build.
-    fileprivate var progress: (Int, UInt32, Int) { (outcome.isFinal ? 1 : 0, milliseconds, isLogTruncated ? 0 : 1) }
+    /// Orders the replicas of one build. That of an older node lacks the usage.
+    fileprivate var progress: (Int, UInt32, Int, Int) {
+        (outcome.isFinal ? 1 : 0, milliseconds, isLogTruncated ? 0 : 1, counts.hasUsage ? 1 : 0)
+    }
 }

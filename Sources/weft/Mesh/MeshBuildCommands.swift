@@ -94,7 +94,7 @@ struct MeshCancelCommand: AsyncParsableCommand {
 }
 
 extension MeshFlags {
-    fileprivate func withRecords(_ body: @escaping @Sendable (RecordReader) async throws -> Void) async throws {
+    func withRecords(_ body: @escaping @Sendable (RecordReader) async throws -> Void) async throws {
         try await ask { client, desk in
             do {
                 try await body(

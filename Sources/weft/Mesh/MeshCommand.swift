@@ -29,6 +29,7 @@ struct MeshCommand: AsyncParsableCommand {
               weft mesh builds             running and past builds
               weft mesh logs BUILD -f      follow the log of one
               weft mesh cancel BUILD       stop it
+              weft mesh usage              slot time, hits and bytes by repository
               weft mesh members --json     the gossip membership list, as JSON
               weft mesh availability       number of items each node advertises
               weft mesh availability sha256:5f2…   nodes with this layer or blob
@@ -42,8 +43,8 @@ struct MeshCommand: AsyncParsableCommand {
         subcommands: [
             MeshInitCommand.self, MeshJoinCommand.self, MeshLoginCommand.self, MeshTokenCommand.self,
             MeshStatusCommand.self, MeshMembersCommand.self, MeshAvailabilityCommand.self, MeshHomeCommand.self,
-            MeshBuildsCommand.self, MeshLogsCommand.self, MeshCancelCommand.self, MeshDashboardCommand.self,
-            MeshDrainCommand.self, MeshLedgerCommand.self, MeshVoterCommand.self,
+            MeshBuildsCommand.self, MeshLogsCommand.self, MeshCancelCommand.self, MeshUsageCommand.self,
+            MeshDashboardCommand.self, MeshDrainCommand.self, MeshLedgerCommand.self, MeshVoterCommand.self,
         ], defaultSubcommand: MeshStatusCommand.self)
 }
 

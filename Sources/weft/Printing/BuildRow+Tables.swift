@@ -62,6 +62,34 @@ extension StageRow {
     }
 }
 
+extension UsageReport {
+    var lines: [String] {
+        let head = [
+            "REPOSITORY", "CLIENT", "BUILDS", "FAILED", "SLOT TIME", "WAIT", "CACHED", "BUILT", "HIT RATE", "SIZE",
+        ]
+        var rows: [[String]] = [head]
+        for row in repositories { rows.append([row.repository, row.client] + row.usage.cells) }
+        rows.append(["TOTAL", ""] + total.cells)
+        return TextTable.lines(rows) + ["", coverage]
+    }
+}
+
+extension UsageSums {
+    fileprivate var cells: [String] {
+        let bound = unmeasuredBuilds > 0 ? ">=" : ""
+        let slotTime: String = slotMilliseconds.map { bound + Self.longTime($0) } ?? "-"
+        let size: String = builtBytes.map { bound + ReadableNumber.bytes($0) } ?? "-"
+        let rate: String = hitRate.map { "\(Int($0 * 100 + 0.5))%" } ?? "-"
+        let wait = Self.longTime(waitMilliseconds)
+        return ["\(builds)", "\(failedBuilds)", slotTime, wait, "\(cached)", "\(built)", rate, size]
+    }
+
+    private static func longTime(_ milliseconds: Int64) -> String {
+        let minutes = milliseconds / 60_000
+        return minutes < 60 ? time(Int(milliseconds)) : "\(minutes / 60)h\(minutes % 60)m"
+    }
+}
+
 struct LogRow: Encodable {
     private let stage: String?
     private let milliseconds: Int
