@@ -67,6 +67,9 @@ static const struct {
     {"timeline.js", (const unsigned char[]){
 #embed "page/timeline.js" suffix(, 0)
     }},
+    {"usage.js", (const unsigned char[]){
+#embed "page/usage.js" suffix(, 0)
+    }},
 };
 
 const char *dashboard_file(const char *name) {

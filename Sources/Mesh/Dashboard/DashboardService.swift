@@ -83,6 +83,10 @@ package struct DashboardService: HTTPService {
             let start = (Clock.seconds / 60 / Int64(minutes) + 1 - Int64(count)) * Int64(minutes)
             return try json(
                 await viewer.mesh.history(UsageQuery(start: UInt32(clamping: start), minutes: minutes, count: count)))
+        // usage/DAYS
+        case ("usage", 2):
+            guard let days = UInt8(path[1]), days > 0 else { return nil }
+            return try json(await viewer.mesh.usage(since: Clock.milliseconds() - Int64(days) * 86_400_000))
         case ("builds", 2): return try json(await viewer.mesh.build(path[1]))
         // builds/ID/NODE
         case ("builds", 3): return try json(await viewer.mesh.build(path[1], on: path[2]))

@@ -94,6 +94,9 @@ package struct MeshQueries: Sendable {
         return periods
     }
 
+    /// - Parameter since: Unix milliseconds.
+    func usage(since: Int64) async throws -> UsageReport { try await reader().usage(since: since) }
+
     /// Without warnings: the page shows which nodes do not answer.
     private func reader(of node: String? = nil) async throws -> RecordReader {
         let nodes = try await members().filter { node == nil || $0.name == node }.compactMap { NodePlace($0) }

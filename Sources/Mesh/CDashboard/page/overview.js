@@ -1,9 +1,10 @@
-// The first page: nodes, history and builds.
+// The first page: nodes, history, usage and builds.
 /** @import { Build } from "./api.js" */
 import { getJSON, Poll } from "./api.js";
 import { drawCharts } from "./charts.js";
 import { badge, buildLink, byID, element, row, setText, typed, update } from "./dom.js";
 import { date, duration, plain, size, stageCounts, stateOf, titleOf } from "./format.js";
+import { showUsage } from "./usage.js";
 
 /**
  * @typedef {{name: string, state: string, address: string, zone: string, version: string, slots: number, running: number,
@@ -123,4 +124,5 @@ export function showOverview(page) {
         list.start();
     };
     for (const poll of [nodes, history, list]) poll.start();
+    showUsage(page);
 }
