@@ -27,6 +27,24 @@ tests:
       - expr: count by (job) (ALERTS{alertstate="firing"})
         eval_time: 3h
         exp_samples: [{labels: '{job="troubled"}', value: 4}]
+  # A remote cache that failed for two minutes fires no alert, nor does one with rare errors, or a renewed certificate.
+  - interval: 1m
+    input_series:
+      - {series: 'weft_remote_cache_total{instance="troubled",outcome="error"}', values: '0x150 1+1x29'}
+      - {series: 'weft_remote_cache_total{instance="recovered",outcome="error"}', values: '0x165 6 12x13'}
+      - {series: 'weft_remote_cache_total{instance="sound",outcome="error"}', values: '0+0.1x180'}
+      - {series: 'weft_remote_cache_total{instance="sound",outcome="miss"}', values: '0+50x180'}
+      - {series: 'weft_ledger_certificate_end_seconds{instance="troubled"}', values: '2500000x180'}
+      - {series: 'weft_ledger_certificate_end_seconds{instance="unreadable"}', values: '0x180'}
+      - {series: 'weft_ledger_certificate_end_seconds{instance="recovered"}', values: '2500000x170 31000000x9'}
+      - {series: 'weft_ledger_certificate_end_seconds{instance="sound"}', values: '2700000x180'}
+    promql_expr_test:
+      - expr: count by (instance, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{instance="troubled",alertname="WeftRemoteCacheFailing"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftLedgerCertificateExpiring"}', value: 1}
+          - {labels: '{instance="unreadable",alertname="WeftLedgerCertificateExpiring"}', value: 1}
   # Each fault of a server fires one alert. A sound server fires none, nor does one that is replaced.
   - interval: 1m
     input_series:

@@ -51,6 +51,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The ledger on {{ $labels.instance }} uses over 80% of its quota.'
+      # Renewing it takes an operator, so the alert comes earlier than that of other certificates.
+      - alert: WeftLedgerCertificateExpiring
+        expr: weft_ledger_certificate_end_seconds - time() < 30 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The ledger certificate of {{ $labels.instance }} expires within 30 days, or is unreadable. Renew it.'
+      # A node counts at most one failed lookup a minute, and retries a failed write for about half an hour.
+      - alert: WeftRemoteCacheFailing
+        expr: increase(weft_remote_cache_total{outcome="error"}[15m]) >= 3
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} keeps failing to read or write the remote cache. Its log has the reason.'
       - alert: WeftBuildsFailing
         expr: >-
           sum by (job) (increase(weft_builds_total{outcome=~"failed|lost"}[30m])) >= 5

@@ -1,7 +1,9 @@
 // A voter's numbers: whether the ledger can be written to, for how long there is room, and what became of proposals.
 import Etcd
 import LedgerRPC
+import PKI
 import Settings
+import SystemPackage
 import VoterSupervisor
 
 extension MetricsPage {
@@ -23,6 +25,14 @@ extension MetricsPage {
             Double(health.member?.databaseBytesInUse ?? 0))
         if let quota = ledger.voter?.own.quota {
             gauge("weft_ledger_quota_bytes", "Database size at which etcd rejects writes.", Double(quota))
+        }
+        if let path = ledger.voter?.own.files.certificate {
+            // An operator renews the certificate by replacing the file.
+            let file = try? LedgerFile(path: FilePath(path))
+            gauge(
+                "weft_ledger_certificate_end_seconds",
+                "Unix time at which this voter's ledger certificate expires; 0 if its file is unreadable.",
+                Double(file?.notAfter ?? 0))
         }
         gauge("weft_ledger_alarms", "Active etcd alarms.", Double(health.alarms.count))
         counter("weft_ledger_member_starts_total", "Starts of this node's etcd member.", Double(health.starts))

@@ -131,7 +131,11 @@ package struct LedgerFile: Sendable {
 
     /// Nil where there is none.
     package init?(folder: FilePath) throws(AuthorityError) {
-        let path = folder.appending(Self.name)
+        try self.init(path: folder.appending(Self.name))
+    }
+
+    /// Nil if there is no such file.
+    package init?(path: FilePath) throws(AuthorityError) {
         guard let text = try CertificateFiles.readIfPresent(path) else { return nil }
         try self.init(pem: text, what: path.string)
     }
