@@ -46,6 +46,25 @@ struct `TLS to etcd` {
         }
     }
 
+    @Test func `uses the certificates that are current when it connects`() async throws {
+        try await RealCluster.run(hasTLS: true) { cluster in
+            try await RealCluster.run(hasTLS: true) { other in
+                let valid = try Self.tls(trusting: cluster, as: cluster)
+                let rejected = try Self.tls(trusting: cluster, as: other)
+                // The second pair is that of a renewal that has replaced only one of its two files yet.
+                let torn = EtcdTLS(authorities: valid.authorities, certificate: rejected.certificate, key: valid.key)
+                for (first, current) in [(rejected, valid), (valid, torn)] {
+                    var configuration = EtcdConfiguration(endpoints: cluster.endpoints, tls: first)
+                    configuration.timeouts.connect = .seconds(60)
+                    configuration.currentTLS = { current }
+                    let client = try EtcdClient(configuration)
+                    #expect(try await client.get(Get(.one([1]))).count == 0)
+                    try await client.shutdown()
+                }
+            }
+        }
+    }
+
     @Test func `accepts a name that resolves to an address of the certificate, and carries many records`() async throws
     {
         try await RealCluster.run(hasTLS: true) { cluster in

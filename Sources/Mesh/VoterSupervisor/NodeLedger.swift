@@ -79,14 +79,10 @@ package final class NodeLedger: Sendable {
 
     /// How this node reaches the ledger's etcd.
     package func configuration() throws -> EtcdConfiguration {
-        var tls: EtcdTLS?
-        if let files = etcd?.files ?? voter?.own.files {
-            func read(_ path: String) throws -> [UInt8] { Array(try Data(contentsOf: URL(fileURLWithPath: path))) }
-            tls = EtcdTLS(
-                authorities: try read(files.authority), certificate: try read(files.certificate),
-                key: try read(files.key))
-        }
-        return EtcdConfiguration(endpoints: endpoints, tls: tls)
+        let files = etcd?.files ?? voter?.own.files
+        var configuration = EtcdConfiguration(endpoints: endpoints, tls: try files?.read())
+        configuration.currentTLS = { try files?.read() }
+        return configuration
     }
 
     /// Runs the member and keeps the ledger open until the task is cancelled; then the member is stopped.
@@ -175,5 +171,12 @@ package final class NodeLedger: Sendable {
             (state.trouble, state.ledger) = (trouble, nil)
             state.health.isOpen = false
         }
+    }
+}
+
+extension LedgerFiles {
+    fileprivate func read() throws -> EtcdTLS {
+        func bytes(_ path: String) throws -> [UInt8] { Array(try Data(contentsOf: URL(fileURLWithPath: path))) }
+        return EtcdTLS(authorities: try bytes(authority), certificate: try bytes(certificate), key: try bytes(key))
     }
 }

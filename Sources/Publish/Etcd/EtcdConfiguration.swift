@@ -4,6 +4,8 @@ package struct EtcdConfiguration: Sendable {
     /// `http://127.0.0.1:2379` or `https://…`, without a path.
     package var endpoints: [String]
     package var tls: EtcdTLS?
+    /// Asked for each new connection, so that renewed certificates are used. `tls` stands in where it fails.
+    package var currentTLS: (@Sendable () throws -> EtcdTLS?)?
     package var timeouts = EtcdTimeouts()
     package var bounds = EtcdBounds()
 

@@ -6,6 +6,7 @@ import TLS
 final class EtcdExchange: Sendable {
     let hasCertificates: Bool
     private let tls: TLSContext?
+    private let currentTLS: (@Sendable () throws -> EtcdTLS?)?
     private let timeouts: EtcdTimeouts
     private let answerBytesMax: Int
     private let loop: any EventLoop
@@ -13,6 +14,7 @@ final class EtcdExchange: Sendable {
 
     init(_ configuration: EtcdConfiguration) throws(EtcdSetupError) {
         hasCertificates = configuration.tls != nil
+        currentTLS = configuration.currentTLS
         timeouts = configuration.timeouts
         answerBytesMax = configuration.bounds.answerBytesMax
         tls = try configuration.endpoints.contains { $0.hasPrefix("https:") } ? Self.context(configuration.tls) : nil
@@ -61,7 +63,8 @@ final class EtcdExchange: Sendable {
             link.retire()
         }
         let link = EtcdLink(to: endpoint, answerBytesMax: answerBytesMax, loop: loop)
-        link.connect(tls, limit: timeouts.connect)
+        let renewed = tls == nil ? nil : try? currentTLS.map { try Self.context($0()) }
+        link.connect(renewed ?? tls, limit: timeouts.connect)
         links.value[endpoint] = link
         return link
     }
