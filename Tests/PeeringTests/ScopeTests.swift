@@ -44,6 +44,12 @@ import Testing
             ])
     }
 
+    @Test func `give a job without a scope none of them`() {
+        var job = Self.peer(scope: "")
+        job.isJob = true
+        #expect(["ci", "ci/shop"].map { job.partition(named: $0)?.name } == ["ci", nil])
+    }
+
     private func admitted(
         _ mounts: [RunMount] = [], proxies: [String] = [], change: (inout StageOrder) -> Void = { _ in }
     ) throws -> StepTaint {

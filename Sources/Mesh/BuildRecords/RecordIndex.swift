@@ -23,14 +23,14 @@ package struct RecordCaller: Sendable {
     func owns(_ build: BuildSummary) -> Bool { peer.name == build.owner && isInScope(build) }
 
     private func isInScope(_ build: BuildSummary) -> Bool {
-        peer.classes.contains(build.buildClass) && (peer.scope.isEmpty || peer.scope == build.scope)
+        peer.classes.contains(build.buildClass) && (peer.scope == build.scope || peer.scope.isEmpty && !peer.isJob)
     }
 
     /// A job's record has the scope of its certificate, whatever its client wrote.
     func labelled(_ build: BuildSummary) -> BuildSummary {
         var build = build
         build.isTenantVerified = !peer.scope.isEmpty
-        guard build.isTenantVerified else { return build }
+        guard peer.isJob || build.isTenantVerified else { return build }
         build.scope = peer.scope
         build.tenant = peer.repository
         return build

@@ -12,7 +12,7 @@ extension PeerIdentity {
         guard classes.contains(asked.buildClass), asked.scope.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             return nil
         }
-        guard !scope.isEmpty else { return asked }
+        guard isJob || !scope.isEmpty else { return asked }
         return !asked.isScoped || asked.scope == scope
             ? CachePartition(buildClass: asked.buildClass, scope: scope) : nil
     }

@@ -10,6 +10,7 @@ extension PeerIdentity {
         self.init(name: peer.name, role: peer.role == .node ? .node : .client, classes: peer.classes)
         scope = peer.subject.scope?.id ?? ""
         repository = peer.subject.scope?.repository ?? ""
+        isJob = peer.subject.job != nil
         actor = peer.actor
     }
 }

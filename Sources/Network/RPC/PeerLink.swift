@@ -15,6 +15,8 @@ package struct PeerIdentity: Hashable, Sendable {
     /// The ID and the repository of a job's scope. Both are empty for any other peer.
     package var scope = ""
     package var repository = ""
+    /// It has logged in with an OIDC token. Even without a scope it is then not trusted with those of others.
+    package var isJob = false
     /// Its certificate, as revocations refer to it.
     package var actor = ""
 
