@@ -226,10 +226,17 @@ let modules: [Target] = [
             .httpTypes, .logging, .system,
         ]),
     module(
+        "MeshPolicy", in: .mesh,
+        uses: [
+            "CommandSupport", "HTTPMessages", "Linux", "MeshAccess", "MeshAdmin", "MeshProtocol", "NodeState", "OIDC",
+            "PKI", "PeerConnections", "RPC", "Reports", "Settings", "Tasks", "Transport", .httpTypes, .logging, .system,
+        ]),
+    module(
         "Enrollment", in: .mesh,
         uses: [
             "CommandSupport", "Digests", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Linux", "MeshAccess",
-            "MeshAdmin", "MeshProtocol", "NodeState", "OIDC", "PKI", "PeerConnections", "Settings", "TLS", "Tasks",
+            "MeshAdmin", "MeshPolicy", "MeshProtocol", "NodeState", "OIDC", "PKI", "PeerConnections", "Settings", "TLS",
+            "Tasks",
             "Transport", .httpTypes, .logging, .system,
         ]),
     module(
@@ -237,7 +244,8 @@ let modules: [Target] = [
         uses: [
             "BlobExchange", "BlobStore", "BuildRecords", "Claims", "CommandSupport", "Dashboard", "Digests",
             "Enrollment", "Etcd", "Executor", "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers",
-            "Linux", "LockServer", "MeshAccess", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Publishing",
+            "Linux", "LockServer", "MeshAccess", "MeshPolicy", "MeshProtocol", "NodeState", "PKI", "PeerConnections",
+            "Publishing",
             "RPC", "Registry", "RegistryServer", "RemoteCaching", "RemoteExecution", "Reports", "Sandbox", "Settings",
             "Stages", "TLS", "Tasks", "Transport", "VoterSupervisor", .httpTypes, .logging, .system,
         ]),
@@ -245,7 +253,8 @@ let modules: [Target] = [
         "MeshSetup", in: .mesh,
         uses: [
             "CommandSupport", "Enrollment", "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshAdmin",
-            "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Sandbox", "Settings", "TLS",
+            "MeshPolicy", "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Sandbox", "Settings",
+            "TLS",
             "Transport", "VoterSupervisor", .logging, .system,
         ]),
 
@@ -316,7 +325,8 @@ let modules: [Target] = [
             "BlobStore", "BuildDriver", "BuildKitServer", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit",
             "Dashboard", "DigestListing", "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor",
             "Fetching", "FileTrees", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images",
-            "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol",
+            "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshPolicy",
+            "MeshProtocol",
             "MeshSetup", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Registry", "RegistryCleanup",
             "RemoteCaching", "Reports", "SSH", "Sandbox", "SetIDBits", "Settings", "Solver", "Stages", "StapelStages",
             "TLS", "Tasks", "Templates", "Transport", "VoterSupervisor", "WerfFlags", .arguments, .logging, .system,
@@ -502,6 +512,7 @@ let modules: [Target] = [
             "CommandSupport", "HTTPMessages", "LedgerRPC", "MeshProtocol", "MeshSetup", "NodeState", "PKI", "Settings",
             "TLS", "Transport", .httpTypes, .logging,
         ]),
+    tests(of: "MeshPolicy", with: ["PKI", "Settings", .logging, .system]),
     tests(of: "OIDC", with: ["PKI", "Settings", .logging], inputs: true),
     tests(of: "PKI", with: ["COpenSSL", "Digests", .system], inputs: true),
 
@@ -607,7 +618,9 @@ let targets = selected(
 let testHelpers = ["EtcdTesting", "FuzzTargets", "LedgerProposers", "LinkTesting", "TestSupport"]
 // These read flags, print, and set up or inspect a host. Unoptimized, they compile in a third of the time.
 // Code that runs for every file, byte or request does not belong in them.
-let coldModules = ["CIEnvironment", "Enrollment", "HelmValues", "HostChecks", "MeshAdmin", "MeshSetup", "weft"]
+let coldModules = [
+    "CIEnvironment", "Enrollment", "HelmValues", "HostChecks", "MeshAdmin", "MeshPolicy", "MeshSetup", "weft",
+]
 for target in targets where target.swiftSettings != nil {
     let testFlags = ["-Onone", "-no-emit-module-separately-wmo", "-index-ignore-system-modules"]
     target.swiftSettings?.append(.unsafeFlags(target.isTest ? testFlags : ["-enable-testing"], .release))

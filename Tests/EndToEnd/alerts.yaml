@@ -38,11 +38,14 @@ tests:
       - {series: 'weft_ledger_certificate_end_seconds{instance="unreadable"}', values: '0x180'}
       - {series: 'weft_ledger_certificate_end_seconds{instance="recovered"}', values: '2500000x170 31000000x9'}
       - {series: 'weft_ledger_certificate_end_seconds{instance="sound"}', values: '2700000x180'}
+      - {series: 'weft_policy_problems{instance="troubled"}', values: '0x160 1x19'}
+      - {series: 'weft_policy_problems{instance="sound"}', values: '0x175 1x4'}
     promql_expr_test:
       - expr: count by (instance, alertname) (ALERTS{alertstate="firing"})
         eval_time: 3h
         exp_samples:
           - {labels: '{instance="troubled",alertname="WeftRemoteCacheFailing"}', value: 1}
+          - {labels: '{instance="troubled",alertname="WeftPolicyNotEnforced"}', value: 1}
           - {labels: '{instance="troubled",alertname="WeftLedgerCertificateExpiring"}', value: 1}
           - {labels: '{instance="unreadable",alertname="WeftLedgerCertificateExpiring"}', value: 1}
   # Each fault of a server fires one alert. A sound server fires none, nor does one that is replaced.

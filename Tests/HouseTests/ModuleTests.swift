@@ -35,7 +35,7 @@ import Testing
     /// The executable and the modules that carry out its commands: they may use FoundationEssentials anywhere.
     static let commands: Set = [
         "weft", "BuildDriver", "CommandSupport", "HelmValues", "HostChecks", "MeshAccess", "MeshAdmin", "NodeDaemon",
-        "VoterSupervisor", "Enrollment", "MeshSetup", "Dashboard", "WeftMain",
+        "VoterSupervisor", "Enrollment", "MeshPolicy", "MeshSetup", "Dashboard", "WeftMain",
     ]
 
     /// Where else Foundation is used, and for what.

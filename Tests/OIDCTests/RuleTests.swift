@@ -164,7 +164,8 @@ import Testing
     @Test func `are not reached by a token for another mesh`() async throws {
         let issuers = try read(
             "{kind: gitlab, url: 'https://127.0.0.1:1', rules: [{class: ci, claims: {project_id: 20}}]}")
-        let verifier = try TokenVerifier(issuers, audience: "ours", environment: [:], logger: Logger(label: "test"))
+        let verifier = TokenVerifier(audience: "ours", environment: [:], logger: Logger(label: "test"))
+        #expect(verifier.replaceIssuers(by: issuers).isEmpty)
         let parts = [#"{"alg":"RS256"}"#, #"{"iss":"https://127.0.0.1:1","aud":"theirs"}"#, ""]
         let token = parts.map { Data($0.utf8).base64EncodedString() }.joined(separator: ".")
         let error = await #expect(throws: LoginRefusal.self) {

@@ -28,7 +28,8 @@ import Testing
         _ buildClass: String, _ repo: String, certified: [String] = ["ci", "try", "other"], config: String = config
     ) throws -> UploadPolicy.Decision {
         let source = SettingsSource(file: "node.yaml", folder: "/etc/weft", cores: 1, memory: 1 << 30) { _ in true }
-        return UploadPolicy(try NodeSettings.read(config, from: source))
+        let settings = try NodeSettings.read(config, from: source)
+        return UploadPolicy(settings) { settings.buildClass($0) }
             .decide(try request(buildClass, repo), certified: certified)
     }
 

@@ -65,6 +65,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} keeps failing to read or write the remote cache. Its log has the reason.'
+      - alert: WeftPolicyNotEnforced
+        expr: weft_policy_problems > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot enforce all of the policy. `weft mesh policy` has the reason.'
       - alert: WeftBuildsFailing
         expr: >-
           sum by (job) (increase(weft_builds_total{outcome=~"failed|lost"}[30m])) >= 5

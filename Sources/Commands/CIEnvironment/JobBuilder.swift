@@ -34,7 +34,7 @@ package struct JobBuilder {
     package func create(with login: LoginClient.Login, in parent: String?) async throws -> String {
         guard let text = address ?? login.builder?.address else {
             throw UsageError(
-                "`login.builders` in the node's config has no server for the class `\(login.issued.peer.classes.joined())`: "
+                "`login.builders` of the mesh has no server for the class `\(login.issued.peer.classes.joined())`: "
                     + "add one, or pass --buildx-address")
         }
         guard let server = Endpoint(String(text.trimmingPrefix("tcp://"))) else {

@@ -21,6 +21,8 @@ package struct PeerService: HTTPService {
     private let denied: DeniedPeers
     private let refusals: Refusals
     private let logger: Logger
+    /// Answers the requests about the mesh's policy.
+    package var policy: (@Sendable (ServedRequest, PeerIdentity) async -> ServedResponse)?
 
     /// - Parameters:
     ///   - registry: answers under `/v2/`, to nodes.
@@ -79,6 +81,8 @@ package struct PeerService: HTTPService {
         case (_, let path) where path.contains("/../"): return .text(.badRequest, "the path must not contain ..")
         case (.post, PeerPath.calls): return calls(with: peer, request)
         case (.post, PeerPath.denied): return await DenialNews.answer(request, denied)
+        case (.post, PeerPath.policy), (.post, PeerPath.policyStatus):
+            return await policy?(request, peer) ?? .text(.notFound, "\(request.path) not found")
         case (.post, PeerPath.uploads), (.post, PeerPath.uploadLocks):
             return uploads?.answer(request, from: peer) ?? .text(.notFound, "\(request.path) not found")
         case (.get, PeerPath.relay), (.post, PeerPath.relay):

@@ -3,6 +3,7 @@ import CommandSupport
 import Digests
 import Gossip
 import MeshAdmin
+import MeshPolicy
 import NodeState
 import PKI
 import PeerConnections
@@ -15,9 +16,11 @@ struct Enroller: Sendable {
 
     let directory: EnrollmentDirectory
     let authority: MeshAuthority
-    let settings: NodeSettings
+    let policy: PolicyKeeper
     let view: MeshView
     let denied: DeniedPeers
+
+    var settings: NodeSettings { policy.settings }
 
     /// Blocks on the directory's lock and on the disk. A rejected request does not use up the token.
     func enroll(

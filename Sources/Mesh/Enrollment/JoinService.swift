@@ -6,10 +6,11 @@ import HTTPTypes
 import Linux
 package import Logging
 import MeshAdmin
+package import MeshPolicy
 package import NodeState
 import PKI
 package import PeerConnections
-package import Settings
+import Settings
 package import Transport
 
 package struct JoinService: HTTPService {
@@ -23,11 +24,11 @@ package struct JoinService: HTTPService {
 
     /// - Parameter peers: answers everybody who has a certificate.
     package init(
-        before peers: any HTTPService, _ directory: EnrollmentDirectory, _ settings: NodeSettings, _ view: MeshView,
+        before peers: any HTTPService, _ directory: EnrollmentDirectory, _ policy: PolicyKeeper, _ view: MeshView,
         denied: DeniedPeers, refusals: Refusals, logger: Logger
     ) throws {
         enroller = Enroller(
-            directory: directory, authority: try directory.files.authority(), settings: settings, view: view,
+            directory: directory, authority: try directory.files.authority(), policy: policy, view: view,
             denied: denied)
         (self.peers, self.refusals, self.logger) = (peers, refusals, logger)
     }

@@ -20,8 +20,10 @@ package enum SharedConfig {
         if !repos.isEmpty { values["ledger.repos"] = repos.joined() }
         // Credentials stay on their host.
         let uploads = settings.uploads.filter { $0.dockerConfig == nil }.map { rule in
-            "- registry: '\(rule.registry)'\n  plainHTTP: \(rule.allowsPlainHTTP)\n"
-                + (rule.classes.map { "  classes: \(list($0))\n" } ?? "")
+            // The mesh's policy may have removed a class.
+            let classes = rule.classes?.filter { settings.buildClass($0) != nil }
+            return "- registry: '\(rule.registry)'\n  plainHTTP: \(rule.allowsPlainHTTP)\n"
+                + (classes.map { "  classes: \(list($0))\n" } ?? "")
         }
         if !uploads.isEmpty { values["uploads"] = uploads.joined() }
         if let cache = settings.cache, cache.dockerConfig == nil {

@@ -144,7 +144,7 @@ package struct LedgerService: Sendable {
             of: peer,
             "\(peer.name) may not publish to \(query.repo) or read its records: its certificate has "
                 + (peer.classes.isEmpty ? "no class" : peer.classes.joined(separator: ", "))
-                + "; check `classes` in the voters' configs")
+                + "; check `classes` in the mesh's policy or the voters' configs")
     }
 
     /// All or none: who saves the ledger must not take a part for the whole.
@@ -169,7 +169,7 @@ package struct LedgerService: Sendable {
         guard mayPublish(query.buildClass, query.repo, peer) else {
             throw refusal(
                 of: peer,
-                "builds of class `\(query.buildClass)` may not publish to \(query.repo): check `classes` in the "
+                "builds of class `\(query.buildClass)` may not publish to \(query.repo): check `classes` in the mesh's policy or the "
                     + "voters' configs")
         }
     }

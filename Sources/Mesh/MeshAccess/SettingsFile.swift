@@ -17,6 +17,15 @@ package enum SettingsFile {
         try NodeSettings.read(text, from: source(path) { _ in true })
     }
 
+    /// - Parameters:
+    ///   - path: where the text was read; it need not exist here.
+    ///   - checksFiles: whether the files that it names have to exist on this host.
+    package static func policy(_ text: String, at path: String, checksFiles: Bool = false) throws(SettingsError)
+        -> Policy
+    {
+        try Policy.read(text, from: checksFiles ? source(path) : source(path) { _ in true })
+    }
+
     /// Beside a node's config: the mesh of all who build on its host and have none of their own.
     package static let clientOfHost = "/etc/weft/mesh.yaml"
 

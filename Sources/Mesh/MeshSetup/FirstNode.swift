@@ -5,7 +5,8 @@ import FoundationEssentials
 import LedgerRPC
 import Ledgers
 import MeshAccess
-import MeshAdmin
+package import MeshAdmin
+import MeshPolicy
 import PKI
 import Settings
 import SystemPackage
@@ -26,11 +27,21 @@ package struct FirstNode {
             .appending(NodeInstallation.configName)
         let advice = "run this as root on the host where `weft mesh init` ran, with the same --dir"
         guard CertificateFiles.exists(config) else { throw UsageError("cannot read \(config): \(advice)") }
-        settings = try SettingsFile.node(config.string)
+        settings = try NodePolicy(stored: SettingsFile.node(config.string)).settings
         guard let path = settings.tls?.enrollment, let peers = settings.peers else {
             throw UsageError("the node of \(config) does not issue join tokens: \(advice)")
         }
         (enrollment, address) = (EnrollmentDirectory(FilePath(path)), peers.advertise.description)
+    }
+
+    /// The CA's directory: `directory` itself if that is an offline CA's, or else the one of the first node there.
+    package static func authority(in directory: String?) throws -> AuthorityFolder {
+        if let directory, CertificateFiles.exists(FilePath(directory).appending(MeshAuthority.keyFileName)) {
+            return AuthorityFolder(FilePath(directory))
+        }
+        do { return try FirstNode(directory: directory).enrollment.files } catch let error as UsageError {
+            throw UsageError("\(error). For an offline CA, pass its directory with --dir")
+        }
     }
 
     /// - Parameter asked: without any, the classes that `name` has now, or the default class for a new name.
@@ -60,7 +71,7 @@ package struct FirstNode {
     private static func require(_ buildClass: String, in settings: NodeSettings) throws {
         guard settings.buildClass(buildClass) == nil else { return }
         throw UsageError(
-            "--class=\(buildClass): `classes` in the node's config has only "
+            "--class=\(buildClass): `classes` in the node's config or the mesh's policy has only "
                 + settings.classes.map(\.name).joined(separator: ", "))
     }
 
@@ -74,7 +85,7 @@ package struct FirstNode {
             options, host: options.address.map(HostAddress.init) ?? HostNetwork.defaultAddress())
         let text = try node.configText(name: name, isVoter: true, configValues(administrators: [name]))
         let settings = try await node.check(text)
-        try require(buildClass, in: settings)
+        if settings.policyMode != .required { try require(buildClass, in: settings) }
         guard settings.administrators.contains(.node(name)) else {
             throw UsageError("`administrators` in --extra-config must include 'node:\(name)', which adds the voters")
         }

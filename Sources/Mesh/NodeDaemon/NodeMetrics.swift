@@ -7,8 +7,10 @@ import Executor
 import Gossip
 import HTTPMessages
 import HTTPTypes
+import MeshPolicy
 import MeshProtocol
 import NodeState
+import PKI
 import PeerConnections
 import RPC
 import RegistryServer
@@ -36,6 +38,7 @@ struct NodeMetrics: HTTPService {
         let listeners: [(name: String, listener: Listener)]
         let distrust: Distrust
         let ledger: NodeLedger
+        let policy: PolicyKeeper
         /// Unix seconds.
         let certificateEnd: @Sendable () -> Int64
     }
@@ -100,6 +103,12 @@ struct NodeMetrics: HTTPService {
         page.gauge(
             "weft_certificate_end_seconds", "Unix time at which the node's certificate expires.",
             Double(sources.certificateEnd()))
+        page.gauge(
+            "weft_policy_number", "Number of the newest policy that the node has; 0 without one.",
+            Double(sources.policy.signed?.version.number ?? 0))
+        page.gauge(
+            "weft_policy_problems", "Reasons why the node does not enforce all of the policy.",
+            Double(sources.policy.problemCount))
     }
 
     private func addStages(to page: inout MetricsPage) {

@@ -15,6 +15,7 @@ import Ledgers
 import Linux
 import Logging
 import MeshAccess
+import MeshPolicy
 import MeshProtocol
 import NodeState
 import PeerConnections
@@ -50,7 +51,6 @@ extension NodeProcess {
             name: settings.name, version: program, zone: settings.zone, peerAddress: peers.advertise.description,
             registryAddress: settings.registry.advertise.description, slots: capacity.slots,
             transfers: capacity.transfers, memoryBytes: Int64(capacity.memory),
-            classSlots: settings.classes.map { ClassSlots(buildClass: $0.name, slots: capacity.slots(of: $0)) },
             locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "",
             platforms: try NodeRequirements.platforms(settings.platforms), dashboardURL: settings.dashboard?.url ?? "")
     }
@@ -77,10 +77,11 @@ extension NodeProcess {
             shared: NodeRunner.Shared(store: store, peers: caches))
     }
 
-    static func records(_ settings: NodeSettings, _ store: Store) -> RecordStore {
-        let limits = RecordLimits(bytes: settings.records.bytes(onDiskOf: store.diskBytes), age: settings.records.age)
+    static func records(_ policy: PolicyKeeper, _ store: Store) -> RecordStore {
+        let kept = policy.settings.records
+        let limits = RecordLimits(bytes: kept.bytes(onDiskOf: store.diskBytes), age: kept.age)
         return RecordStore(at: store.root.appending("builds"), limits: limits, now: Clock.milliseconds) { name in
-            settings.buildClass(name) == nil ? "it does not build this class" : store.isFull ? "its disk is full" : nil
+            policy.buildClass(name) == nil ? "it does not build this class" : store.isFull ? "its disk is full" : nil
         }
     }
 
@@ -100,10 +101,10 @@ extension NodeProcess {
             }, availability: gossip.availability, certificate: { trust.certificates.answer($0, from: $1) },
             draining: { isDraining in gossip.card.change { $0.isDraining = isDraining } },
             mayAdminister: { peer in settings.administrators.contains { $0.names(peer) } }, refusals: refusals,
-            share: { bounds.share(of: $0) }, policy: { bounds.policy(of: $0) },
-            scope: settings.scope,
+            share: { bounds.share(of: $0) }, policy: { bounds.policy(of: $0) }, scope: trust.policy.scope,
             verdicts: trust.verdicts, claims: claims,
-            ledger: LedgerService(settings, ledger, view, refusals, configs: .init(in: store.blobs)),
+            ledger: LedgerService(
+                settings, ledger, view, refusals, configs: .init(in: store.blobs), buildClass: trust.policy.buildClass),
             ledgerWord: { ledger.word })
     }
 }
@@ -117,7 +118,7 @@ extension LedgerService.ConfigCache {
     }
 }
 
-extension NodeSettings {
+extension PolicyKeeper {
     @Sendable func scope(of partition: String) -> StepScope {
         let own = CachePartition(name: partition)
         let rights = buildClass(own.buildClass)
@@ -127,10 +128,10 @@ extension NodeSettings {
 
 extension NodeHealth {
     static func of(_ runner: NodeRunner, _ bounds: StepBounds, _ logger: Logger) -> NodeHealth {
-        let trial = HostTrial(runner, policies: bounds.distinctPolicies)
+        let trial = { @Sendable in HostTrial(runner, policies: bounds.distinctPolicies) }
         let world = NodeHealth.World(
-            clock: .ofNode, trial: { try await trial.run() },
-            suspectsFault: { await trial.isStoreUnwritable() },
+            clock: .ofNode, trial: { try await trial().run() },
+            suspectsFault: { await trial().isStoreUnwritable() },
             changed: { fault in
                 guard let fault else { return logger.notice("a trial step passed: the node is healthy again") }
                 logger.error("the node is unhealthy and accepts no work", metadata: ["reason": "\(fault)"])

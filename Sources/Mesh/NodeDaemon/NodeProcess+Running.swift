@@ -11,6 +11,7 @@ import Gossip
 import HTTPMessages
 import Logging
 import MeshAccess
+import MeshPolicy
 import NodeState
 import PKI
 import PeerConnections
@@ -37,7 +38,7 @@ extension NodeProcess {
         let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
         signals.call { stop.finish() }
         await withDiscardingTaskGroup { group in
-            group.addTask { await keepNetworks() }
+            group.addTask { await bounds.keepNetworks() }
             // Before the first request, so that a broken host is never reported as healthy.
             await host.health.check()
             logger.notice(
@@ -73,6 +74,7 @@ extension NodeProcess {
             group.addTask { await HeapTrimming.run(on: threads) }
             group.addTask { await followFiles(reloads) }
             group.addTask { await DenialNews(trust.denied, links) { [view] in view.neighbors }.run() }
+            group.addTask { await PolicyExchange(links).run(trust.policy) { [view] in view.neighbors } }
             group.addTask { await dropIdleUploads() }
             group.addTask { await keepCertificate() }
             group.addTask { await runEnrollment() }
@@ -88,22 +90,15 @@ extension NodeProcess {
         logger.notice("weft node \(settings.name) has stopped")
     }
 
-    private static let networksRetryInterval = Duration.seconds(5)
-
-    /// While the pool is down its error fails the trial steps, and is reported with them.
-    private func keepNetworks() async {
-        guard let networks = bounds.networks else { return }
-        repeat { try? await networks.serve() } while (try? await Task.sleep(for: Self.networksRetryInterval)) != nil
-    }
-
     private func listen() async throws -> Listeners {
         let relay = RelayService(own: PeerAddress(host: peers.advertise.host, port: peers.advertise.port), view, links)
-        let service = PeerService(
+        var service = PeerService(
             system: links.system, blobs: blobs, uploads: uploads, relay: relay, caches: caches.answer, access: access,
             registry: ownRegistry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
+        service.policy = { [trust] in await PolicyExchange.answer($0, from: $1, trust.policy) }
         let peerListener = try await Listener.bind(
             address: peers.listen.host, port: peers.listen.port, tls: trust.server,
-            service: try TokenServices.add(to: service, settings, view, trust.denied, refusals, logger),
+            service: try TokenServices.add(to: service, trust.policy, view, trust.denied, refusals, logger),
             limits: .peers, refusals: refusals, logger: logger)
         let registryListener = try await ownRegistry.listen(settings.registry, logger: logger)
         let lockListener = try await locks?.listen(logger)
@@ -121,7 +116,7 @@ extension NodeProcess {
             listeners: [("peers", peerListener), ("registry", registryListener)]
                 + (lockListener.map { [("locks", $0)] } ?? [])
                 + (listeners.dashboard.map { [("dashboard", $0)] } ?? []), distrust: trust.distrust,
-            ledger: ledger,
+            ledger: ledger, policy: trust.policy,
             certificateEnd: { [trust] in (try? trust.files.read())?.peer.notAfter ?? 0 })
         listeners.metrics = try await Listener.bind(
             address: metrics.host, port: metrics.port, tls: nil, service: NodeMetrics(sources: sources),

@@ -11,6 +11,7 @@ import Images
 import Ledgers
 import Linux
 package import Logging
+import MeshPolicy
 import MeshProtocol
 import NodeState
 import PKI
@@ -100,9 +101,11 @@ package struct NodeProcess {
             store: store, links: links, threads: threads, nodes: { view.nearest }, beliefs: beliefs,
             distrust: trust.distrust, atOnce: settings.capacity.transfers, logger: logger)
         blobs = BlobService(store: store, threads: threads, arriving: layers.arriving)
-        access = ScopeAccess(in: store, links: links, threads: threads, nodes: { view.nearest }, scope: settings.scope)
+        let policy = trust.policy
+        access = ScopeAccess(in: store, links: links, threads: threads, nodes: { view.nearest }, scope: policy.scope)
         uploads = UploadService(
-            UploadPolicy(settings), store: store, registries: configuration, refusals: refusals, logger: logger)
+            UploadPolicy(settings, buildClass: policy.buildClass), store: store, registries: configuration,
+            refusals: refusals, logger: logger)
         ownRegistry = try NodeRegistry(
             settings.registry, authority: tls.authority, refusal: { trust.denied.refusal(of: $0) },
             members: { view.rows.map(\.card.registryAddress) }, store: store, threads: threads,
@@ -112,7 +115,7 @@ package struct NodeProcess {
                 distrust: trust.distrust, isOwn: { settings.registry.isOwn($0.text) }), logger: logger)
 
         cleaning = StoreEvictor.ofNode(store, settings, logger)
-        bounds = try StepBounds(settings, store, threads, cleaning, logger)
+        bounds = try StepBounds(policy, store, threads, cleaning, logger)
         let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
@@ -120,6 +123,7 @@ package struct NodeProcess {
         var runner = Self.runner(store, bases, threads, layers, fetcher, trust.verdicts, logger)
         var surroundings = Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store)
         surroundings.viewer = { try await trust.viewer($0) }
+        surroundings.classSlots = { [bounds] in bounds.classSlots }
         surroundings.given = blobs.given
         surroundings.remoteCache = NodeCache(settings.cache, runner, store, threads, registry, trust.verdicts, logger)
         surroundings.connect(&runner)
@@ -127,7 +131,7 @@ package struct NodeProcess {
             facts, store: store, runner: runner, layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), access: access,
             threads: threads,
-            health: NodeHealth.of(runner, bounds, logger), records: Self.records(settings, store),
+            health: NodeHealth.of(runner, bounds, logger), records: Self.records(policy, store),
             surroundings: surroundings, logger: logger)
         host.restoreDrain()
         caches = CacheExchange(host, links: links) { view.nearest }

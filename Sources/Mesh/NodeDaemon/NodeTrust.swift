@@ -1,10 +1,11 @@
-// Who a node is, and whom it believes: its certificates, whom the mesh denied, and the keys of results.
+// A node's identity and whom it trusts: its certificates, the mesh's revocations and policy, and the keys of results.
 import BlobExchange
 import CommandSupport
 import Dashboard
 import Enrollment
 import Logging
 import MeshAccess
+import MeshPolicy
 import PKI
 import PeerConnections
 import RPC
@@ -17,6 +18,7 @@ struct NodeTrust {
     let files: MeshFiles
     let certificates: CertificateRenewal
     let denied: DeniedPeers
+    let policy: PolicyKeeper
     /// Who gave wrong bytes, or hardly any.
     let distrust: Distrust
     let verdicts: StepVerdicts
@@ -26,7 +28,6 @@ struct NodeTrust {
     let leaf: [UInt8]
     let key: NodeKey
     private let authority: AuthorityCertificate
-    private let acceptsTokens: Bool
     private static let expiryInterval = Duration.seconds(10)
 
     /// Calls `disconnect` at each revocation, and every few seconds for the logins that have expired.
@@ -44,16 +45,25 @@ struct NodeTrust {
         var certificates = try CertificateRenewal(tls, denied, logger)
         if let path = tls.enrollment { EnrollmentDirectory(FilePath(path)).follow(&certificates, logger) }
         self.certificates = certificates
-        acceptsTokens = tls.enrollment != nil || settings.login != nil
+        policy = PolicyKeeper(settings, authority, logger)
         try certificates.settle()
         let read = try files.read(ofNode: settings.name)
-        server = try CurrentTLSContext(read.settings(.server).acceptingTokens(acceptsTokens))
+        server = try CurrentTLSContext(read.settings(.server))
         client = try CurrentTLSContext(read.settings(.client))
         (leaf, key) = (read.leaf, read.key)
         verdicts = try StepVerdicts(
             files, signer: try files.signer(read), denials: { denied.current }, logger)
         distrust = Distrust(logger: logger)
-        (self.files, self.denied) = (files, denied)
+        self.files = files
+        self.denied = denied
+        try policy.follow { [server] settings in
+            do { try server.replace(by: Self.serverSettings(files.read(), settings)) } catch { return [error] }
+            return []
+        }
+    }
+
+    private static func serverSettings(_ read: MeshFiles.Read, _ settings: NodeSettings) -> TLSSettings {
+        read.settings(.server).acceptingTokens(settings.tls?.enrollment != nil || settings.login != nil)
     }
 
     /// The client that signed a dashboard token.
@@ -65,7 +75,7 @@ struct NodeTrust {
     func reload() throws -> MeshFiles.Read {
         try files.readDenied(into: denied)
         let read = try files.read()
-        try server.replace(by: read.settings(.server).acceptingTokens(acceptsTokens))
+        try policy.whileUnchanged { try server.replace(by: Self.serverSettings(read, $0)) }
         try client.replace(by: read.settings(.client))
         verdicts.replace(by: try files.signer(read))
         return read

@@ -28,7 +28,7 @@ package enum NodeUsers {
             if let strict = classes.first(where: { $0.users == .own }) {
                 throw UsageError(
                     "class `\(strict.name)` requires user namespaces, which are unavailable on this host: \(error). "
-                        + "Set `users: auto` under `classes` in the config to run its stages as the host's root")
+                        + "Set `users: auto` under `classes` to run its stages as the host's root")
             }
             warn("stages run as the host's root, without user namespaces: \(error)")
             return false

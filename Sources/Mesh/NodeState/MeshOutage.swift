@@ -61,7 +61,7 @@ package enum MeshOutage: Hashable, Sendable {
             case .unknownClass(let name, let known):
                 [
                     "the nodes have: \(known.joined(separator: ", "))",
-                    "add `\(name)` to `classes` in their configs, or use a certificate and a `class` of one of those",
+                    "add `\(name)` to `classes` in the mesh's policy or their configs, or use a certificate and a `class` of one of those",
                 ]
             }
         return lines.map { "\n  " + $0 }.joined()

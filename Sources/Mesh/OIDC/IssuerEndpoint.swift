@@ -10,7 +10,7 @@ import SystemPackage
 import TLS
 
 /// Its addresses come from the config and from the issuer, never from a caller's token.
-struct IssuerEndpoint: Sendable {
+struct IssuerEndpoint: Hashable, Sendable {
     static let timeout = Duration.seconds(8)
     private static let limits = APIClient.Limits(
         responseBytesMax: 1 << 20, connectTimeout: timeout, responseTimeout: timeout, idleTimeout: timeout)

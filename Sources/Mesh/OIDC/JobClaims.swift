@@ -5,13 +5,6 @@ import PKI
 import Settings
 
 struct JobClaims {
-    /// Only users who may write to the repository cause these. Others, such as `pull_request_target`, `workflow_run` and
-    /// `issue_comment`, have the default branch as their `ref`, and may build a fork's code.
-    private static let githubTrustedEvents: Set = [
-        "push", "create", "delete", "release", "schedule", "workflow_dispatch", "repository_dispatch", "merge_group",
-        "deployment",
-    ]
-    private static let gitlabTrustedSources: Set = ["push", "web", "schedule", "api", "trigger"]
     /// These hide what started the first pipeline, which may be a merge request.
     private static let gitlabDownstreamSources: Set = ["parent_pipeline", "pipeline"]
     /// For a token that does not tell how long its job may run.
@@ -30,18 +23,16 @@ struct JobClaims {
 
     /// The claim that says what started the job, if that may have been an outsider.
     var untrustedTrigger: String? {
-        switch kind {
-        case .github: Self.githubTrustedEvents.contains(claims["event_name"] ?? "") ? nil : "event_name"
-        case .gitlab:
-            isTrustedPipeline ? nil : "pipeline_source"
-        case .kubernetes: nil
-        }
+        let known = IssuerClaims.of(kind)
+        guard let trigger = known.trigger else { return nil }
+        return (kind == .gitlab ? isTrustedPipeline : known.trustedTriggers.contains(claims[trigger] ?? ""))
+            ? nil : trigger
     }
 
     private var isTrustedPipeline: Bool {
         guard let source = claims["pipeline_source"], [nil, claims["project_id"]].contains(claims["job_project_id"])
         else { return false }
-        return Self.gitlabTrustedSources.contains(source)
+        return IssuerClaims.of(.gitlab).trustedTriggers.contains(source)
             || Self.gitlabDownstreamSources.contains(source) && claims["ref_protected"] == "true"
     }
 

@@ -11,7 +11,7 @@ package struct TokenClaims: Equatable, Sendable {
     package init(_ members: [String: [String]]) { self.members = members }
 
     /// Nil unless `json` is an object within the limits of `BoundedJSON`.
-    init?(json: [UInt8]) {
+    package init?(json: [UInt8]) {
         guard case .object(let object)? = BoundedJSON.parse(json) else { return nil }
         members = [:]
         for (name, value) in object { add(value, as: name) }

@@ -6,16 +6,9 @@ import PKI
 import Transport
 
 /// One request to `PeerPath.denied`: its head says the number of the caller's list, its body may be the list; the answer says
-/// the number of the peer's, and is the list when that is newer. Nobody is believed: lists are signed by the mesh's authority.
-/// Who keeps a newer one to himself keeps it from nobody who asks another, too.
+/// the number of the peer's, and is the list when that is newer. No peer is trusted: the mesh's authority signs the lists.
 /// Peers that both send `Revocations.digest` exchange all their lists when it differs.
 package struct DenialNews: Sendable {
-    /// Between two questions of one node, each to another peer.
-    package static let interval = Duration.seconds(5)
-    private static let meetingInterval = Duration.milliseconds(200)
-    /// Peers that are told at once; each of them tells as many.
-    private static let toldMax = 16
-
     private let denied: DeniedPeers
     private let links: PeerLinks
     private let nodes: @Sendable () -> [PeerAddress]
@@ -25,44 +18,13 @@ package struct DenialNews: Sendable {
         (self.denied, self.links, self.nodes) = (denied, links, nodes)
     }
 
-    /// Tells peers what is new, and asks one after the other for what they know, until the task is cancelled.
-    package func run() async {
-        let (news, sender) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        denied.hear { sender.yield() }
-        await withDiscardingTaskGroup { group in
-            group.addTask {
-                // A node that was down or restored catches up as soon as it has met a peer.
-                if nodes().isEmpty {
-                    while nodes().isEmpty, (try? await Task.sleep(for: Self.meetingInterval)) != nil {}
-                    sender.yield()
-                }
-                while (try? await Task.sleep(for: Self.interval)) != nil {
-                    if let node = nodes().randomElement() { await compare(with: node) }
-                }
-                sender.finish()
-            }
-            for await _ in news { await compare(with: Array(nodes().shuffled().prefix(Self.toldMax))) }
-        }
-    }
+    private var spreading: AntiEntropy { AntiEntropy(nodes: nodes) { await compare(with: $0) } }
+
+    /// Runs until the task is cancelled.
+    package func run() async { await spreading.run(subscribe: denied.hear) }
 
     /// Compares with all of `nodes` at once; returns when all have answered, or after a timeout.
-    package func compare(with nodes: [PeerAddress]) async {
-        await withTaskGroup(of: Bool.self) { group in
-            for node in nodes {
-                group.addTask {
-                    await compare(with: node)
-                    return true
-                }
-            }
-            group.addTask {
-                try? await Task.sleep(for: PeerPatience.questionTimeMax)
-                return false
-            }
-            var left = nodes.count
-            while left > 0, let isAnswer = await group.next(), isAnswer { left -= 1 }
-            group.cancelAll()
-        }
-    }
+    package func compare(with nodes: [PeerAddress]) async { await spreading.exchange(withAll: nodes) }
 
     /// False when the node can't be asked, or lacks the newest list afterwards.
     @discardableResult

@@ -22,6 +22,10 @@ package enum PeerPath {
     package static let cacheOffers = "/weft/caches/offers"
     /// Whom the mesh denies.
     package static let denied = "/weft/denied"
+    /// Exchanges the mesh's policy.
+    package static let policy = "/weft/policy"
+    /// The policy that is in force on the node, and whether it could take another.
+    package static let policyStatus = "/weft/policy/status"
     /// GET: the node's own peer address, and `weftMembers`. POST: a tunnel to the member at `weftRelayTarget`.
     package static let relay = "/weft/relay"
     /// Of the distribution-spec.

@@ -33,7 +33,6 @@ package final class NodeHost: NodeServices {
         package let slots: Int
         package let transfers: Int
         package let memoryBytes: Int64?
-        package let classSlots: [ClassSlots]
         package let locksAddress: String
         package let platforms: PlatformSupport
         package let dashboardURL: String
@@ -42,7 +41,7 @@ package final class NodeHost: NodeServices {
 
         package init(
             name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,
-            transfers: Int, memoryBytes: Int64?, classSlots: [ClassSlots] = [],
+            transfers: Int, memoryBytes: Int64?,
             locksAddress: String = "", platforms: PlatformSupport, dashboardURL: String = ""
         ) {
             self.name = name
@@ -53,7 +52,6 @@ package final class NodeHost: NodeServices {
             self.slots = slots
             self.transfers = transfers
             self.memoryBytes = memoryBytes
-            self.classSlots = classSlots
             self.locksAddress = locksAddress
             self.platforms = platforms
             self.dashboardURL = dashboardURL
@@ -89,6 +87,8 @@ package final class NodeHost: NodeServices {
         package let ledgerWord: @Sendable () -> String
         /// The client that signed a dashboard token. Nil for a node that accepts none.
         package var viewer: (@Sendable (_ token: String) async throws -> PeerIdentity)?
+        /// Empty for a node that builds every class.
+        package var classSlots: @Sendable () -> [ClassSlots] = { [] }
         package var given: GivenBlobs?
         package var remoteCache: NodeCache?
         let recentSteps = RecentSteps()
@@ -199,13 +199,13 @@ package final class NodeHost: NodeServices {
         let counts = admission.counts
         let fault = health.history.fault
         // Clients of earlier releases do not read `fault`.
-        let classSlots = facts.classSlots.map { fault == nil ? $0 : ClassSlots(buildClass: $0.buildClass, slots: 0) }
+        let slots = surroundings.classSlots().map { fault == nil ? $0 : .init(buildClass: $0.buildClass, slots: 0) }
         var card = NodeCard(
             name: facts.name, version: facts.version, zone: facts.zone, peerAddress: facts.peerAddress,
             registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
             memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: store.isFull,
             running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
-            classSlots: classSlots, locksAddress: facts.locksAddress)
+            classSlots: slots, locksAddress: facts.locksAddress)
         (card.interpreters, card.platforms) = (interpreters, facts.platforms)
         card.successor = clients.successorForCaller()
         (card.fault, card.dashboardURL) = (fault ?? "", facts.dashboardURL)

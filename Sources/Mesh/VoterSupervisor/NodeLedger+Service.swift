@@ -13,15 +13,17 @@ import Synchronization
 package import Transport
 
 extension LedgerService {
+    /// - Parameter buildClass: finds a class among those that are in force.
     package init(
-        _ settings: NodeSettings, _ ledger: NodeLedger, _ view: MeshView, _ refusals: Refusals, configs: ConfigCache
+        _ settings: NodeSettings, _ ledger: NodeLedger, _ view: MeshView, _ refusals: Refusals, configs: ConfigCache,
+        buildClass: @escaping @Sendable (String) -> BuildClass?
     ) {
         self.init(
             LedgerService.World(
                 voters: { Self.voters(settings, view) }, ledger: { try await ledger.current() },
                 initialise: { try await ledger.initialise($0) },
                 names: { ledger.names(of: $0) },
-                mayPublish: { settings.buildClass($0)?.mayPublish(to: $1, from: $2.repository) ?? false },
+                mayPublish: { buildClass($0)?.mayPublish(to: $1, from: $2.repository) ?? false },
                 administration: LedgerService.Administration(
                     isNamed: !settings.administrators.isEmpty,
                     isAllowed: { peer in settings.administrators.contains { $0.names(peer) } },

@@ -5,8 +5,10 @@ import CommandSupport
 import FoundationEssentials
 import HostChecks
 import MeshAccess
+import MeshPolicy
 import Registry
 import Reports
+import Settings
 import WerfFlags
 
 struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
@@ -51,9 +53,15 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
             .contains($0.flag)
     }
 
+    /// A CA file that can't be read is for the report to name.
+    private static func settings(_ path: String) throws -> NodeSettings {
+        let config = try SettingsFile.node(path)
+        return (try? NodePolicy(stored: config).settings) ?? config
+    }
+
     func run() async throws {
         let report = await Doctor(
-            store: backendStoragePath, node: try config.map(SettingsFile.node), repo: repoCheck(),
+            store: backendStoragePath, node: try config.map(Self.settings), repo: repoCheck(),
             environment: ProcessInfo.processInfo.environment
         ).run()
         Output.line(json ? try JSONText.of(report) : Self.text(report))

@@ -24,6 +24,7 @@ struct MeshCommand: AsyncParsableCommand {
               weft mesh join ADDRESS TOKEN   join it as a node or client
               weft mesh token create client  make another join token
               weft mesh login --buildx     set up buildx in a CI job
+              weft mesh policy apply FILE  set classes and logins on all nodes
               weft mesh status             nodes with their state, load and address
               weft mesh dashboard          nodes and builds in a browser
               weft mesh builds             running and past builds
@@ -44,7 +45,8 @@ struct MeshCommand: AsyncParsableCommand {
             MeshInitCommand.self, MeshJoinCommand.self, MeshLoginCommand.self, MeshTokenCommand.self,
             MeshStatusCommand.self, MeshMembersCommand.self, MeshAvailabilityCommand.self, MeshHomeCommand.self,
             MeshBuildsCommand.self, MeshLogsCommand.self, MeshCancelCommand.self, MeshUsageCommand.self,
-            MeshDashboardCommand.self, MeshDrainCommand.self, MeshLedgerCommand.self, MeshVoterCommand.self,
+            MeshDashboardCommand.self, MeshPolicyCommand.self, MeshDrainCommand.self, MeshLedgerCommand.self,
+            MeshVoterCommand.self,
         ], defaultSubcommand: MeshStatusCommand.self)
 }
 

@@ -5,6 +5,7 @@ import FoundationEssentials
 import HostChecks
 import Logging
 import MeshAccess
+import MeshPolicy
 import MeshSetup
 import NodeDaemon
 import Sandbox
@@ -61,11 +62,13 @@ struct NodeCommand: AsyncParsableCommand {
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
         if reap { return try NodeReaping.run(settings, logger) }
         let moved = AddressChange(settings, config: config)
+        for rule in settings.login?.deadRules ?? [] { logger.warning("\(rule)") }
         if check {
             if let moved, !moved.preventsStart { throw moved }
             try await NodeCertificates.check(settings)
             try NodeRequirements.check(settings)
-            let own = try NodeUsers.areOwn(settings, tryingIn: HostProbes.nearestExisting(settings.store)) {
+            let inForce = try NodePolicy(stored: settings).settings
+            let own = try NodeUsers.areOwn(inForce, tryingIn: HostProbes.nearestExisting(settings.store)) {
                 logger.warning("\($0)")
             }
             if let moved {
@@ -74,7 +77,7 @@ struct NodeCommand: AsyncParsableCommand {
                 Failure.note("Warning: \(moved)")
             }
             try await Doctor(
-                store: settings.store, node: settings, repo: nil, environment: ProcessInfo.processInfo.environment
+                store: settings.store, node: inForce, repo: nil, environment: ProcessInfo.processInfo.environment
             ).requireTrialStep()
             Output.line(
                 "\(config) is valid: node \(settings.name), peers \(settings.peers.map { "\($0.listen)" } ?? "none"), "

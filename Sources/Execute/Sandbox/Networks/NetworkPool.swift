@@ -16,7 +16,7 @@ package final class NetworkPool: Sendable {
         /// loopback), unique local addresses and metadata services, have CAP_NET_RAW, and get networks that others had
         /// before them.
         package var trustsSteps = false
-        /// A mount below /run that NATs are not to keep, with all that is mounted in it.
+        /// A mount below /run that NATs are not to keep, with all that is mounted in it. It need not be mounted yet.
         package var hidden: String?
         /// PATH.
         package var searchPath: String?

@@ -80,7 +80,7 @@ struct NetworkPrograms: Sendable {
     private var withOwnMounts: [String] {
         var commands: [String] = []
         // It keeps all mounts below /run as they are now, and with those of steps their layers: removed, they would free nothing.
-        if hidden != nil { commands.append("umount --no-mtab --lazy \"$0\"") }
+        if hidden != nil { commands.append("{ umount --no-mtab --lazy \"$0\" || ! mountpoint -q \"$0\"; }") }
         // Some hosts keep /dev/net/tun to root.
         if !Self.isTunnelOpen {
             commands += ["mount -t tmpfs -o mode=755 weft /dev/net", "mknod -m 666 /dev/net/tun c 10 200"]

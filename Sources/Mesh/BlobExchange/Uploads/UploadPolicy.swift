@@ -12,11 +12,14 @@ package struct UploadPolicy: Sendable {
     }
 
     let rules: [UploadRule]
-    private let classes: [BuildClass]
+    private let buildClass: @Sendable (String) -> BuildClass?
     private let names: RepoNames
 
-    package init(_ settings: NodeSettings) {
-        (rules, classes, names) = (settings.uploads, settings.classes, settings.repoNames)
+    /// - Parameter buildClass: finds a class among those that are in force.
+    package init(_ settings: NodeSettings, buildClass: @escaping @Sendable (String) -> BuildClass?) {
+        rules = settings.uploads
+        names = settings.repoNames
+        self.buildClass = buildClass
     }
 
     /// - Parameters:
@@ -39,7 +42,7 @@ package struct UploadPolicy: Sendable {
     func classRefusal(_ request: UploadRequest, certified: some Collection<String>, repository: String = "") -> String?
     {
         guard certified.contains(request.buildClass) else { return "the client's certificate lacks the class" }
-        let known = classes.first { $0.name == request.buildClass }
+        let known = buildClass(request.buildClass)
         guard
             names.names(of: request.repository.description).contains(where: {
                 known?.mayPublish(to: $0, from: repository) == true

@@ -99,7 +99,7 @@ package struct LoginClient: Sendable {
     private static func post<Value: Decodable>(
         _ message: some Encodable, to node: PeerAddress, _ path: String, trusting authority: AuthorityCertificate?
     ) async throws -> Value {
-        let unconfigured = TransientError("\(node): it has no `login` in its config")
+        let unconfigured = TransientError("\(node): it has no `login` in its config or policy, or lacks the CA key")
         do {
             return try await JoinTransport.post(
                 message, to: node, named: .unnamed, path, trusting: authority, failure: "\(node)")

@@ -7,18 +7,19 @@ import Gossip
 package import HTTPMessages
 import HTTPTypes
 package import Logging
+package import MeshPolicy
 package import NodeState
 import OIDC
 import PKI
 package import PeerConnections
-package import Settings
+import Settings
 import SystemPackage
 package import Transport
 
-/// It stores nothing, so each node with the CA key and the same config answers alike.
+/// It stores nothing, so each node with the CA key and the same policy answers alike.
 package struct LoginService: HTTPService {
     private let next: any HTTPService
-    private let settings: LoginSettings
+    private let policy: PolicyKeeper
     /// Whether `next` may get requests without a certificate.
     private let acceptsJoins: Bool
     private let authority: MeshAuthority
@@ -28,23 +29,30 @@ package struct LoginService: HTTPService {
     private let refusals: Refusals
     private let logger: Logger
 
-    /// Nil for a node without `login`.
+    /// Nil for a node without the CA key.
     package init?(
-        before next: any HTTPService, _ node: NodeSettings, _ view: MeshView, denied: DeniedPeers, refusals: Refusals,
+        before next: any HTTPService, _ policy: PolicyKeeper, _ view: MeshView, denied: DeniedPeers, refusals: Refusals,
         logger: Logger
     ) throws {
-        guard let settings = node.login, let tls = node.tls, let key = tls.authorityKey else { return nil }
+        guard let tls = policy.settings.tls, let key = tls.authorityKey else { return nil }
         authority = try MeshAuthority(certificate: FilePath(tls.authority), key: FilePath(key))
         let audience = authority.certificate.fingerprint
-        verifier = try TokenVerifier(
-            settings.issuers, audience: audience, environment: ProcessInfo.processInfo.environment, logger: logger)
-        (self.next, self.settings, acceptsJoins) = (next, settings, tls.enrollment != nil)
-        (self.view, self.denied, self.refusals, self.logger) = (view, denied, refusals, logger)
-        logger.notice("accepting OIDC logins", metadata: ["audience": "\(audience)"])
+        verifier = TokenVerifier(audience: audience, environment: ProcessInfo.processInfo.environment, logger: logger)
+        self.next = next
+        self.policy = policy
+        self.view = view
+        self.denied = denied
+        self.refusals = refusals
+        self.logger = logger
+        acceptsJoins = tls.enrollment != nil
+        try policy.follow { [verifier] settings in
+            if settings.login != nil { logger.notice("accepting OIDC logins", metadata: ["audience": "\(audience)"]) }
+            return verifier.replaceIssuers(by: settings.login?.issuers ?? [])
+        }
     }
 
     package func answer(_ request: ServedRequest) async -> ServedResponse {
-        guard request.caller.certificate == nil else { return await next.answer(request) }
+        guard request.caller.certificate == nil, policy.settings.login != nil else { return await next.answer(request) }
         do {
             switch (request.head.method, String(request.path)) {
             case (.post, JoinPath.loginAuthority):
@@ -91,7 +99,8 @@ package struct LoginService: HTTPService {
                 "from": "\(caller.host)", "scope": "\(grant.subject.scope?.id ?? "")",
                 "serial": "\(issued.peer.serial)", "until": "\(Clock.text(issued.peer.notAfter))",
             ])
-        return LoginResponse(certificate: issued.pem, builder: settings.builder(for: buildClass).map(describe))
+        return LoginResponse(
+            certificate: issued.pem, builder: policy.settings.login?.builder(for: buildClass).map(describe))
     }
 
     /// A missing CA file must not fail the logins of jobs that use no builder.

@@ -2,7 +2,10 @@
 import CommandSupport
 import Enrollment
 import FoundationEssentials
+import Logging
+import MeshAccess
 import MeshAdmin
+import MeshPolicy
 import PKI
 import Settings
 import SystemPackage
@@ -48,7 +51,19 @@ struct AuthorityNode: Sendable {
         try node.checkHost(settings)
     }
 
-    var clientConfig: FilePath { node.directory.appending(ClientConfig.fileName) }
+    func withClient(_ body: @escaping @Sendable (MeshClient) async throws -> Void) async throws {
+        let config = node.directory.appending(ClientConfig.fileName)
+        guard let client = try MeshClient.open(config.string, NodeStartup.quiet, warn: { _ in }) else { return }
+        try await client.run { try await body(client) }
+    }
+
+    /// The newest policy that the node has received.
+    func storedPolicy() throws -> SignedPolicy? {
+        try CertificateFiles.readIfPresent(NodePolicy.file(of: settings)).flatMap {
+            SignedPolicy(
+                $0, by: try AuthorityCertificate(file: node.directory.appending(AuthorityCertificate.fileName)))
+        }
+    }
 
     /// Exists from the creation of the CA until the ledger has its epoch.
     private var newLedgerMark: FilePath { enrollment.files.path.appending(Self.markName) }

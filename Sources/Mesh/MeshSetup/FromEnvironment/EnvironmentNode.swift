@@ -17,6 +17,7 @@ package struct EnvironmentNode: Sendable {
     private static let setupTimeout = Duration.seconds(300)
     private static let retryInterval = Duration.seconds(1)
     private static let secretInterval = Duration.seconds(10)
+    private static let policyInterval = Duration.seconds(2)
     private static let certificateInterval = Duration.seconds(30 * 86_400)
     /// A job's first attempts fail while the node starts.
     private static let quietAttempts = 5
@@ -76,6 +77,10 @@ package struct EnvironmentNode: Sendable {
         jobs.append(
             Job(what: "keep the CA's Secret", interval: Self.secretInterval) { try await secrets.syncAuthority() })
         guard voters.isFirst else { return }
+        if try variables.flag("POLICY_SECRET") == true {
+            let policy = ChartPolicy(node: node, secrets: secrets)
+            jobs.append(Job(what: "apply the chart's policy", interval: Self.policyInterval, work: policy.sync))
+        }
         jobs.append(
             Job(what: "keep the workers' token", interval: Self.secretInterval) { try await secrets.keepWorkerToken() })
         jobs.append(

@@ -2,12 +2,10 @@
 import Enrollment
 import LedgerRPC
 import Ledgers
-import Logging
 import MeshAccess
 import MeshAdmin
 import MeshProtocol
 import PKI
-import SystemPackage
 
 struct LedgerStartup: Sendable {
     private static let changeTimeout = Duration.seconds(30)
@@ -16,14 +14,14 @@ struct LedgerStartup: Sendable {
 
     func initialise() async throws {
         guard node.isLedgerNew else { return }
-        try await withClient { try await FirstNode.initialiseLedger($0, epoch: EpochKey.draw()) }
+        try await node.withClient { try await FirstNode.initialiseLedger($0, epoch: EpochKey.draw()) }
         node.noteLedgerInitialised()
     }
 
     /// Only the other voters' quorum can admit it, so no second ledger can come of this. One that was removed stays out.
     func becomeVoter() async throws {
         let name = node.subject.name
-        try await withClient { client in
+        try await node.withClient { client in
             let changes = try await VoterChanges(client, client.desk(), limit: Self.changeTimeout)
             // In this order: a member that is listed as started, and then has no data, has lost it.
             let roll = try await changes.roll()
@@ -47,12 +45,5 @@ struct LedgerStartup: Sendable {
                 try await changes.add(name, node.enrollment.files)
             }
         }
-    }
-
-    private func withClient(_ body: @escaping @Sendable (MeshClient) async throws -> Void) async throws {
-        guard let client = try MeshClient.open(node.clientConfig.string, NodeStartup.quiet, warn: { _ in }) else {
-            return
-        }
-        try await client.run { try await body(client) }
     }
 }

@@ -112,7 +112,7 @@ struct MeshSecrets: Sendable {
         try node.enrollment.record(issued)
     }
 
-    private func read(_ suffix: String) async throws -> PodSecrets.Secret {
+    func read(_ suffix: String) async throws -> PodSecrets.Secret {
         do { return try await api.read("\(prefix)-\(suffix)") } catch { throw TransientError("\(error)") }
     }
 

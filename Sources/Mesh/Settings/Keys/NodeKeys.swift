@@ -99,6 +99,10 @@ extension KeyTable {
                 + "Default: the host's."),
 
         DocumentedKey(
+            "policy", "auto",
+            "The mesh's policy, from `weft mesh policy apply`: auto (it replaces `classes` and `login` of this file), "
+                + "required (the node also takes no work without one), ignored (this file applies)."),
+        DocumentedKey(
             "classes", "", "Build classes and their permissions. Default: `default`, which may publish anywhere."),
         DocumentedKey("classes[].name", "default", "Class name, as in client certificates."),
         DocumentedKey(
@@ -212,6 +216,9 @@ extension KeyTable {
             "login.issuers[].tokenFile", "issuer-token",
             "A bearer token for reading its keys; sent only to the host of `keysURL`, or else of `url`. Default: none."),
         DocumentedKey("login.issuers[].anyOwner", "false", "Allow rules that name no owner, repository or namespace."),
+        DocumentedKey(
+            "login.issuers[].uncheckedClaims", "[]",
+            "Claims that rules may use with any value, though weft does not know that such tokens exist."),
         DocumentedKey("login.issuers[].rules", "", "The first rule that matches a token applies."),
         DocumentedKey(
             "login.issuers[].rules[].claims", "{project_id: 42, ref_protected: true}",

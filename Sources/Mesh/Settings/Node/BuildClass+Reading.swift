@@ -1,4 +1,4 @@
-// `classes` of a node's config: what builds of each class may.
+// `classes` of a node's config or a policy: the limits and permissions of builds.
 
 extension BuildClass {
     private static let processRange = 16...1_000_000
@@ -22,7 +22,7 @@ extension BuildClass {
     private static func fallback(_ capacity: CapacitySettings) -> BuildClass {
         BuildClass(
             name: "default", network: .nat, users: .own, publish: RepoPattern("**").map { [$0] } ?? [],
-            memory: capacity.memory, processes: 4_096, time: .seconds(3_600), reuse: [])
+            memory: capacity.memory, processes: usualProcesses, time: usualTime, reuse: [])
     }
 
     private static func checkReuse(_ sections: [SectionReader], names: [String]) throws(SettingsError) {
@@ -43,8 +43,8 @@ extension BuildClass {
         users = try section.word("users", Users.self) ?? .own
         publish = try section.patterns("publish", mayNameRepository: true) ?? []
         memory = try section.size("memory", in: CapacitySettings.memoryRange) ?? capacity.memory
-        processes = try section.integer("processes", in: Self.processRange) ?? 4_096
-        time = try section.span("time", in: Self.timeRange) ?? .seconds(3_600)
+        processes = try section.integer("processes", in: Self.processRange) ?? Self.usualProcesses
+        time = try section.span("time", in: Self.timeRange) ?? Self.usualTime
         reuse = try section.names("reuse") ?? []
         reusesSecrets = try section.bool("reuseSecrets") ?? false
         shellTime = try section.span("shellTime", in: .zero ... .seconds(12 * 3_600)) ?? shellTime

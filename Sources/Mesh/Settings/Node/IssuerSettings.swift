@@ -14,6 +14,8 @@ package struct IssuerSettings: Equatable, Sendable {
     /// Paths.
     package let authority: String?
     package let tokenFile: String?
+    let allowsAnyOwner: Bool
+    private(set) var uncheckedClaims: [String] = []
     /// At least one.
     package private(set) var rules: [LoginRule] = []
 
@@ -25,17 +27,26 @@ package struct IssuerSettings: Equatable, Sendable {
         url = try Self.url("url", section).map(Self.normalized) ?? (kind == .github ? Self.github : nil)
         if kind == .gitlab, url == nil { throw section.missing("url") }
         keysURL = try Self.url("keysURL", section)
-        (authority, tokenFile) = (try section.file("authority"), try section.file("tokenFile"))
-        let allowsAnyOwner = try section.bool("anyOwner") ?? false
+        authority = try section.file("authority")
+        tokenFile = try section.file("tokenFile")
+        allowsAnyOwner = try section.bool("anyOwner") ?? false
         if allowsAnyOwner, let url, Self.publicURLs.contains(url) {
             throw section.refuse(
                 "anyOwner", section.value("anyOwner") ?? section.node, "would admit every user of \(url).", "Remove it."
             )
         }
+        for item in try section.list("uncheckedClaims") ?? [] {
+            uncheckedClaims.append(try section.text(of: item, "uncheckedClaims"))
+        }
         for item in try section.sections("rules") ?? [] {
             rules.append(try LoginRule(item, kind, classes: classes, allowsAnyOwner: allowsAnyOwner))
         }
         guard !rules.isEmpty else { throw section.missing("rules") }
+    }
+
+    func deadRules(in source: SettingsSource) -> [SettingsError] {
+        let check = RuleCheck(kind, unchecked: uncheckedClaims)
+        return rules.indices.compactMap { check.problem(of: rules[$0], after: Array(rules[..<$0]), in: source) }
     }
 
     private static func url(_ key: String, _ section: SectionReader) throws(SettingsError) -> String? {

@@ -6,6 +6,7 @@ package struct LoginRule: Equatable, Sendable {
         package let claim: String
         /// One of them has to match.
         package let patterns: [ClaimPattern]
+        let place: SettingsPlace
     }
 
     package enum Scope: String, CaseIterable, Sendable { case auto, protected, none }
@@ -22,10 +23,15 @@ package struct LoginRule: Equatable, Sendable {
     /// Nil: by the token.
     package let lifetime: Duration?
     package let scope: Scope
+    package let place: SettingsPlace
+
+    /// Nil unless the rule names the claim.
+    package func patterns(of claim: String) -> [ClaimPattern]? { conditions.first { $0.claim == claim }?.patterns }
 
     init(_ section: SectionReader, _ kind: IssuerSettings.Kind, classes: [String], allowsAnyOwner: Bool)
         throws(SettingsError)
     {
+        place = SettingsPlace(line: section.node.line, column: section.node.column)
         buildClass = try section.buildClass(among: classes)
         name = try section.name("name") ?? kind.rawValue
         guard !name.contains("."), name.utf8.count <= Self.nameBytesMax else {
@@ -69,7 +75,8 @@ package struct LoginRule: Equatable, Sendable {
             }
             patterns.append(ClaimPattern(try value(text, item, of: pair.key, section)))
         }
-        return Condition(claim: pair.key, patterns: patterns)
+        return Condition(
+            claim: pair.key, patterns: patterns, place: SettingsPlace(line: pair.line, column: pair.column))
     }
 
     /// YAML has many spellings of each boolean, and tokens one. A branch may be called `no`, so those count only in a boolean claim.

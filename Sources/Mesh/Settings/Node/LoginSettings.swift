@@ -1,50 +1,61 @@
-// `login` of a node's config: the OIDC issuers whose jobs get certificates (Security.md#oidc-login).
+// `login` of a node's config or a policy: the OIDC issuers whose jobs get certificates (Security.md#oidc-login).
 
 package struct LoginSettings: Equatable, Sendable {
     /// A server for buildx.
     package struct Builder: Equatable, Sendable {
+        /// Nil: all classes that have no other.
+        let buildClass: String?
         package let address: Endpoint
         /// A file with the CA of its certificate. It may be missing: only `weft mesh login --buildx` needs it.
         package let authority: String?
     }
 
     package private(set) var issuers: [IssuerSettings] = []
-    /// By class; nil for all other classes.
-    private var builders: [String?: Builder] = [:]
+    private(set) var builders: [Builder] = []
+    /// One error for each rule that can never match.
+    package private(set) var deadRules: [SettingsError] = []
 
-    package func builder(for buildClass: String) -> Builder? { builders[buildClass] ?? builders[nil] }
+    package func builder(for buildClass: String) -> Builder? {
+        builders.first { $0.buildClass == buildClass } ?? builders.first { $0.buildClass == nil }
+    }
 
     /// The rules that could give a job this name.
     package func rules(naming name: String) -> [LoginRule] {
         issuers.flatMap(\.rules).filter { name.hasPrefix($0.name + ".") }
     }
 
-    /// - Parameter node: the rest of the config.
-    init?(_ root: SectionReader, of node: NodeSettings) throws(SettingsError) {
-        guard let section = try root.section("login") else { return nil }
-        guard node.tls?.authorityKey != nil else {
-            throw root.refuse(
-                "login", section.node, "requires the CA's private key.",
-                "Set `tls.authorityKey`, or move `login` to a node that has it.")
+    /// The error for a client of `principals` whose name the jobs of several classes can get: a review would have the
+    /// permissions that were meant for a release.
+    package func ambiguity(among principals: [Principal], file: String) -> SettingsError? {
+        for case .client(let name) in principals {
+            let rules = rules(naming: name)
+            guard let other = rules.first(where: { $0.buildClass != rules[0].buildClass }) else { continue }
+            return SettingsError(
+                file: file, line: other.place.line, column: other.place.column,
+                problem:
+                    "`issuers` in `login` lets jobs of several classes log in as `\(name)`, which has permissions.",
+                hint: "Give the permissions to a class, or give each rule a `name` of its own.")
         }
-        let classes = node.classes.map(\.name)
+        return nil
+    }
+
+    /// Nil without the key `login`.
+    init?(_ root: SectionReader, classes: [String]) throws(SettingsError) {
+        guard let section = try root.section("login") else { return nil }
         for item in try section.required("issuers", try section.sections("issuers")) {
             try add(try IssuerSettings(item, classes: classes), from: item)
         }
         for item in try section.sections("builders") ?? [] {
             let builder = Builder(
+                buildClass: item.value("class") == nil ? nil : try item.buildClass(among: classes),
                 address: try item.required("address", try item.endpoint("address")),
                 authority: try item.folder("authority")?.path)
-            let buildClass = item.value("class") == nil ? nil : try item.buildClass(among: classes)
-            guard builders.updateValue(builder, forKey: buildClass) == nil else {
+            guard !builders.contains(where: { $0.buildClass == builder.buildClass }) else {
                 throw item.refuse("class", item.node, "is that of an earlier builder.", "List one for each class.")
             }
+            builders.append(builder)
         }
-        for case .client(let name) in node.principals where Set(rules(naming: name).map(\.buildClass)).count > 1 {
-            throw section.refuse(
-                "issuers", section.node, "lets jobs of several classes log in as `\(name)`, which has permissions.",
-                "Give the permissions to a class, or give each rule a `name` of its own.")
-        }
+        deadRules = issuers.flatMap { $0.deadRules(in: root.source) }
     }
 
     private mutating func add(_ issuer: IssuerSettings, from item: SectionReader) throws(SettingsError) {

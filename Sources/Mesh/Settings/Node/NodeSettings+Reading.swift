@@ -21,12 +21,13 @@ extension NodeSettings {
         }
         let capacity = try CapacitySettings(try root.inside("capacity"))
         let classes = try BuildClass.all(root, capacity: capacity)
+        let mode = try root.word("policy", Policy.Mode.self) ?? .auto
         var settings = Self(
             name: name, zone: try root.name("zone") ?? "default",
             store: store, tls: tls, peers: peers,
             registry: try RegistrySettings(try root.inside("registry"), node: tls),
             capacity: capacity, platforms: try PlatformSettings(try root.inside("platforms")),
-            classes: classes, uploads: try UploadRule.all(root, classes: classes),
+            classes: classes, uploads: try UploadRule.all(root, classes: mode == .required ? nil : classes),
             cache: try CacheSettings.read(root, hasMesh: peers != nil),
             administrators: try root.certified("administrators"), ledger: ledger, repoNames: try RepoNames(agreed),
             locks: try locks(root, ledger),
@@ -37,8 +38,20 @@ extension NodeSettings {
             records: try RecordSettings(try root.inside("records")),
             log: try LogSettings(try root.inside("log")),
             drainTimeout: try root.span("drainTimeout", in: drainRange) ?? .seconds(60))
-        settings.login = try LoginSettings(root, of: settings)
-        return settings
+        settings.login = try login(root, of: settings)
+        settings.policyMode = mode
+        return mode == .required ? settings.applying(.closed) : settings
+    }
+
+    private static func login(_ root: SectionReader, of node: Self) throws(SettingsError) -> LoginSettings? {
+        if let section = try root.section("login"), node.tls?.authorityKey == nil {
+            throw root.refuse(
+                "login", section.node, "requires the CA's private key.",
+                "Set `tls.authorityKey`, or move `login` to a node that has it.")
+        }
+        let login = try LoginSettings(root, classes: node.classes.map(\.name))
+        if let error = login?.ambiguity(among: node.principals, file: root.source.file) { throw error }
+        return login
     }
 
     private static func locks(_ root: SectionReader, _ ledger: LedgerSettings?) throws(SettingsError) -> Endpoint? {

@@ -14,7 +14,7 @@ package struct NodeSettings: Equatable, Sendable {
     package let capacity: CapacitySettings
     package let platforms: PlatformSettings
     /// At least one, each name once.
-    package let classes: [BuildClass]
+    package internal(set) var classes: [BuildClass]
     package let uploads: [UploadRule]
     package let cache: CacheSettings?
     /// Clients, nodes and classes.
@@ -34,6 +34,7 @@ package struct NodeSettings: Equatable, Sendable {
     package let drainTimeout: Duration
     /// Nil: this node accepts no OIDC tokens.
     package internal(set) var login: LoginSettings?
+    package internal(set) var policyMode = Policy.Mode.auto
 
     /// All to whom this config gives a permission.
     package var principals: [Principal] {
@@ -116,12 +117,16 @@ package struct BuildClass: Equatable, Sendable {
     package enum Network: String, CaseIterable, Sendable { case host, nat, none }
     package enum Users: String, CaseIterable, Sendable { case own, auto, host }
 
+    static let usualProcesses = 4_096
+    static let usualTime = Duration.seconds(3_600)
+    static let usualShellTime = Duration.seconds(30 * 60)
+
     package let name: String
     package let network: Network
     package let users: Users
     package let publish: [RepoPattern]
     /// Bytes of one stage.
-    package let memory: Int
+    package internal(set) var memory: Int
     /// Of one stage.
     package let processes: Int
     /// Of one stage.
@@ -129,7 +134,7 @@ package struct BuildClass: Equatable, Sendable {
     /// Other classes whose stages it may reuse.
     package let reuse: [String]
     /// Of an introspection shell; zero forbids them.
-    package var shellTime = Duration.seconds(30 * 60)
+    package var shellTime = Self.usualShellTime
     /// Its reviews may use what a secret has touched on the protected refs of their repository.
     package var reusesSecrets = false
 

@@ -14,10 +14,11 @@ package struct UploadRule: Equatable, Sendable {
         registry == self.registry && classes?.contains(buildClass) != false
     }
 
-    static func all(_ root: SectionReader, classes: [BuildClass]) throws(SettingsError) -> [UploadRule] {
+    /// - Parameter classes: nil where only the policy of the mesh will define them.
+    static func all(_ root: SectionReader, classes: [BuildClass]?) throws(SettingsError) -> [UploadRule] {
         var rules: [UploadRule] = []
         for section in try root.sections("uploads") ?? [] {
-            let rule = try UploadRule(section, known: classes.map(\.name))
+            let rule = try UploadRule(section, known: classes?.map(\.name))
             if rules.contains(where: { $0.registry == rule.registry && $0.allowsPlainHTTP != rule.allowsPlainHTTP }) {
                 throw section.refuse(
                     "plainHTTP", section.value("plainHTTP") ?? section.node,
@@ -28,11 +29,11 @@ package struct UploadRule: Equatable, Sendable {
         return rules
     }
 
-    private init(_ section: SectionReader, known: [String]) throws(SettingsError) {
+    private init(_ section: SectionReader, known: [String]?) throws(SettingsError) {
         registry = try section.registry(try section.required("registry", section.value("registry")), "registry")
         classes = try section.names("classes")
         allowsPlainHTTP = try section.bool("plainHTTP") ?? false
-        try section.requireClasses(classes ?? [], at: "classes", among: known)
+        if let known { try section.requireClasses(classes ?? [], at: "classes", among: known) }
         if let node = try section.folder("dockerConfig")?.node, classes == nil {
             throw section.refuse(
                 "dockerConfig", node, "requires `classes`.",

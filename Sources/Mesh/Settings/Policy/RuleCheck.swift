@@ -1,0 +1,90 @@
+// Finds the login rules that no token can match.
+
+struct RuleCheck {
+    private let kind: IssuerSettings.Kind
+    private let claims: IssuerClaims
+    private let unchecked: [String]
+
+    init(_ kind: IssuerSettings.Kind, unchecked: [String]) {
+        self.kind = kind
+        self.unchecked = unchecked
+        claims = .of(kind)
+    }
+
+    /// Nil unless the rule, or one of the values that it lists, can never match.
+    func problem(of rule: LoginRule, after earlier: [LoginRule], in source: SettingsSource) -> SettingsError? {
+        func error(_ place: SettingsPlace, _ why: String, _ hint: String) -> SettingsError {
+            SettingsError(
+                file: source.file, line: place.line, column: place.column, problem: "this can never match: \(why).",
+                hint: hint)
+        }
+        for condition in rule.conditions where !unchecked.contains(condition.claim) {
+            let name = SettingsText.shown(condition.claim)
+            let otherwise = "If this issuer's tokens differ, add `\(name)` to its `uncheckedClaims`."
+            guard let form = claims.form(of: condition.claim) else {
+                return error(
+                    condition.place, "tokens of the kind \(kind.rawValue) have no claim `\(name)`",
+                    "They have \(claims.names.joined(separator: ", ")). " + otherwise)
+            }
+            for pattern in condition.patterns {
+                guard let expected = Self.unmet(form, by: pattern) else { continue }
+                return error(
+                    condition.place, "`\(name)` is never `\(SettingsText.shown("\(pattern)"))`",
+                    "It is \(expected). " + otherwise)
+            }
+        }
+        if let (why, hint) = contradiction(in: rule) { return error(rule.place, why, hint) }
+        guard let first = earlier.first(where: { shadows($0, rule) }) else { return nil }
+        return error(
+            rule.place, "the rule in line \(first.place.line) comes first, and takes all its tokens",
+            "Move this rule above that one, or remove it.")
+    }
+
+    /// Describes the form, unless the pattern matches some value of it.
+    private static func unmet(_ form: IssuerClaims.Form, by pattern: ClaimPattern) -> String? {
+        let text = "\(pattern)"
+        switch form {
+        case .text: return nil
+        case .number:
+            return !text.isEmpty && text.allSatisfy { "0123456789*".contains($0) } ? nil : "a number"
+        case .oneOf(let values):
+            return values.contains(where: pattern.matches) ? nil : "one of " + values.joined(separator: ", ")
+        case .fullRef: return pattern.mayBegin(with: "refs/") ? nil : "a whole ref, such as refs/heads/main"
+        case .shortRef:
+            return ["refs/heads/", "refs/tags/"].contains(where: text.hasPrefix) ? "a short name, such as main" : nil
+        case .path: return text.contains(where: "/*".contains) ? nil : "a path, such as acme/shop"
+        case .segment: return text.contains("/") ? "a name without a slash" : nil
+        }
+    }
+
+    private func contradiction(in rule: LoginRule) -> (why: String, hint: String)? {
+        func always(_ claim: String?, _ test: (String) -> Bool) -> Bool {
+            claim.flatMap(rule.patterns)?.allSatisfy { test("\($0)") } ?? false
+        }
+        for (type, prefix) in [("branch", "refs/heads/"), ("tag", "refs/tags/")] {
+            guard always(claims.fullRef, { $0.hasPrefix(prefix) }),
+                rule.patterns(of: "ref_type")?.contains(where: { $0.matches(type) }) == false
+            else { continue }
+            return ("a ref that begins with \(prefix) has the `ref_type` \(type)", "Remove one of the two claims.")
+        }
+        guard kind == .github, rule.patterns(of: "event_name") == nil,
+            always("ref", { $0.hasPrefix("refs/pull/") }) || always("sub", { $0.hasSuffix(":pull_request") })
+        else { return nil }
+        return ("a pull request matches only rules that list its `event_name`", "Add `event_name: pull_request`.")
+    }
+
+    /// Whether `first` matches every token that `second` does. A rule without the trigger matches only trusted triggers.
+    private func shadows(_ first: LoginRule, _ second: LoginRule) -> Bool {
+        if let trigger = claims.trigger, first.patterns(of: trigger) == nil, let listed = second.patterns(of: trigger),
+            !listed.allSatisfy({ claims.trustedTriggers.contains("\($0)") })
+        {
+            return false
+        }
+        return first.conditions.allSatisfy { condition in
+            guard let listed = second.patterns(of: condition.claim) else {
+                return condition.claim == claims.trigger && condition.patterns.contains(where: \.matchesEverything)
+            }
+            return listed.allSatisfy { pattern in condition.patterns.contains { $0.covers(pattern) } }
+        }
+    }
+}
