@@ -69,11 +69,12 @@ def check_rights(release):
             'resourceAttributes': {'verb': verb, 'resource': resource, 'name': name, 'namespace': namespace},
         }})['status']['allowed']
     own = [('secrets', f'weft-{suffix}', 'builds') for suffix in SECRETS]
-    others = [('secrets', '', 'builds'), ('secrets', 'sh.helm.release.v1.weft.v1', 'builds'), ('secrets', 'weft-ca', 'default'),
-              ('pods', '', 'builds'), ('configmaps', 'weft-ca', 'builds')]
+    policy = ('secrets', 'weft-policy', 'builds')
+    others = [policy, ('secrets', '', 'builds'), ('secrets', 'sh.helm.release.v1.weft.v1', 'builds'),
+              ('secrets', 'weft-ca', 'default'), ('pods', '', 'builds'), ('configmaps', 'weft-ca', 'builds')]
     allowed = {(verb, target) for verb in ('get', 'update', 'list', 'watch', 'create', 'patch', 'delete')
                for target in own + others if may(verb, *target)}
-    assert allowed == {(verb, target) for verb in ('get', 'update') for target in own}, allowed
+    assert allowed == {(verb, target) for verb in ('get', 'update') for target in own} | {('get', policy)}, allowed
 
 
 def check_only_voters_are_restricted(release):
@@ -96,7 +97,7 @@ def upgrade_with_the_manuals_values(release):
             file = Path(release.world.path(f'manual-{number}.yaml'))
             file.write_text(text)
             flags.append(f'--values={file}')
-    release.helm('upgrade', CHART, *flags, values={
+    release.helm('upgrade', CHART, '--no-hooks', *flags, values={
         'image': IMAGE, 'config': {'administrators': ['client:ann']}, 'voters': {'replicas': 5}, 'nodeClass': 'true',
         'service': {'annotations': {'note': ODD}}, 'ledger': {'repos': [{'name': ODD, 'aliases': ['1']}]},
         'workers': {'podAnnotations': {'note': ODD}, 'env': [{'name': 'NOTE', 'value': ODD}]},

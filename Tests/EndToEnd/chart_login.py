@@ -3,7 +3,7 @@ import base64
 import json
 
 from chart import IMAGE, ODD, templates
-from chart_world import API_SERVICE, CHART, authority_hash, helm, manual_yaml, need_from_conda, parse_yaml
+from chart_world import API_SERVICE, CHART, authority_hash, helm, need_from_conda, parse_yaml
 from images import files, sha256
 from kubernetes_locks import ISSUER
 from mesh_world import built_by, within
@@ -92,19 +92,21 @@ class LoginVoters(Voters):
     def __init__(self, world):
         super().__init__(world)
         self.url = self.cluster.server.replace('127.0.0.1', API_SERVICE)
-        values = manual_yaml(world, 'Chart.md', '# values.yaml\nlogin:')
-        values['login']['issuers'].append({
-            'kind': 'kubernetes', 'url': self.url, 'authority': f'{ACCOUNT}/ca.crt', 'tokenFile': f'{ACCOUNT}/token',
-            'rules': [{**RULES[0], 'name': 'other'}]})
-        values['config'] = {'capacity': {'reserve': '1MiB'}, 'administrators': [f'node:{name}' for name in NAMES]}
-        values['image'] = IMAGE
-        within(self.network.hub, lambda: self.release.helm('install', CHART, '--take-ownership', values=values))
+        self.installed = self.values() | {
+            'image': IMAGE, 'config': {'capacity': {'reserve': '1MiB'}, 'administrators': [f'node:{name}' for name in NAMES]}}
+        within(self.network.hub, lambda: self.release.helm(
+            'install', CHART, '--take-ownership', '--no-hooks', values=self.installed))
         (self.account / 'voter.yaml').write_text(templates(self.release)['weft-voter']['metadata']['annotations']['weft/config'])
         (self.account / 'token').write_text(self.account_token('default', 'weft-voter'))
-        self.start_voters(*NAMES)
+        self.start_voters(*NAMES, POLICY_SECRET='true')
         self.wait_ready(*NAMES)
         self.start_worker()
         self.audience = authority_hash(self.ok('me', 'ca', 'show', self.directory('v-0') / 'authority.pem').output)
+
+    def values(self):
+        return {'login': {'issuers': [OWN_CLUSTER, {
+            'kind': 'kubernetes', 'url': self.url, 'authority': f'{ACCOUNT}/ca.crt', 'tokenFile': f'{ACCOUNT}/token',
+            'rules': [{**RULES[0], 'name': 'other'}]}]}}
 
     def account_token(self, namespace, account, *audiences):
         accounts = f'/api/v1/namespaces/{namespace}/serviceaccounts'

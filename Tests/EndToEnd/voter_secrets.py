@@ -55,7 +55,7 @@ class Voters(Containers):
         self.account, self.nobody = account, as_nobody(world)[0]
         self.pod = ['unshare', '-m', 'sh', '-ec', POD, account / 'hosts', account]
 
-    def start_voters(self, *names, among=NAMES):
+    def start_voters(self, *names, among=NAMES, **variables):
         api = {'KUBERNETES_SERVICE_HOST': API_SERVICE, 'KUBERNETES_SERVICE_PORT': self.cluster.server.rpartition(':')[2]}
         for name in names:
             self.directory(name).mkdir(parents=True, exist_ok=True)
@@ -63,7 +63,7 @@ class Voters(Containers):
             self.launch(
                 name, [*self.pod, *self.nobody['prefix']], self.nobody['program'], {**api, 'HOME': self.nobody['HOME']},
                 VOTERS=','.join(f'{each}.weft.test' for each in among), SECRETS='weft', SERVER_CLASSES='default,review',
-                CLIENT_ADDRESS=f'{self.addresses["v-0"]}:5090', EXTRA_CONFIG=self.account / 'voter.yaml')
+                CLIENT_ADDRESS=f'{self.addresses["v-0"]}:5090', EXTRA_CONFIG=self.account / 'voter.yaml', **variables)
 
     def ask(self, *words, via='v-0'):
         return self.run(via, 'mesh', *words, prefix=self.pod, WEFT_NODE_DIR=str(self.directory(via)), WEFT_MESH='')

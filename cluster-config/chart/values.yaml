@@ -6,7 +6,7 @@ imagePullSecrets: []
 # Part of the voters' addresses.
 clusterDomain: cluster.local
 
-# Top-level keys of every node's node.yaml, such as `classes` or `log`.
+# Top-level keys of every node's node.yaml, such as `uploads` or `log`.
 # The voters are added to `administrators`, whose default is ['client:admin'].
 config: {}
 # The class in the nodes' own certificates.
@@ -27,7 +27,11 @@ cache:
   # Whether it holds cache mounts too.
   mounts: true
 
-# `login` of the voters' node.yaml: CI jobs log in with their own OIDC tokens.
+# The mesh's policy, with the keys `classes` and `login`. A change reaches all nodes within seconds, and restarts no pod.
+# Its `login` is written like the value below, which must then be empty.
+policy: {}
+
+# Without a policy: `login` of the voters' node.yaml, by which CI jobs log in with their own OIDC tokens.
 # An `authority` is a path in the voters' pods, {configMap: NAME} or {secret: NAME}. Only its `key` is mounted, by default ca.crt.
 login:
   # Such as [{kind: kubernetes, rules: [{class: default, claims: {namespace: ci}}]}].

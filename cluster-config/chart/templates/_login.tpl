@@ -1,11 +1,12 @@
 {{/*
-What voters need for logins, as JSON: `config` for their node.yaml, and `sources` for a projected volume with the CAs that it
-names. Empty without issuers. With --reuse-values, a release of an earlier chart has no `login`.
+What voters need for logins, as JSON: `config` for their node.yaml or the policy, and `sources` for a projected volume with the CAs that it
+names. Empty without issuers. With --reuse-values, a release of an earlier chart has no `login` or `policy`.
 */}}
 {{- define "weft.login" -}}
 {{- $result := dict -}}
-{{- if (.Values.login).issuers -}}
-  {{- $login := deepCopy .Values.login -}}
+{{- if and .Values.policy (.Values.login).issuers }}{{ fail "with a policy, move login to policy.login" }}{{ end -}}
+{{- $login := (.Values.policy).login | default .Values.login | default dict | deepCopy -}}
+{{- if $login.issuers -}}
   {{- $builders := $login.builders | default list -}}
   {{- if (.Values.buildx).enabled -}}
     {{- $classes := .Values.buildx.classes | default (list .Values.ci.class) -}}
@@ -34,4 +35,13 @@ names. Empty without issuers. With --reuse-values, a release of an earlier chart
   {{- $result = dict "config" $config "sources" $sources -}}
 {{- end -}}
 {{- toJson $result -}}
+{{- end }}
+
+{{/* The text of the mesh's policy; empty without the value. */}}
+{{- define "weft.policy" -}}
+{{- with .Values.policy -}}
+  {{- $policy := pick . "classes" -}}
+  {{- with (include "weft.login" $ | fromJson).config }}{{ $_ := set $policy "login" . }}{{ end -}}
+  {{- toYaml $policy -}}
+{{- end -}}
 {{- end }}

@@ -3,7 +3,7 @@
 {{- define "weft.config" -}}
 {{- $root := first . }}{{ $group := last . -}}
 {{- $config := mergeOverwrite (deepCopy ($root.Values.config | default dict)) (deepCopy ($group.config | default dict)) -}}
-{{- range list "name" "store" "tls" "peers" "ledger" "cache" "login" "metrics" "drainTimeout" -}}
+{{- range list "name" "store" "tls" "peers" "ledger" "cache" "login" "policy" "metrics" "drainTimeout" -}}
   {{- if hasKey $config . }}{{ fail (printf "config.%s is set by the chart; see values.yaml" .) }}{{ end -}}
 {{- end -}}
 {{- $capacity := $config.capacity | default dict -}}
@@ -16,7 +16,14 @@
   {{- $_ = set $config "cache" (pick $root.Values.cache "repo" "plainHTTP" "mounts") -}}
   {{- if include "weft.cacheSecret" . }}{{ $_ = set $config.cache "dockerConfig" "/etc/weft-cache" }}{{ end -}}
 {{- end -}}
-{{- with $group.login }}{{ $_ = set $config "login" . }}{{ end -}}
+{{- /* Nothing of the policy is in a pod, so a change restarts none. */ -}}
+{{- if not $root.Values.policy -}}
+  {{- with $group.login }}{{ $_ = set $config "login" . }}{{ end -}}
+{{- else if or ($root.Values.config).classes ($root.Values.voters.config).classes -}}
+  {{- fail "with a policy, move config.classes to policy.classes; only workers may have their own" -}}
+{{- else -}}
+  {{- $_ = set $config "policy" (empty $config.classes | ternary "required" "ignored") -}}
+{{- end -}}
 {{- $administrators := dig "administrators" (list "client:admin") $config -}}
 {{- /* All possible voters: a new one adds itself before the old ones restart with a new list. */ -}}
 {{- range until 7 }}{{ $administrators = append $administrators (printf "node:%s-voter-%d" $root.Release.Name .) }}{{ end -}}

@@ -12,6 +12,10 @@ rules:
     resources: [secrets]
     resourceNames: [{{ .Release.Name }}-ca, {{ .Release.Name }}-worker, {{ .Release.Name }}-ci]
     verbs: [get, update]
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: [{{ .Release.Name }}-policy]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -64,6 +64,7 @@ spec:
             {{- include "weft.env" $node | nindent 12 }}
             - {name: WEFT_NODE_VOTERS, value: {{ include "weft.voters" . | quote }}}
             - {name: WEFT_NODE_SECRETS, value: {{ .Release.Name | quote }}}
+            - {name: WEFT_NODE_POLICY_SECRET, value: 'true'}
             - {name: WEFT_NODE_CLASS, value: {{ .Values.nodeClass | quote }}}
             - {name: WEFT_NODE_LEDGER_QUOTA, value: {{ .Values.ledger.quota | quote }}}
             - {name: WEFT_NODE_CLIENT_ADDRESS, value: {{ include "weft.clientAddress" . | quote }}}
