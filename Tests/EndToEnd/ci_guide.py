@@ -1,4 +1,4 @@
-"""The config and both pipelines of CI.md, with mocks of GitHub and GitLab. Jobs have no privileges, and share a home."""
+"""The steps and both pipelines of CI.md, with mocks of GitHub and GitLab. Jobs have no privileges, and share a home."""
 import hashlib
 import json
 import re
@@ -8,10 +8,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from buildx_world import Server, buildx_program
-from chart_world import authority_hash, manual_block, manual_yaml, need_from_conda
+from chart_world import manual_block, manual_yaml, need_from_conda
 from ci_runners import run_github_job, run_gitlab_job
 from docker_world import WebServer
 from images import files, sha256
+from manual import MANUAL
 from mesh_join import Hosts
 from mesh_world import CLIENT, NET, built_by, within
 from oidc_world import SERIALS, GitHub, GitLab
@@ -27,37 +28,53 @@ from world import SHELL, need
 PASSWORD, JOBS = 'the-token-of-a-job', ('weft', 'buildx')
 
 
+def guide_commands(heading):
+    """The commands in the numbered steps of a section, without `weft`, and the number of those steps."""
+    section = (MANUAL / 'CI.md').read_text().partition(f'## {heading}\n')[2].partition('\n## ')[0]
+    return [line.split() for line in re.findall(r'^ +weft (.*)', section, re.M)], len(re.findall(r'^\d+\. ', section, re.M))
+
+
 class GuideMesh(Hosts):
-    """The nodes a and b and the server for buildx, as the page sets them up. `variables` are the jobs' values."""
+    """Starts as two nodes without any setting, and then follows the page. `variables` are the jobs' values."""
 
     def __init__(self, world):
         super().__init__(world)
         self.github, self.gitlab = GitHub(self.network), GitLab(self.network)
-        config = manual_yaml(world, 'CI.md', '# node.yaml')
-        for issuer, mock in zip(config['login']['issuers'], (self.github, self.gitlab), strict=True):
+        self.init()
+        self.join('b', self.token('node'))
+        self.policy = manual_yaml(world, 'CI.md', '# policy.yaml')
+        for issuer, mock in zip(self.policy['login']['issuers'], (self.github, self.gitlab), strict=True):
             issuer |= {'url': mock.url, 'authority': mock.authority}
-        config['classes'].append({'name': 'plain', 'publish': ['acme/**']})
-        classes, login = (f'{key}: {json.dumps(config[key])}\n' for key in ('classes', 'login'))
-        self.init(extra=classes + login)
-        self.add_second_node(login)
-        pem = certificate(world, 'builder', self.github.authority, 'DNS:builder.example.com')
-        [builder] = config['login']['builders']
-        [create] = re.findall('weft mesh token create (.*)', manual_block('CI.md', 'weft mesh token'))
-        identity = self.ok(CLIENT, *self.token(*create.split()), '--print-identity').output
-        Server(world, '--insecure-registry', f'--tls-cert={pem}', f'--tls-key={pem}.key',
-               listen=f'tcp://127.0.0.1:{builder["address"].rpartition(":")[2]}',
-               env={'WEFT_MESH': '', 'WEFT_MESH_IDENTITY': identity.strip()})
-        shown = self.ok('a', 'ca', 'show', self.directory('a') / 'authority.pem').output
-        self.variables = {'WEFT_MESH_JOIN': ','.join(f'{self.addresses[name]}:5090' for name in 'ab'),
-                          'WEFT_MESH_CA': authority_hash(shown)}
+        self.variables = self.apply()
+        self.start_server()
 
-    def add_second_node(self, login):
-        self.ok('b', *self.token('node'), *self.flags('b'), '--service=manual')
+    def apply(self):
+        [command], _ = guide_commands('From a mesh to a first build')
+        Path(self.world.path('policy.yaml')).write_text(json.dumps(self.policy))
+        return self.on_first_node(*command)
+
+    def on_first_node(self, *words):
+        """The variables that the command prints."""
+        printed = self.ok('a', *words, WEFT_NODE_DIR=str(self.directory('a')), WEFT_MESH='').output
+        return dict(re.findall(r'^  (WEFT_\w+)=(.*)', printed, re.M))
+
+    def start_server(self):
+        [create, serve], _ = guide_commands('A server for buildx')
+        home = self.world.path('server-home')
+        self.ok(CLIENT, *self.token(*create[3:]), HOME=home)
+        pem = certificate(self.world, 'builder', self.github.authority, 'DNS:builder.example.com')
+        flags = dict(zip(serve[2::2], serve[3::2], strict=True)) | {'--tls-cert': pem, '--tls-key': f'{pem}.key'}
+        Server(self.world, '--insecure-registry', listen=flags.pop('--listen'), env={'WEFT_MESH': '', 'HOME': home},
+               *(f'{name}={value}' for name, value in flags.items()))
+
+    def give_b_the_key(self):
         key = shutil.copy(self.directory('a') / 'ca/authority.key', self.directory('b'))
         config = self.directory('b') / 'node.yaml'
-        config.write_text(re.sub('(?m)^tls:$', f'tls:\n  authorityKey: {key}', config.read_text()) + login)
+        config.write_text(re.sub('(?m)^tls:$', f'tls:\n  authorityKey: {key}', config.read_text()))
+        self.end('b')
         self.restart('b')
-        wait_until(lambda: 'is up' in self.log('b'), 'b is up')
+        wait_until(lambda: ',' in self.on_first_node('mesh', 'policy')['WEFT_MESH_JOIN'], 'b accepts logins', pause=0.3)
+        return self.on_first_node('mesh', 'policy')
 
 
 def serve_archive(world, network, program):
@@ -161,6 +178,7 @@ def test_protected_branches_publish_and_requests_only_build(world):
     ci.commit('merged')
     ci.run_all_at_once(is_request=False)
     assert ci.images() == [sha256(b'merged\n')] * 4, ci.images()
+    assert [ci.mesh.log(name).count(' is up') for name in 'ab'] == [1, 1]
 
     ci.commit('proposed')
     ci.run_all_at_once(is_request=True)
@@ -178,6 +196,8 @@ def test_protected_branches_publish_and_requests_only_build(world):
     assert run.code == 0 and 'Logged in' not in run.all and 'Building' in run.all, run
 
     ci.commit('without-oidc')
+    ci.mesh.policy['classes'].append({'name': 'plain', 'publish': ['acme/**']})
+    ci.mesh.apply()
     identity = ci.mesh.ok(CLIENT, *ci.mesh.token('client', '--name=jobs', '--class=plain'), '--print-identity').output.strip()
     ci.pipeline['plain'] = {'extends': '.setup', 'id_tokens': {}, 'script': [
         'weft docker build -t "$CI_REGISTRY_IMAGE:$CI_COMMIT_SHA" --push="$PUBLISH" .',
@@ -185,6 +205,7 @@ def test_protected_branches_publish_and_requests_only_build(world):
     run = ci.on_gitlab('plain', is_request=False, owns_checkout=False, WEFT_MESH_IDENTITY=identity)
     assert run.code == 0 and identity not in run.all and ci.images().count(sha256(b'without-oidc\n')) == 2, run
 
+    ci.fill_in(**ci.mesh.give_b_the_key())
     ci.mesh.end('a')
     ci.commit('without-a')
     run = ci.on_github('weft', is_request=True)
@@ -194,6 +215,11 @@ def test_protected_branches_publish_and_requests_only_build(world):
     for system in ci.on_github, ci.on_gitlab:
         run = system('weft', is_request=True)
         assert run.code == 1 and 'weft.tgz: FAILED' in run.all and 'Logged in' not in run.all, run
+
+
+def test_the_first_build_takes_at_most_eight_steps(world):
+    counts = [guide_commands(heading)[1] for heading in ('From a mesh to a first build', 'A server for buildx')]
+    assert all(counts) and sum(counts) <= 8, counts
 
 
 def test_actionlint_passes_the_workflow(world):
