@@ -3,6 +3,7 @@ import MeshProtocol
 import RPC
 import Reports
 import Stages
+import SystemPackage
 import Testing
 
 @testable import BuildRecords

@@ -90,7 +90,7 @@ def test_classes_and_logins_change_while_nodes_run(world):
     assert [line[0] for line in difference['lines'] if '{' in line] == ['-', '+', '-'], difference
     assert (tenants.class_of(SHOP), tenants.class_of(FIX)) == ('ci', None)
     runs = [publish(SHOP, repo) for repo in ('acme/shop', 'moved/acme/shop')]
-    assert [run.code for run in runs] == [1, 0], runs
+    assert ['may not publish' in run.all for run in runs] == [True, False] and runs[1].code == 0, runs
     assert b'eth0' not in tenants.output_of(SHOP, 'cat /proc/net/dev')
     # The issuer's keys outlast a change of rules.
     assert tenants.gitlab.key_requests == 1

@@ -32,7 +32,7 @@ import Testing
         "Templates.BuiltinFunctions": 1398,
         "Templates.TemplateEvaluator": 401,
         "Templates.TemplateParser": 307,
-        "VoterSupervisor.NodeLedger": 484,
+        "VoterSupervisor.NodeLedger": 480,
     ]
     static let sizes = TypeSizes.of(SourceTree.sources)
 

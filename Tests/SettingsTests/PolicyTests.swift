@@ -88,7 +88,7 @@ import Testing
               issuers:
                 - {kind: kubernetes, tokenFile: t, keysURL: 'https://k/#a', authority: a, uncheckedClaims: ['a: b'], anyOwner: true,
                    rules: [{class: '1', name: pods, scope: none, lifetime: 5m,
-                            claims: {'a: b': ['', '~', 'True', "it's", "\e[0m\n\"\\", "e\u0301", '- a', '*', '#']}}]}
+                            claims: {'a: b': ['', '~', 'True', "it's", "\e[0m\n\"\\", "e\u0301", '- a', '*a', '#']}}]}
                 - {kind: github, rules: [{class: 'null', claims: {repository_id: 1}}]}
             """#)
         let text = PolicyText.of(full)

@@ -113,6 +113,10 @@ capacity:
 #   # emulate it. Default: the host's.
 #   native: linux/amd64
 
+# The mesh's policy, from `weft mesh policy apply`: auto (it replaces `classes` and `login` of
+# this file), required (the node also takes no work without one), ignored (this file applies).
+# policy: auto
+
 # Build classes and their permissions. Default: `default`, which may publish anywhere.
 # classes:
 #     # Class name, as in client certificates.
@@ -226,6 +230,9 @@ capacity:
 #       tokenFile: issuer-token
 #       # Allow rules that name no owner, repository or namespace.
 #       anyOwner: false
+#       # Claims that rules may use with any value, though weft does not know that such tokens
+#       # exist.
+#       uncheckedClaims: []
 #       # The first rule that matches a token applies.
 #       rules:
 #           # All must match. A list allows several values, and `*` is any text.

@@ -22,7 +22,7 @@ package struct Policy: Equatable, Sendable {
     /// release has checked.
     package static func read(_ text: String, from source: SettingsSource) throws(SettingsError) -> Self {
         let root = try SectionReader(
-            try SettingsText(file: source.file).tree(text), path: "", table: .policy, source: source)
+            try SettingsText(file: source.file).tree(text), path: "", table: PolicyKeys.table, source: source)
         let classes = try BuildClass.all(root, capacity: .unlimited)
         return Policy(classes: classes, login: try LoginSettings(root, classes: classes.map(\.name)))
     }
@@ -51,11 +51,6 @@ extension NodeSettings {
         settings.login = tls?.authorityKey == nil ? nil : policy.login
         return settings
     }
-}
-
-extension KeyTable {
-    fileprivate static let policy = KeyTable(
-        keys: node.keys.filter { key in ["classes", "login"].contains(key.path.prefix(while: \.isLetter)) })
 }
 
 extension CapacitySettings {
