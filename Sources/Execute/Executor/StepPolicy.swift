@@ -29,6 +29,13 @@ package struct StepPolicy: Sendable {
         self.room = room
     }
 
+    /// Equal for policies that keep a step from the same parts of its host.
+    package var isolation: [Bool] {
+        let isOfHost = if case .host = network { true } else { false }
+        let isOffline = if case .none = network { true } else { false }
+        return [isOfHost, isOffline, users == nil, shellTime == .zero]
+    }
+
     /// The same with a new meter, for one step.
     package func metered() -> StepPolicy {
         var policy = self

@@ -131,7 +131,7 @@ extension NodeHealth {
         let trial = { @Sendable in HostTrial(runner, policies: bounds.distinctPolicies) }
         let world = NodeHealth.World(
             clock: .ofNode, trial: { try await trial().run() },
-            suspectsFault: { await trial().isStoreUnwritable() },
+            suspectsFault: { bounds.takeChange() ? true : await trial().isStoreUnwritable() },
             changed: { fault in
                 guard let fault else { return logger.notice("a trial step passed: the node is healthy again") }
                 logger.error("the node is unhealthy and accepts no work", metadata: ["reason": "\(fault)"])

@@ -22,6 +22,7 @@ final class StepBounds: Sendable {
     private let config: NodeSettings
     private let classes: PolicyKeeper
     private let isolation = Mutex(Isolation())
+    private let isUntried = Atomic(false)
     private let newPools = AsyncStream.makeStream(of: NetworkPool.self, bufferingPolicy: .bufferingNewest(1))
     /// Nil where the host's control groups can't hold it.
     let memory: StepsGroup?
@@ -50,6 +51,7 @@ final class StepBounds: Sendable {
             memory?.remove()
             throw error
         }
+        classes.listen { [weak self] in self?.isUntried.store(true, ordering: .relaxed) }
     }
 
     private func prepare(for settings: NodeSettings, _ store: Store, _ logger: Logger) -> [any Error] {
@@ -72,6 +74,9 @@ final class StepBounds: Sendable {
         isolation.withLock { [next] in $0 = next }
         return errors
     }
+
+    /// True once after each change of the policy, whose classes may need what no trial step has used yet.
+    func takeChange() -> Bool { isUntried.exchange(false, ordering: .relaxed) }
 
     /// Until the task is cancelled. While the pool is down its error fails the trial steps, and is reported with them.
     func keepNetworks() async {

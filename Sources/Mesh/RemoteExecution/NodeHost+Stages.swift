@@ -35,7 +35,7 @@ extension NodeHost {
             guard let peer = IncomingCall.current?.peer,
                 let order = order.replacing(filled).scopingGroups(to: client).admitted(for: peer, after: inputs)
             else {
-                outcomes.append(refusal(of: order))
+                outcomes.append(surroundings.refusal(of: order, on: facts.name))
                 break
             }
             if let missing = UnmadeLayer(order.order) {
@@ -56,16 +56,10 @@ extension NodeHost {
         return ShardOutcome(outcomes)
     }
 
-    private func refusal(of order: ShippedOrder) -> StageOutcome {
-        let caller = IncomingCall.current?.peer.name ?? facts.name
-        surroundings.refusals.note(.rights, of: caller, "build request for class `\(order.partition)`")
-        return .refused(reason: "\(facts.name) does not allow this client to build as class `\(order.partition)`")
-    }
-
     private func perform(alone order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
         for layer in order.layers { layers.note(layer.holders, have: layer.diffID) }
         guard let call = IncomingCall.current, let policy = surroundings.policy(order.buildClass)?.metered() else {
-            return refusal(of: order)
+            return surroundings.refusal(of: order, on: facts.name)
         }
         if let problem = order.nameProblem {
             logger.warning(
@@ -143,6 +137,7 @@ extension NodeHost {
         do {
             let share = surroundings.share(order.buildClass)
             let result = try await memoryAdmission.run(order, share: share, policy.limits, voice) {
+                try surroundings.confirm(policy, of: order.buildClass)
                 logger.info("stage started", metadata: ["stage": "\(title)", "build": "\(order.build)"])
                 voice.begin()
                 return try await DiskShortage.guarding(store, node: facts.name, execute)
@@ -174,6 +169,7 @@ extension StageOutcome {
         case is StageRecalled:
             logger.info("queued stage recalled", metadata: ["stage": "\(title)"])
             self = .recalled
+        case is ClassChanged: self = .refused(reason: "the step's class has changed on \(node)")
         case is CacheUnavailable: self = .lacksCache(message: "on \(node), \(error)")
         case let small as NodeTooSmall:
             logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(small)"])
@@ -203,5 +199,20 @@ extension NodeHost.Facts {
         logger.info(
             "refused a stage for another platform", metadata: ["stage": "\(order.title)", "platform": "\(platform)"])
         return .refused(reason: "\(name) is a \(platforms.host) node and does not emulate \(platform)")
+    }
+}
+
+private struct ClassChanged: Error {}
+
+extension NodeHost.Surroundings {
+    fileprivate func refusal(of order: ShippedOrder, on node: String) -> StageOutcome {
+        refusals.note(
+            .rights, of: IncomingCall.current?.peer.name ?? node, "build request for class `\(order.partition)`")
+        return .refused(reason: "\(node) does not allow this client to build as class `\(order.partition)`")
+    }
+
+    /// A step must not start with the isolation that its class had when it was queued.
+    fileprivate func confirm(_ queued: StepPolicy, of buildClass: String) throws {
+        guard policy(buildClass)?.isolation == queued.isolation else { throw ClassChanged() }
     }
 }
