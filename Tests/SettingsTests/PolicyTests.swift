@@ -9,7 +9,9 @@ import Testing
     private func read(_ text: String) throws -> Policy { try Policy.read(text, from: Self.source) }
 
     /// The rules begin in line 6.
-    private func policy(_ kind: String, _ claims: [String], unchecked: String = "") -> String {
+    private func policy(
+        _ kind: String, _ claims: [String], unchecked: String = "", classes: String = "[{name: default}]"
+    ) -> String {
         """
         login:
           issuers:
@@ -17,7 +19,7 @@ import Testing
                uncheckedClaims: [\(unchecked)],
                rules: [
 
-        """ + claims.map { "        {class: default, claims: {\($0)}},\n" }.joined() + "      ]}\n"
+        """ + claims.map { "        {class: default, claims: {\($0)}},\n" }.joined() + "      ]}\nclasses: \(classes)\n"
     }
 
     private func deadRules(_ text: String) throws -> [SettingsError] { try #require(try read(text).login).deadRules }
@@ -33,6 +35,10 @@ import Testing
         ("github", "event_name: 'pull-*'", "never `pull-*`"),
         ("github", "ref_type: tag, ref: refs/heads/main", "has the `ref_type` branch"),
         ("gitlab", "ref_type: branch, ref_path: 'refs/tags/*'", "has the `ref_type` tag"),
+        ("github", "ref: refs/head/main", "never `refs/head/main`"),
+        ("gitlab", "iss: 'https://other'", "`iss` is never"),
+        ("github", "repository: 'acme/*', repository_owner: other", "another owner"),
+        ("github", "ref: 'refs/pull/*', event_name: push", "list its `event_name`"),
         ("github", "ref: 'refs/pull/*'", "list its `event_name`"),
         ("github", "sub: 'repo:acme/*:pull_request'", "list its `event_name`"),
     ])
@@ -44,7 +50,8 @@ import Testing
     @Test(arguments: [
         ("github", "ref: ['refs/tags/v*', '*/main', 'ref*'], repository: 'acme/*', repository_id: '47*'"),
         ("github", "ref: 'refs/pull/*', event_name: 'pull_request*', repo_property_team: a"),
-        ("github", "ref_type: [tag, branch], ref: refs/heads/main"),
+        ("github", "ref_type: [tag, branch], ref: refs/heads/main, iss: 'https://ci.example.com'"),
+        ("github", "repository: ['acme/shop', 'other/*'], repository_owner: other"),
         ("gitlab", "ref: 'release/*', ref_protected: yes, user_identities.provider: ldap, project_path: 'a*'"),
         ("kubernetes", "namespace: ci, kubernetes.io.pod.name: 'job-*'"),
     ])
@@ -112,7 +119,7 @@ import Testing
 
     @Test func `replace a node's classes within its memory, and its logins only with the CA key`() throws {
         let wanted = try read(
-            "classes: [{name: default, memory: 9GiB}, {name: b, memory: 1GiB}]\n" + policy("gitlab", ["jti: a"]))
+            policy("gitlab", ["jti: a"], classes: "[{name: default, memory: 9GiB}, {name: b, memory: 1GiB}]"))
         for key in ["", ", authorityKey: a"] {
             let text =
                 "name: a\ntls: {certificate: a, key: a, authority: a\(key)}\npeers: {listen: 'a:1'}\ncapacity: {memory: 2GiB}"
@@ -120,6 +127,19 @@ import Testing
             #expect(settings.classes.map(\.memory) == [2 << 30, 1 << 30])
             #expect((settings.login == nil) == key.isEmpty)
         }
+    }
+
+    @Test(arguments: ["{}", "classes:", "classes: []"])
+    func `need classes`(text: String) {
+        let error = #expect(throws: SettingsError.self) { try read(text) }
+        #expect(error?.problem.hasPrefix("a policy needs `classes`") == true)
+    }
+
+    @Test func `keep the memory limit of a small node without slots`() throws {
+        let text = "name: a\ncapacity: {slots: 0, memory: 4GiB}\nclasses: [{name: a, memory: 8GiB}, {name: b}]"
+        #expect(
+            try PolicyText.of(NodeSettings.read(text, from: Self.source).policy)
+                == "classes:\n  - {name: a, memory: 8GiB}\n  - {name: b}\n")
     }
 
     @Test func `have no other key of a node`() {

@@ -45,7 +45,7 @@ package struct IssuerSettings: Equatable, Sendable {
     }
 
     func deadRules(in source: SettingsSource) -> [SettingsError] {
-        let check = RuleCheck(kind, unchecked: uncheckedClaims)
+        let check = RuleCheck(kind, url: url, unchecked: uncheckedClaims)
         return rules.indices.compactMap { check.problem(of: rules[$0], after: Array(rules[..<$0]), in: source) }
     }
 

@@ -6,8 +6,8 @@ package struct IssuerClaims: Sendable {
         case text
         case number
         case oneOf([String])
-        /// `refs/heads/main`
-        case fullRef
+        /// `refs/NAMESPACE/main`
+        case fullRef(namespaces: [String])
         /// `main`
         case shortRef
         /// `acme/shop`
@@ -53,7 +53,8 @@ package struct IssuerClaims: Sendable {
             sha enterprise actor workflow workflow_ref workflow_sha job_workflow_ref job_workflow_sha head_ref base_ref \
             ref_protected environment environment_node_id issuer_scope
             """: .text,
-            "ref": .fullRef, "repository": .path, "repository_owner": .segment, "ref_type": .oneOf(["branch", "tag"]),
+            "ref": .fullRef(namespaces: ["heads", "tags", "pull"]), "repository": .path, "repository_owner": .segment,
+            "ref_type": .oneOf(["branch", "tag"]),
             "repository_visibility": visibility, "runner_environment": .oneOf(["github-hosted", "self-hosted"]),
             "event_name": .oneOf(
                 words(
@@ -75,7 +76,8 @@ package struct IssuerClaims: Sendable {
             environment environment_protected environment_action deployment_tier sha ci_config_ref_uri ci_config_sha \
             job_source target_audience
             """: .text,
-            "project_path job_project_path": .path, "ref": .shortRef, "ref_path": .fullRef,
+            "project_path job_project_path": .path, "ref": .shortRef,
+            "ref_path": .fullRef(namespaces: ["heads", "tags", "merge-requests", "workloads"]),
             "ref_type": .oneOf(["branch", "tag"]), "project_visibility": visibility,
             "runner_environment": .oneOf(["gitlab-hosted", "self-hosted"]),
             "pipeline_source": .oneOf(

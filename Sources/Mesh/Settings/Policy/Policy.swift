@@ -23,6 +23,12 @@ package struct Policy: Equatable, Sendable {
     package static func read(_ text: String, from source: SettingsSource) throws(SettingsError) -> Self {
         let root = try SectionReader(
             try SettingsText(file: source.file).tree(text), path: "", table: PolicyKeys.table, source: source)
+        // A node's default class may publish anywhere, which nobody who leaves the key out has asked for.
+        guard try root.list("classes")?.isEmpty == false else {
+            throw source.error(
+                root.value("classes") ?? root.node, "a policy needs `classes`, since it replaces those of all nodes.",
+                "`weft mesh policy show` prints those that are in force.")
+        }
         let classes = try BuildClass.all(root, capacity: .unlimited)
         return Policy(classes: classes, login: try LoginSettings(root, classes: classes.map(\.name)))
     }
@@ -33,7 +39,7 @@ extension NodeSettings {
     package var policy: Policy {
         let portable = classes.map { own in
             var item = own
-            if item.memory >= capacity.memory { item.memory = CapacitySettings.unlimited.memory }
+            if item.memory == capacity.memory { item.memory = CapacitySettings.unlimited.memory }
             return item
         }
         return Policy(classes: portable, login: login)
@@ -41,11 +47,11 @@ extension NodeSettings {
 
     package var withoutLogin: Self { applying(Policy(classes: classes, login: nil)) }
 
-    /// Only a node with the CA key takes `login`, and no class gets more memory than the node has.
+    /// Only a node with the CA key takes `login`, and no class gets more memory than a node with slots has.
     package func applying(_ policy: Policy) -> Self {
         var settings = self
         settings.classes = policy.classes
-        for index in settings.classes.indices {
+        for index in settings.classes.indices where capacity.slots > 0 {
             settings.classes[index].memory = min(settings.classes[index].memory, capacity.memory)
         }
         settings.login = tls?.authorityKey == nil ? nil : policy.login

@@ -3,12 +3,19 @@
 package enum PolicyText {
     /// YAML that reads as the same policy. Keys with their default values are left out.
     package static func of(_ policy: Policy) -> String {
-        var lines = ["classes:"] + policy.classes.map { "  - " + text(of: $0) }
+        var lines = ["classes:"] + classes(of: policy).map { "  " + $0 }
         if let login = policy.login {
             lines += ["login:", "  issuers:"] + login.issuers.flatMap(Self.lines)
             if !login.builders.isEmpty { lines += ["  builders:"] + login.builders.map { "    - " + text(of: $0) } }
         }
         return lines.map { $0 + "\n" }.joined()
+    }
+
+    /// The elements of `classes`, as lines of YAML.
+    package static func classes(of policy: Policy, hasMemory: Bool = true) -> [String] {
+        policy.classes.map {
+            "- " + text(of: $0, hasMemory: hasMemory && $0.memory != CapacitySettings.unlimited.memory)
+        }
     }
 
     /// The lines that differ, after `- ` or `+ `, below the unchanged headings that they belong to. Empty for equal texts.
@@ -58,13 +65,13 @@ package enum PolicyText {
         private static func depth(_ line: Substring) -> Int { line.prefix { $0 == " " }.count }
     }
 
-    private static func text(of item: BuildClass) -> String {
+    private static func text(of item: BuildClass, hasMemory: Bool) -> String {
         mapping([
             ("name", scalar(item.name)),
             ("network", item.network == .nat ? nil : item.network.rawValue),
             ("users", item.users == .own ? nil : item.users.rawValue),
             ("publish", list(item.publish.map(\.description))),
-            ("memory", item.memory == CapacitySettings.unlimited.memory ? nil : "\(ByteSize(bytes: item.memory))"),
+            ("memory", hasMemory ? "\(ByteSize(bytes: item.memory))" : nil),
             ("processes", item.processes == BuildClass.usualProcesses ? nil : "\(item.processes)"),
             ("time", item.time == BuildClass.usualTime ? nil : "\(TimeSpan(item.time))"),
             ("shellTime", item.shellTime == BuildClass.usualShellTime ? nil : "\(TimeSpan(item.shellTime))"),

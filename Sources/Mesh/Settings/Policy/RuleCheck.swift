@@ -2,11 +2,13 @@
 
 struct RuleCheck {
     private let kind: IssuerSettings.Kind
+    private let url: String?
     private let claims: IssuerClaims
     private let unchecked: [String]
 
-    init(_ kind: IssuerSettings.Kind, unchecked: [String]) {
+    init(_ kind: IssuerSettings.Kind, url: String?, unchecked: [String]) {
         self.kind = kind
+        self.url = url
         self.unchecked = unchecked
         claims = .of(kind)
     }
@@ -21,7 +23,7 @@ struct RuleCheck {
         for condition in rule.conditions where !unchecked.contains(condition.claim) {
             let name = SettingsText.shown(condition.claim)
             let otherwise = "If this issuer's tokens differ, add `\(name)` to its `uncheckedClaims`."
-            guard let form = claims.form(of: condition.claim) else {
+            guard let form = form(of: condition.claim) else {
                 return error(
                     condition.place, "tokens of the kind \(kind.rawValue) have no claim `\(name)`",
                     "They have \(claims.names.joined(separator: ", ")). " + otherwise)
@@ -40,6 +42,11 @@ struct RuleCheck {
             "Move this rule above that one, or remove it.")
     }
 
+    private func form(of claim: String) -> IssuerClaims.Form? {
+        guard claim == "iss", let url else { return claims.form(of: claim) }
+        return .oneOf([url, url + "/"])
+    }
+
     /// Describes the form, unless the pattern matches some value of it.
     private static func unmet(_ form: IssuerClaims.Form, by pattern: ClaimPattern) -> String? {
         let text = "\(pattern)"
@@ -49,7 +56,9 @@ struct RuleCheck {
             return !text.isEmpty && text.allSatisfy { "0123456789*".contains($0) } ? nil : "a number"
         case .oneOf(let values):
             return values.contains(where: pattern.matches) ? nil : "one of " + values.joined(separator: ", ")
-        case .fullRef: return pattern.mayBegin(with: "refs/") ? nil : "a whole ref, such as refs/heads/main"
+        case .fullRef(let namespaces):
+            let prefixes = namespaces.map { "refs/\($0)/" }
+            return prefixes.contains(where: pattern.mayBegin) ? nil : "a ref in " + prefixes.joined(separator: ", ")
         case .shortRef:
             return ["refs/heads/", "refs/tags/"].contains(where: text.hasPrefix) ? "a short name, such as main" : nil
         case .path: return text.contains(where: "/*".contains) ? nil : "a path, such as acme/shop"
@@ -58,17 +67,24 @@ struct RuleCheck {
     }
 
     private func contradiction(in rule: LoginRule) -> (why: String, hint: String)? {
-        func always(_ claim: String?, _ test: (String) -> Bool) -> Bool {
-            claim.flatMap(rule.patterns)?.allSatisfy { test("\($0)") } ?? false
+        func values(_ claim: String?) -> [ClaimPattern]? {
+            claim.flatMap { unchecked.contains($0) ? nil : rule.patterns(of: $0) }
         }
-        for (type, prefix) in [("branch", "refs/heads/"), ("tag", "refs/tags/")] {
-            guard always(claims.fullRef, { $0.hasPrefix(prefix) }),
-                rule.patterns(of: "ref_type")?.contains(where: { $0.matches(type) }) == false
-            else { continue }
+        func always(_ claim: String?, _ test: (String) -> Bool) -> Bool {
+            values(claim)?.allSatisfy { test("\($0)") } ?? false
+        }
+        func never(_ claim: String, _ value: String) -> Bool { values(claim)?.contains { $0.matches(value) } == false }
+        for (type, prefix) in [("branch", "refs/heads/"), ("tag", "refs/tags/")]
+        where always(claims.fullRef, { $0.hasPrefix(prefix) }) && never("ref_type", type) {
             return ("a ref that begins with \(prefix) has the `ref_type` \(type)", "Remove one of the two claims.")
         }
-        guard kind == .github, rule.patterns(of: "event_name") == nil,
-            always("ref", { $0.hasPrefix("refs/pull/") }) || always("sub", { $0.hasSuffix(":pull_request") })
+        guard kind == .github else { return nil }
+        let owners = values("repository")?.map { "\($0)".prefix { $0 != "/" } }
+        if owners?.allSatisfy({ !$0.contains("*") && never("repository_owner", String($0)) }) == true {
+            return ("`repository` begins with another owner than `repository_owner`", "Remove one of the two claims.")
+        }
+        guard always("ref", { $0.hasPrefix("refs/pull/") }) || always("sub", { $0.hasSuffix(":pull_request") }),
+            rule.patterns(of: "event_name") == nil || always("event_name", claims.trustedTriggers.contains)
         else { return nil }
         return ("a pull request matches only rules that list its `event_name`", "Add `event_name: pull_request`.")
     }
@@ -82,7 +98,10 @@ struct RuleCheck {
         }
         return first.conditions.allSatisfy { condition in
             guard let listed = second.patterns(of: condition.claim) else {
-                return condition.claim == claims.trigger && condition.patterns.contains(where: \.matchesEverything)
+                // GitLab also trusts some pipelines that others start.
+                let implied = claims.trustedTriggers.union(kind == .gitlab ? ["pipeline", "parent_pipeline"] : [])
+                return condition.claim == claims.trigger
+                    && implied.allSatisfy { value in condition.patterns.contains { $0.matches(value) } }
             }
             return listed.allSatisfy { pattern in condition.patterns.contains { $0.covers(pattern) } }
         }
