@@ -9,7 +9,8 @@ from pathlib import Path
 from chart_world import manual_block
 from docker_world import STAMP, assert_error
 from manual import FENCE, MANUAL
-from mesh_builds import project
+from mesh_builds import BLOCKED, project
+from mesh_operations import release, sleepers
 from mesh_world import CLIENT
 from oidc_world import GitLab
 from packaging import output
@@ -53,9 +54,12 @@ class Governed(Tenants):
         return found and found[1]
 
 
+def page(mesh, node, path):
+    return output(*mesh.inside(node), 'curl', '-sS', f'http://127.0.0.1:5070/{path}')
+
+
 def metric(mesh, node, name):
-    page = output(*mesh.inside(node), 'curl', '-sS', 'http://127.0.0.1:5070/metrics')
-    return float(re.search(rf'^{name} (\S+)$', page, re.M)[1])
+    return float(re.search(rf'^{name} (\S+)$', page(mesh, node, 'metrics'), re.M)[1])
 
 
 def test_classes_and_logins_change_while_nodes_run(world):
@@ -97,7 +101,7 @@ def test_classes_and_logins_change_while_nodes_run(world):
 
     assert tenants.command('reset', f'--dir={mesh.tls}').code == 0 and tenants.states() == {'a': 'config', 'b': 'config'}
     assert mesh.build(ours, '--require-mesh').code == 0
-    assert all(node.log.count(' is up') == 1 for node in mesh.nodes.values())
+    assert all(node.log.count(f'node {node.name} is up') == 1 for node in mesh.nodes.values())
 
 
 @slow
@@ -119,6 +123,21 @@ def test_nodes_that_were_away_catch_up_and_keep_it(world):
         node.kill()
     mesh['a'].start()
     assert (tenants.class_of(SHOP), tenants.class_of(FIX)) == ('ci', None)
+
+
+def test_a_queued_step_starts_with_the_new_isolation(world):
+    tenants = Governed(world, 'a', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'}).start()
+    mesh = tenants.mesh
+    tenants.applied()
+    with ThreadPoolExecutor() as pool:
+        running_step = pool.submit(tenants.output_of, SHOP, f'{{ sleep {BLOCKED}; cat /proc/net/dev; }}')
+        wait_until(lambda: sleepers(mesh, BLOCKED), 'the slot is taken')
+        queued_step = pool.submit(tenants.output_of, CART, 'cat /proc/net/dev')
+        wait_until(lambda: metric(mesh, 'a', 'weft_stages_waiting') == 1, 'a step waits')
+        tenants.policy['classes'][1]['network'] = 'none'
+        tenants.applied()
+        release(mesh, BLOCKED)
+    assert b'eth0' in running_step.result() and b'eth0' not in queued_step.result()
 
 
 def test_policies_that_are_applied_at_once_end_as_one(world):
@@ -163,7 +182,7 @@ def test_a_node_can_require_or_ignore_it(world):
     tenants.start()
     run = world.run(ours, 'build', '--require-mesh', *mesh.flags())
     assert run.code == 1 and 'the nodes have: awaiting-policy, release' in run.errors, run
-    assert metric(mesh, 'a', 'weft_policy_problems') == 1
+    assert metric(mesh, 'a', 'weft_policy_problems') == 1 and page(mesh, 'a', 'health') == 'it has no policy\n'
     run = tenants.applied()
     assert 'On a:' in run.output and 'b keeps its config' in run.output, run
     # Node a sets up user namespaces and NAT only now.

@@ -78,6 +78,12 @@ import Testing
         #expect(try Self.settings(ConfigText(.node, values: values).text(heading: "")) == first)
     }
 
+    @Test func `gets all of a class but the memory limit of a policy, which may exceed its own`() throws {
+        let first = try Self.settings("classes: [{name: ci, shellTime: 0s, memory: 64MiB}]")
+        #expect(SharedConfig.values(of: first)["classes"] == "- {name: ci, memory: 64MiB, shellTime: 0s}\n")
+        #expect(SharedConfig.values(of: first, isOfPolicy: true)["classes"] == "- {name: ci, shellTime: 0s}\n")
+    }
+
     @Test func `gets no remote cache that has credentials`() throws {
         let first = try Self.settings("cache: {repo: r.example.com/cache, dockerConfig: /d}")
         #expect(SharedConfig.values(of: first)["cache.repo"] == nil)

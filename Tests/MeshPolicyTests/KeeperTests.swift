@@ -78,6 +78,16 @@ import Testing
         #expect(classes(node) == ["awaiting-policy"] && node.settings.login == nil && node.problemCount == 1)
     }
 
+    @Test func `admits nobody while its stored one is of another CA, until it gets one`() throws {
+        try signed("classes: [{name: a}]", 9, by: MeshAuthority.create(name: "former", now: 1_000_000))
+            .write(toFile: "\(root)/mesh-policy", atomically: true, encoding: .utf8)
+        #expect(try !keeper("policy: ignored").isClosed)
+        let node = try keeper()
+        #expect(node.isClosed && node.problemCount == 1)
+        node.take(try signed(nil, 5))
+        #expect(classes(node) == ["default"] && node.problemCount == 0)
+    }
+
     @Test func `accepts no login under one that gives two classes an administrator's name`() throws {
         let node = try keeper("administrators: ['client:github.acme.shop.1']")
         node.take(

@@ -60,7 +60,8 @@ struct Enroller: Sendable {
             try directory.record(issued)
             let response = EnrollResponse(
                 certificate: issued.pem, ledger: ledger, nodes: nodes(but: subject.name),
-                config: grant.role == .client ? [:] : SharedConfig.values(of: settings), isPool: grant.isPool)
+                config: grant.role == .client ? [:] : SharedConfig.values(of: settings, isOfPolicy: policy.isApplied),
+                isPool: grant.isPool)
             return (response, issued.peer)
         }
     }

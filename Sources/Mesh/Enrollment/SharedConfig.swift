@@ -10,10 +10,13 @@ package enum SharedConfig {
     ]
 
     /// YAML by key path, as `ConfigText` takes it.
-    static func values(of settings: NodeSettings) -> [String: String] {
+    ///
+    /// - Parameter isOfPolicy: the classes are those of the mesh's policy, which will bring their memory limits. In a config, a
+    ///   limit above the host's memory is an error.
+    static func values(of settings: NodeSettings, isOfPolicy: Bool = false) -> [String: String] {
         var values = [
             "administrators": list(settings.administrators),
-            "classes": settings.classes.map { text(of: $0, settings.capacity) }.joined(),
+            "classes": PolicyText.classes(of: settings.policy, hasMemory: !isOfPolicy).map { $0 + "\n" }.joined(),
         ]
         if case .voters(let names, _) = settings.ledger { values["ledger.voters"] = list(names) }
         let repos = settings.repoNames.groups.map { "- name: '\($0[0])'\n  aliases: \(list($0.dropFirst()))\n" }
@@ -36,18 +39,5 @@ package enum SharedConfig {
     /// None of the items can contain a quote.
     package static func list(_ items: some Sequence<some CustomStringConvertible>) -> String {
         "[" + items.map { "'\($0)'" }.joined(separator: ", ") + "]"
-    }
-
-    private static func text(of item: BuildClass, _ capacity: CapacitySettings) -> String {
-        var lines = [
-            "name: '\(item.name)'", "network: \(item.network.rawValue)", "users: \(item.users.rawValue)",
-            "publish: \(list(item.publish))", "processes: \(item.processes)", "time: \(TimeSpan(item.time))",
-            "reuse: \(list(item.reuse))",
-        ]
-        // Older nodes refuse the key, so it is left out where it has its default.
-        if item.reusesSecrets { lines.append("reuseSecrets: true") }
-        // Without a limit of its own, a class has the memory of each host.
-        if item.memory != capacity.memory { lines.append("memory: \(ByteSize(bytes: item.memory))") }
-        return "- " + lines.joined(separator: "\n  ") + "\n"
     }
 }

@@ -7,6 +7,8 @@ package import SystemPackage
 package struct NodePolicy: Sendable {
     /// The node's config, with the policy's keys in place of its own.
     package private(set) var settings: NodeSettings
+    /// The newest that the node has, also if it ignores it.
+    let signed: SignedPolicy?
     /// Nil while the config's own keys are in force.
     private(set) var applied: Policy?
     /// Why the node does less than the policy says.
@@ -14,6 +16,7 @@ package struct NodePolicy: Sendable {
 
     /// It fails closed: a node that can't read the policy keeps neither its classes nor its logins.
     init(_ config: NodeSettings, _ signed: SignedPolicy?) {
+        self.signed = signed
         settings = config
         guard let signed, let yaml = signed.yaml, config.policyMode != .ignored else {
             if config.policyMode == .required { problems = ["it takes no work until the mesh has a policy"] }
@@ -32,16 +35,32 @@ package struct NodePolicy: Sendable {
         }
     }
 
-    /// What a node that is not running would start with.
+    /// What a node starts with. The first node also reads the copy in the CA's directory, which outlives its store.
+    init(stored config: NodeSettings, _ authority: AuthorityCertificate) {
+        let copy = config.tls?.enrollment.map { FilePath($0).appending(SignedPolicy.fileName) }
+        let files = [Self.file(of: config), copy].compactMap(\.self).filter(CertificateFiles.exists)
+        let valid = files.compactMap { (try? CertificateFiles.read($0)).flatMap { SignedPolicy($0, by: authority) } }
+        self.init(config, valid.max { $0.version < $1.version })
+        // The config may allow more than the lost policy did.
+        guard signed == nil, let file = files.first, config.policyMode != .ignored else { return }
+        applied = .closed
+        settings = config.applying(.closed)
+        problems = [
+            "it takes no work, since \(file) is damaged or of another CA: run `weft mesh policy apply` or `reset`"
+        ]
+    }
+
+    /// For a node that is not running.
     package init(stored config: NodeSettings) throws {
         guard let tls = config.tls else {
             self.init(config, nil)
             return
         }
-        self.init(config, Self.stored(config, try AuthorityCertificate(file: FilePath(tls.authority))))
+        self.init(stored: config, try AuthorityCertificate(file: FilePath(tls.authority)))
     }
 
-    mutating func save(_ signed: SignedPolicy) {
+    mutating func save() {
+        guard let signed, (try? CertificateFiles.read(Self.file(of: settings))) != signed.text else { return }
         do {
             try CertificateFiles.write(signed.text, to: Self.file(of: settings), isSecret: true, replaces: true)
         } catch {
@@ -60,13 +79,5 @@ package struct NodePolicy: Sendable {
 
     package static func file(of config: NodeSettings) -> FilePath {
         FilePath(config.store).appending(SignedPolicy.fileName)
-    }
-
-    /// The first node also reads the copy in the CA's directory, which outlives its store.
-    static func stored(_ config: NodeSettings, _ authority: AuthorityCertificate) -> SignedPolicy? {
-        let copy = config.tls?.enrollment.map { FilePath($0).appending(SignedPolicy.fileName) }
-        return [file(of: config), copy].compactMap { path in
-            path.flatMap { try? CertificateFiles.readIfPresent($0) }.flatMap { SignedPolicy($0, by: authority) }
-        }.max { $0.version < $1.version }
     }
 }

@@ -16,6 +16,9 @@ package struct PolicyExchange: Sendable {
     /// A node of a release without policies.
     struct Unsupported: Error {}
 
+    /// A node that runs, and has answered with an error.
+    struct Refusal: Error, CustomStringConvertible { let description: String }
+
     /// JSON may spell a byte with six, and a status has the policy twice.
     private static let bytesMax = 4 << 20
     private static let timeout = Duration.seconds(10)
@@ -56,7 +59,7 @@ package struct PolicyExchange: Sendable {
             head, body: bytes.isEmpty ? nil : Body(bytes), deadline: Self.timeout)
         guard answer.status == .ok else {
             let text = await PeerLinks.text(of: body, answer)
-            throw answer.status == .notFound ? Unsupported() : NodeTrouble(text)
+            throw answer.status == .notFound ? Unsupported() : Refusal(description: text)
         }
         return (answer.headerFields, try await body.bytes(atMost: Self.bytesMax))
     }

@@ -3,21 +3,15 @@ package import Logging
 package import PKI
 package import Settings
 import Synchronization
-import SystemPackage
 
 package final class PolicyKeeper: Sendable {
     /// Prepares a part of the node for settings that are about to be in force, and returns what it can't do.
     package typealias Follower = @Sendable (NodeSettings) -> [any Error]
 
-    private struct State {
-        var signed: SignedPolicy?
-        var policy: NodePolicy
-    }
-
     let config: NodeSettings
     private let authority: AuthorityCertificate
     private let logger: Logger
-    private let state: Mutex<State>
+    private let state: Mutex<NodePolicy>
     /// Held throughout a change, so that builds do not wait for the disk.
     private let followers = Mutex<[Follower]>([])
     private let listeners = Mutex<[@Sendable () -> Void]>([])
@@ -26,21 +20,23 @@ package final class PolicyKeeper: Sendable {
         self.config = config
         self.authority = authority
         self.logger = logger
-        let signed = NodePolicy.stored(config, authority)
-        var policy = NodePolicy(config, signed)
-        if let signed, (try? CertificateFiles.readIfPresent(NodePolicy.file(of: config))) != signed.text {
-            policy.save(signed)
-        }
-        state = Mutex(State(signed: signed, policy: policy))
-        log(signed, policy)
+        var policy = NodePolicy(stored: config, authority)
+        policy.save()
+        state = Mutex(policy)
+        log(policy)
     }
 
-    package var settings: NodeSettings { state.withLock { $0.policy.settings } }
+    package var settings: NodeSettings { state.withLock { $0.settings } }
     package var signed: SignedPolicy? { state.withLock { $0.signed } }
-    package var problemCount: Int { state.withLock { $0.policy.problems.count } }
+    package var problemCount: Int { state.withLock { $0.problems.count } }
+
+    /// Whether the mesh's policy replaces the keys of the config.
+    package var isApplied: Bool { state.withLock { $0.applied != nil } }
+    /// Whether the node takes no work for lack of a policy.
+    package var isClosed: Bool { settings.classes.map(\.name) == Policy.closed.classes.map(\.name) }
 
     @Sendable package func buildClass(_ name: String) -> BuildClass? {
-        state.withLock { $0.policy.settings.buildClass(name) }
+        state.withLock { $0.settings.buildClass(name) }
     }
 
     /// Calls `follower` now and before each change. It throws only what is wrong with the node's own config: a node has to
@@ -50,10 +46,10 @@ package final class PolicyKeeper: Sendable {
             followers.append(follower)
             return follower(settings)
         }
-        if let error = errors.first, state.withLock({ $0.policy.applied == nil }) { throw error }
+        if let error = errors.first, !isApplied { throw error }
         let problems = errors.map { "\($0)" }
-        state.withLock { $0.policy.problems += problems }
-        problems.forEach(log)
+        state.withLock { $0.problems += problems }
+        problems.forEach(warn)
     }
 
     /// Runs `body` while no change is under way.
@@ -62,7 +58,7 @@ package final class PolicyKeeper: Sendable {
     }
 
     /// Calls `listener` after each change.
-    func listen(_ listener: @escaping @Sendable () -> Void) { listeners.withLock { $0.append(listener) } }
+    package func listen(_ listener: @escaping @Sendable () -> Void) { listeners.withLock { $0.append(listener) } }
 
     /// Ignores a text that the authority has not signed, and a policy that is not newer. Blocks on the disk.
     func take(_ text: String) {
@@ -70,35 +66,35 @@ package final class PolicyKeeper: Sendable {
         let isNew = followers.withLock { followers in
             if let signed, signed.version >= next.version { return false }
             var policy = NodePolicy(config, next)
-            policy.save(next)
+            policy.save()
             for follower in followers { policy.problems += follower(policy.settings).map { "\($0)" } }
-            state.withLock { [policy] in $0 = State(signed: next, policy: policy) }
-            log(next, policy)
+            state.withLock { [policy] in $0 = policy }
+            log(policy)
             return true
         }
         if isNew { for listener in listeners.withLock({ $0 }) { listener() } }
     }
 
     func status(checking draft: PolicyDraft?) -> PolicyStatus {
-        let (signed, policy) = state.withLock { ($0.signed, $0.policy) }
+        let policy = state.withLock { $0 }
         return PolicyStatus(
-            signed: signed?.text, mode: config.policyMode, text: PolicyText.of(policy.applied ?? config.policy),
+            signed: policy.signed?.text, mode: config.policyMode, text: PolicyText.of(policy.applied ?? config.policy),
             acceptsLogins: policy.settings.login != nil, problems: policy.problems,
             objection: draft.flatMap { NodePolicy.objection(of: config, to: $0.yaml, at: $0.source)?.description })
     }
 
-    private func log(_ signed: SignedPolicy?, _ policy: NodePolicy) {
-        if let signed {
+    private func log(_ policy: NodePolicy) {
+        if let signed = policy.signed {
             logger.notice(
                 policy.applied == nil
                     ? "`classes` and `login` of the config are in force"
                     : "the mesh's policy is in force, in place of `classes` and `login` of the config",
                 metadata: ["number": "\(signed.version.number)", "source": "\(signed.source)"])
         }
-        policy.problems.forEach(log)
+        policy.problems.forEach(warn)
     }
 
-    private func log(problem: String) {
+    private func warn(_ problem: String) {
         logger.warning("the node cannot enforce a policy fully", metadata: ["reason": "\(problem)"])
     }
 }

@@ -36,9 +36,14 @@ package struct PolicyRound: Sendable {
     {
         try survey.requireConsent()
         let signed = try sign(draft, after: survey.newest, in: directory)
-        let result = try await ask { exchange, node in
-            try await exchange.exchange(signed, with: node)
-            return try await exchange.status(of: node, checking: nil)
+        let result: PolicySurvey
+        do {
+            result = try await ask { exchange, node in
+                try await exchange.exchange(signed, with: node)
+                return try await exchange.status(of: node, checking: nil)
+            }
+        } catch let error as UsageError {
+            throw UsageError("the policy is signed, and may still come into force: repeat the command. \(error)")
         }
         guard let newest = result.newest, newest.version > signed.version else { return result }
         throw UsageError("another policy was applied at the same time, and is in force: see `weft mesh policy show`")

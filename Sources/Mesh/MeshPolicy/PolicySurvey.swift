@@ -16,6 +16,8 @@ package struct PolicySurvey: Sendable {
         case stale
         /// Its release has no policies.
         case unsupported
+        /// It does not let this client read the policy.
+        case refused
         case unreachable
     }
 
@@ -38,6 +40,15 @@ package struct PolicySurvey: Sendable {
         let answer: Result<PolicyStatus, any Error>
 
         var status: PolicyStatus? { try? answer.get() }
+
+        /// A node that refuses the check would still get the policy from its peers.
+        var objection: String? {
+            if case .failure(let refusal as PolicyExchange.Refusal) = answer {
+                refusal.description
+            } else {
+                status?.objection
+            }
+        }
     }
 
     let nodes: [Node]
@@ -69,7 +80,9 @@ package struct PolicySurvey: Sendable {
 
     private func state(of node: Node) -> State {
         switch node.answer {
-        case .failure(let error): error is PolicyExchange.Unsupported ? .unsupported : .unreachable
+        case .failure(is PolicyExchange.Unsupported): .unsupported
+        case .failure(is PolicyExchange.Refusal): .refused
+        case .failure: .unreachable
         case .success(let status) where status.mode == .ignored: .ignored
         case .success(let status) where status.signed != newest?.text: .stale
         case .success: origin == nil ? .config : .current
@@ -97,10 +110,10 @@ package struct PolicySurvey: Sendable {
     /// Throws if a node could not enforce the draft that it was asked about.
     package func requireConsent() throws {
         let objections = nodes.compactMap { node in
-            node.status?.objection.map { "\n  \(node.name): \(HarmlessText.title($0))" }
+            node.objection.map { "\n  \(node.name): \(HarmlessText.title($0))" }
         }
         guard objections.isEmpty else {
-            throw UsageError("nothing was applied, since nodes cannot enforce this policy:" + objections.joined())
+            throw UsageError("nothing was applied, since nodes object:" + objections.joined())
         }
     }
 

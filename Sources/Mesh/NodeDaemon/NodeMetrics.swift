@@ -51,6 +51,7 @@ struct NodeMetrics: HTTPService {
             let card = sources.host.card()
             if card.isDraining { return MetricsPage.answer(.serviceUnavailable, "draining\n") }
             if !card.fault.isEmpty { return MetricsPage.answer(.serviceUnavailable, "unhealthy: \(card.fault)\n") }
+            if sources.policy.isClosed { return MetricsPage.answer(.serviceUnavailable, "it has no policy\n") }
             return card.isFull
                 ? MetricsPage.answer(.serviceUnavailable, "the disk is full\n") : MetricsPage.answer(.ok, "ok\n")
         case "/health/ledger":

@@ -124,8 +124,8 @@ struct MeshPolicyCommand: AsyncParsableCommand {
                 return PolicyReport(
                     try await round.apply(nil, after: round.survey(), signedIn: files), authority: client.mesh)
             }
-            if flags.json { return try flags.show(report) }
-            report.printTable()
+            if flags.json { try flags.show(report) } else { report.printTable() }
+            if !report.isEnforced { throw ExitCode.failure }
         }
     }
 

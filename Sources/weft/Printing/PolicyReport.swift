@@ -24,7 +24,9 @@ struct PolicyReport: Encodable, Sendable {
 
     /// An unreachable node does not count: its peers give it the policy when it returns.
     var isEnforced: Bool {
-        nodes.allSatisfy { $0.state == .unreachable || [.current, .ignored].contains($0.state) && $0.problems.isEmpty }
+        nodes.allSatisfy {
+            $0.state == .unreachable || [.current, .config, .ignored].contains($0.state) && $0.problems.isEmpty
+        }
     }
 
     static func print(_ differences: [PolicySurvey.Difference]) {
@@ -65,7 +67,7 @@ struct PolicyReport: Encodable, Sendable {
                 case .unsupported: ["its release has no policies, so it keeps its config until you upgrade it"]
                 case .unreachable: node.problems.map { "it did not answer (\($0)), and gets the policy from its peers" }
                 case .stale: ["it has an older policy, and gets the newest from its peers"] + node.problems
-                case .current, .config, .ignored: node.problems
+                case .current, .config, .ignored, .refused: node.problems
                 }
             for text in texts { Failure.note("Warning: \(node.name): \(text)") }
         }
