@@ -32,22 +32,29 @@ def config_of(owner):
 
 def test_a_change_is_in_no_pod(world):
     policy, pools = manuals_policy(world), {'own': {'config': {'classes': [{'name': 'release'}]}}}
+    gitlab = {'kind': 'gitlab', 'url': 'https://localhost:1', 'authority': {'configMap': 'cas'},
+              'rules': [{'class': 'default', 'claims': {'project_id': 1}}]}
+    policy['login']['issuers'].append(gitlab)
     before = objects(world, policy=policy, buildx=BUILDX, pools=pools)
     policy['classes'].append({'name': 'review'})
     policy['login']['issuers'][0]['rules'].append({'class': 'review', 'claims': {'namespace': 'guests'}})
+    policy['login']['issuers'].reverse()
     after = objects(world, policy=policy, buildx=BUILDX, pools=pools)
     assert {name for name in before if before[name] != after[name]} == {'weft-policy', 'weft-policy-check'}
+    gitlab['authority'] = '/etc/weft-login/configMap_cas_ca.crt'
     policy['login']['builders'] = [{'class': 'default', 'address': 'weft-buildx.builds.svc.cluster.local:7411'}]
     assert parse_yaml(world, [base64.b64decode(after['weft-policy']['data']['policy.yaml']).decode()]) == [policy]
-    for name, mode in ('voter', 'required'), ('worker-default', 'required'), ('worker-own', 'ignored'):
-        assert f'policy: {mode}\n' in config_of(after[f'weft-{name}']) and 'login' not in config_of(after[f'weft-{name}'])
+    for name in 'weft-voter', 'weft-worker-default':
+        assert 'policy: required\n' in config_of(after[name]) and 'login' not in config_of(after[name])
 
-    without = objects(world, policy=None)
+    without = objects(world, policy=None, pools=pools)
+    assert without['weft-worker-own'] == after['weft-worker-own']
+    assert variables(without['weft-worker-own']['spec']['template'])['WEFT_NODE_POLICY'] == 'ignored'
     assert 'weft-policy-check' not in without and 'data' not in without['weft-policy']
     assert 'policy' not in config_of(without['weft-voter'])
     for more, says in (({'login': policy['login']}, 'move login'), ({'config': pools['own']['config']}, 'move config.classes'),
-                       ({'voters': pools['own']}, 'move config.classes')):
-        run = render(world, policy=policy, **more)
+                       ({'voters': pools['own']}, 'move config.classes'), ({'policy': {'login': {}}}, 'classes')):
+        run = render(world, **{'policy': policy} | more)
         assert run.code == 1 and says in run.errors, run
 
 
@@ -100,14 +107,17 @@ def test_an_upgrade_reaches_running_nodes(world):
     voters.wait_for_policy('guests')
     run = world.build(small(world, 'RUN echo built >/word\n'), '--require-mesh', env=voters.job_variables(guest))
     assert 'of class guests' in run.errors and set(built_by(run)) == {'w'}, run
-    assert templates(voters.release) == pods and all(voters.log(name).count(' is up') == 1 for name in (*NAMES, 'w'))
+    assert templates(voters.release) == pods and all(voters.log(name).count(f'node {name} is up') == 1 for name in (*NAMES, 'w'))
+
+    voters.up('own', prefix=voters.pod, JOIN='v-0.weft.test', TOKEN=voters.release.secret('worker')['token'], POLICY='ignored')
+    wait_until(lambda: voters.states().get('own') == 'ignored', 'a pool keeps its classes', 20)
 
     # A faulty policy that passed no hook leaves the last one in force.
     voters.upgrade(policy | {'classes': [{'name': 'default'}]})
     wait_until(lambda: 'names `guests`, which is not a class' in voters.log('v-0'), 'the reason is logged', 20)
     voters.log_in(guest, 'of class guests')
     voters.upgrade({})
-    wait_until(lambda: set(voters.states().values()) == {'config'}, 'the policy is removed', 20)
+    wait_until(lambda: set(voters.states().values()) == {'config', 'ignored'}, 'the policy is removed', 20)
 
     voters.cluster.call('POST', '/api/v1/namespaces', {
         'metadata': {'name': 'strict', 'labels': {'pod-security.kubernetes.io/enforce': 'restricted'}}})

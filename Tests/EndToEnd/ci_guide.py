@@ -178,7 +178,7 @@ def test_protected_branches_publish_and_requests_only_build(world):
     ci.commit('merged')
     ci.run_all_at_once(is_request=False)
     assert ci.images() == [sha256(b'merged\n')] * 4, ci.images()
-    assert [ci.mesh.log(name).count(' is up') for name in 'ab'] == [1, 1]
+    assert [ci.mesh.log(name).count(f'node {name} is up') for name in 'ab'] == [1, 1]
 
     ci.commit('proposed')
     ci.run_all_at_once(is_request=True)

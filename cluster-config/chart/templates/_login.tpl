@@ -4,7 +4,7 @@ names. Empty without issuers. With --reuse-values, a release of an earlier chart
 */}}
 {{- define "weft.login" -}}
 {{- $result := dict -}}
-{{- if and .Values.policy (.Values.login).issuers }}{{ fail "with a policy, move login to policy.login" }}{{ end -}}
+{{- if and .Values.policy (or (.Values.login).issuers (.Values.login).builders) }}{{ fail "with a policy, move login to policy.login" }}{{ end -}}
 {{- $login := (.Values.policy).login | default .Values.login | default dict | deepCopy -}}
 {{- if $login.issuers -}}
   {{- $builders := $login.builders | default list -}}
@@ -21,17 +21,21 @@ names. Empty without issuers. With --reuse-values, a release of an earlier chart
   {{- end -}}
   {{- $config := dict "issuers" $login.issuers -}}
   {{- with $builders }}{{ $_ := set $config "builders" . }}{{ end -}}
-  {{- $sources := list -}}
-  {{- range $section, $entries := $config }}{{ range $index, $entry := $entries }}{{ if kindIs "map" .authority -}}
-    {{- $file := printf "%s-%d.pem" $section $index -}}
-    {{- /* Only this key: the Secret may also hold a server's private key. */ -}}
-    {{- $items := list (dict "key" (.authority.key | default "ca.crt") "path" $file) -}}
+  {{- /* By file. Neither its name nor the order depends on the entries, so that moving one restarts no voter. */ -}}
+  {{- $byFile := dict -}}
+  {{- range $section, $entries := $config }}{{ range $entry := $entries }}{{ if kindIs "map" .authority -}}
+    {{- $key := .authority.key | default "ca.crt" -}}
     {{- range $kind, $name := omit .authority "key" -}}
-      {{- /* A server's CA is optional, since a voter needs it only for `weft mesh login --buildx`. */ -}}
-      {{- $sources = append $sources (dict $kind (dict "name" $name "items" $items "optional" (eq $section "builders"))) -}}
+      {{- $file := printf "%s_%s_%s" $kind $name $key -}}
+      {{- /* Only this key: the Secret may also hold a server's private key. */ -}}
+      {{- $items := list (dict "key" $key "path" $file) -}}
+      {{- /* A server's CA is optional, since a voter needs it only for `weft mesh login --buildx`. Issuers come later. */ -}}
+      {{- $_ := set $byFile $file (dict $kind (dict "name" $name "items" $items "optional" (eq $section "builders"))) -}}
+      {{- $_ = set $entry "authority" (print "/etc/weft-login/" $file) -}}
     {{- end -}}
-    {{- $_ := set $entry "authority" (print "/etc/weft-login/" $file) -}}
   {{- end }}{{ end }}{{ end -}}
+  {{- $sources := list -}}
+  {{- range $byFile }}{{ $sources = append $sources . }}{{ end -}}
   {{- $result = dict "config" $config "sources" $sources -}}
 {{- end -}}
 {{- toJson $result -}}

@@ -21,8 +21,8 @@
   {{- with $group.login }}{{ $_ = set $config "login" . }}{{ end -}}
 {{- else if or ($root.Values.config).classes ($root.Values.voters.config).classes -}}
   {{- fail "with a policy, move config.classes to policy.classes; only workers may have their own" -}}
-{{- else -}}
-  {{- $_ = set $config "policy" (empty $config.classes | ternary "required" "ignored") -}}
+{{- else if not $config.classes -}}
+  {{- $_ = set $config "policy" "required" -}}
 {{- end -}}
 {{- $administrators := dig "administrators" (list "client:admin") $config -}}
 {{- /* All possible voters: a new one adds itself before the old ones restart with a new list. */ -}}

@@ -48,6 +48,10 @@ spec:
             - {name: WEFT_NODE_TOKEN_FILE, value: /etc/weft-token/token}
             # In an upgrade a worker may join a voter that still has the old config.
             - {name: WEFT_NODE_INHERIT, value: 'false'}
+            {{- if ($pool.config).classes }}
+            # Also without a policy: the first one reaches running pods before they are replaced.
+            - {name: WEFT_NODE_POLICY, value: ignored}
+            {{- end }}
           volumeMounts:
             {{- include "weft.volumeMounts" $node | nindent 12 }}
             - {name: token, mountPath: /etc/weft-token, readOnly: true}

@@ -42,7 +42,7 @@ struct AuthorityNode: Sendable {
         var values = FirstNode.configValues(administrators: voters?.administrators ?? [name])
         values["ledger.voters"] = SharedConfig.list([voters?.names[0] ?? name])
         if voters?.isFirst == false { values["tls.enrollment"] = nil }
-        self.values = values.merging(variables.ledgerValues(isVoter: true)) { $1 }
+        self.values = values.merging(variables.configValues(isVoter: true)) { $1 }
         settings = try node.parse(node.configText(name: name, isVoter: true, self.values))
         guard settings.administrators.contains(.node(name)) else {
             throw UsageError(

@@ -18,7 +18,7 @@ struct JoiningNode {
         let seed = first.description
         let nodes = [seed] + membership.nodes.filter { $0 != seed }
         let values = membership.config.filter { inherits || $0.key == "ledger.voters" }.merging(
-            variables.ledgerValues(isVoter: membership.isVoter)
+            variables.configValues(isVoter: membership.isVoter)
         ) { $1 }
         try node.regenerate(name: membership.name, isVoter: membership.isVoter, values, nodes: nodes)
     }

@@ -79,9 +79,12 @@ struct NodeVariables: Sendable {
         return try NodeInstallation(options, host: host)
     }
 
-    /// YAML by key path: the extra config cannot have `ledger`.
-    func ledgerValues(isVoter: Bool) -> [String: String] {
-        ["ledger.quota": isVoter ? self["LEDGER_QUOTA"] : nil, "ledger.repos": self["LEDGER_REPOS"]].compactMapValues(
-            \.self)
+    /// YAML by key path. The extra config cannot have `ledger`, and an older release does not start with `policy` there.
+    func configValues(isVoter: Bool) -> [String: String] {
+        [
+            "ledger.quota": isVoter ? self["LEDGER_QUOTA"] : nil, "ledger.repos": self["LEDGER_REPOS"],
+            "policy": self["POLICY"],
+        ]
+        .compactMapValues(\.self)
     }
 }
