@@ -336,23 +336,26 @@ let modules: [Target] = [
     .executableTarget(name: "WeftMain", dependencies: ["weft"], swiftSettings: .program, linkerSettings: .program),
 
     // Tests, a folder per module. All of `tests(of:)` may import TestSupport.
-    .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: .house),
-    tests(of: "GoCompat"),
-    tests(of: "Digests", with: ["CKeccak", "COpenSSL"]),
-    tests(of: "BatchHashing", with: ["CSHA256", "Digests"], inputs: true),
-    tests(of: "Images", with: ["Digests"]),
-    tests(of: "Dockerfiles", with: ["GoCompat"], inputs: true),
-    tests(of: "Templates", inputs: true),
-    tests(of: "YAML"),
-    tests(of: "Wire"),
-    tests(of: "Projects", with: ["GoCompat", "Images", "Stages"], inputs: true),
-    tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
-    tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
-    tests(of: "StapelStages", with: ["Digests", "Images", "Projects", "Stages"]),
-    tests(of: "Stages", with: ["Digests"]),
-    tests(of: "Scheduling"),
+    .target(name: "TestSupport", path: "Tests/Support/TestSupport", swiftSettings: .house),
+    tests(of: "GoCompat", in: .base),
+    tests(of: "Digests", in: .base, with: ["CKeccak", "COpenSSL"]),
+    tests(of: "BatchHashing", in: .content, with: ["CSHA256", "Digests"], inputs: true),
+    tests(of: "Images", in: .content, with: ["Digests"]),
+    tests(of: "Dockerfiles", in: .frontend, with: ["GoCompat"], inputs: true),
+    tests(of: "Templates", in: .frontend, inputs: true),
+    tests(of: "YAML", in: .base),
+    tests(of: "Wire", in: .base),
+    tests(of: "Projects", in: .frontend, with: ["GoCompat", "Images", "Stages"], inputs: true),
+    tests(of: "Reports", in: .solve, with: ["Digests", "Stages"], inputs: true),
+    tests(
+        of: "DockerfileStages", in: .frontend,
+        with: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
+    tests(of: "StapelStages", in: .frontend, with: ["Digests", "Images", "Projects", "Stages"]),
+    tests(of: "Stages", in: .solve, with: ["Digests"]),
+    tests(of: "Scheduling", in: .solve),
     .target(
-        name: "MembershipSimulation", dependencies: ["Digests", "Gossip"], path: "Tests/MembershipSimulation",
+        name: "MembershipSimulation", dependencies: ["Digests", "Gossip"],
+        path: "Tests/Simulation/MembershipSimulation",
         swiftSettings: .house),
     .target(
         name: "MeshSimulation",
@@ -360,11 +363,12 @@ let modules: [Target] = [
             "Claims", "Digests", "Gossip", "Images", "MembershipSimulation", "MeshProtocol", "NodeState", "Projects",
             "RPC", "Reports", "Scheduling", "Solver", "Stages",
         ],
-        path: "Tests/MeshSimulation", swiftSettings: .house),
+        path: "Tests/Simulation/MeshSimulation", swiftSettings: .house),
     .executableTarget(
         name: "SlotSimulation", dependencies: ["MembershipSimulation", "NodeState", "Scheduling", .arguments],
-        path: "Tests/SlotSimulation", swiftSettings: .house),
-    .testTarget(name: "HouseTests", swiftSettings: .house),
+        path: "Tests/Simulation/SlotSimulation", swiftSettings: .house),
+    .testTarget(
+        name: "HouseTests", dependencies: ["TestSupport"], path: "Tests/Unit/HouseTests", swiftSettings: .house),
     .testTarget(
         name: "WeftTests",
         dependencies: [
@@ -373,39 +377,42 @@ let modules: [Target] = [
             "PeerConnections", "Projects", "RPC", "Registry", "Reports", "Settings", "Stages", "TLS", "TestSupport",
             "WerfFlags", "weft", .arguments, .logging, .system,
         ],
-        swiftSettings: .house),
-    tests(of: "Tasks", with: ["MeshSimulation"]),
+        path: "Tests/Unit/WeftTests", swiftSettings: .house),
+    tests(of: "Tasks", in: .base, with: ["MeshSimulation"]),
     tests(
-        of: "Solver",
+        of: "Solver", in: .solve,
         with: [
             "Digests", "DockerfileStages", "Dockerfiles", "Images", "MeshSimulation", "NodeState", "Projects",
             "Reports", "Scheduling", "Stages",
         ]),
-    tests(of: "ImageSpecFrontend", with: ["Digests", "Images", "Projects", "Reports", "Solver", "Stages"]),
-    tests(of: "Linux", with: ["CLinux", .system]),
-    tests(of: "FileTrees", with: ["Digests", "GoCompat", .system]),
     tests(
-        of: "Git",
+        of: "ImageSpecFrontend", in: .frontend, with: ["Digests", "Images", "Projects", "Reports", "Solver", "Stages"]),
+    tests(of: "Linux", in: .base, with: ["CLinux", .system]),
+    tests(of: "FileTrees", in: .content, with: ["Digests", "GoCompat", .system]),
+    tests(
+        of: "Git", in: .content,
         with: [
             "BlobStore", "BuildInputs", "Digests", "FileTrees", "GitMappings", "GoCompat", "Linux", "Projects",
             "Stages",
             "StapelStages", .system,
         ]),
-    tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
-    tests(of: "Mirroring", with: ["Digests", "Layers", "Linux", "Wire", .system]),
-    tests(of: "InputTimes", with: ["Layers", "Linux", .system]),
-    tests(of: "BlobStore", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
-    tests(of: "Sandbox", with: ["CLinux", "Digests", "GoCompat", "Images", "Layers", "Linux", "Stages", .system]),
-    tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
+    tests(of: "Layers", in: .content, with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
+    tests(of: "Mirroring", in: .content, with: ["Digests", "Layers", "Linux", "Wire", .system]),
+    tests(of: "InputTimes", in: .content, with: ["Layers", "Linux", .system]),
+    tests(of: "BlobStore", in: .content, with: ["CLinux", "Digests", "Layers", "Linux", .system]),
     tests(
-        of: "Registry",
+        of: "Sandbox", in: .execute,
+        with: ["CLinux", "Digests", "GoCompat", "Images", "Layers", "Linux", "Stages", .system]),
+    tests(of: "HTTPClient", in: .network, with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
+    tests(
+        of: "Registry", in: .network,
         with: ["Digests", "HTTPClient", "Images", "Linux", .httpTypes, .logging, .nioCore, .nioPosix, .system]),
     .target(
-        name: "EtcdTesting", dependencies: ["Etcd", "TestSupport", .system], path: "Tests/EtcdTesting",
+        name: "EtcdTesting", dependencies: ["Etcd", "TestSupport", .system], path: "Tests/Support/EtcdTesting",
         swiftSettings: .house),
-    tests(of: "Etcd", with: ["EtcdTesting", "GRPC", .system]),
+    tests(of: "Etcd", in: .publish, with: ["EtcdTesting", "GRPC", .system]),
     .target(
-        name: "LedgerTesting", dependencies: ["Digests", "Ledgers"], path: "Tests/LedgerTesting",
+        name: "LedgerTesting", dependencies: ["Digests", "Ledgers"], path: "Tests/Support/LedgerTesting",
         swiftSettings: .house),
     .executableTarget(
         name: "LedgerProposers",
@@ -413,65 +420,67 @@ let modules: [Target] = [
             "Digests", "LedgerRPC", "LedgerTesting", "Ledgers", "MeshProtocol", "NodeState", "PKI", "PeerConnections",
             "RPC", "TLS", .arguments, .logging, .system,
         ],
-        path: "Tests/LedgerProposers", swiftSettings: .house),
+        path: "Tests/Support/LedgerProposers", swiftSettings: .house),
     tests(
-        of: "Ledgers",
+        of: "Ledgers", in: .publish,
         with: ["Digests", "Etcd", "EtcdTesting", "Images", "LedgerTesting", "MeshSimulation", .system]),
     tests(
-        of: "DockerfileFrontend",
+        of: "DockerfileFrontend", in: .frontend,
         with: [
             "BlobStore", "BuildInputs", "Digests", "Fetching", "FileTrees", "Git", "GoCompat", "Linux", "Projects",
             "Sandbox",
             "Stages", .system,
         ]),
-    tests(of: "SSH", with: ["Linux", .system]),
+    tests(of: "SSH", in: .base, with: ["Linux", .system]),
     tests(
-        of: "Executor",
+        of: "Executor", in: .execute,
         with: ["BlobStore", "Digests", "Fetching", "Linux", "Mirroring", "Reports", "Sandbox", "Stages", .system]),
     tests(
-        of: "Locks",
+        of: "Locks", in: .publish,
         with: ["Digests", "HTTPMessages", "Kubernetes", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),
-    tests(of: "LockServer", with: ["Etcd", "EtcdTesting", "HTTPMessages", "Locks", .httpTypes, .system]),
+    tests(of: "LockServer", in: .publish, with: ["Etcd", "EtcdTesting", "HTTPMessages", "Locks", .httpTypes, .system]),
     tests(
-        of: "RegistryCleanup",
+        of: "RegistryCleanup", in: .commands,
         with: ["Digests", "HTTPClient", "Images", "Projects", "Registry", "Solver", "Stages", .httpTypes]),
     tests(
-        of: "Publishing",
+        of: "Publishing", in: .publish,
         with: [
             "Digests", "FileTrees", "HTTPMessages", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation",
             "Registry", "RegistryCleanup", "Reports", "Solver", "Stages", "Transport", .httpTypes, .logging, .system,
         ], except: ["Simulation/StoryTeller.swift"]),
     tests(
-        of: "LedgerRPC",
+        of: "LedgerRPC", in: .mesh,
         with: [
             "Digests", "Etcd", "EtcdTesting", "Images", "Ledgers", "MeshProtocol", "RPC", "Transport", .logging,
         ]),
     tests(
-        of: "BuildDriver",
+        of: "BuildDriver", in: .commands,
         with: [
             "CommandSupport", "Digests", "DockerFlags", "Images", "Ledgers", "MeshProtocol", "Projects", "RPC",
             "Reports", "Scheduling",
             "Solver", "Stages", "Tasks", .system,
         ]),
-    tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
+    tests(of: "BuildRecords", in: .mesh, with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
     tests(
-        of: "BuildKitServer",
+        of: "BuildKitServer", in: .commands,
         with: [
             "BlobStore", "CommandSupport", "Digests", "DockerFlags", "DockerOutputs", "Dockerfiles", "GRPC", "Images",
             "Projects", "Reports", "Stages",
         ]),
-    tests(of: "BuildKitSession", with: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", .system]),
-    tests(of: "GRPC", with: ["GoCompat", "HTTPMessages", "Transport", .httpTypes, .logging, .nioCore, .nioPosix]),
-    tests(of: "DockerFlags", with: ["Digests", "Images", "Projects", "Stages"]),
+    tests(of: "BuildKitSession", in: .commands, with: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", .system]),
     tests(
-        of: "DockerOutputs",
+        of: "GRPC", in: .network,
+        with: ["GoCompat", "HTTPMessages", "Transport", .httpTypes, .logging, .nioCore, .nioPosix]),
+    tests(of: "DockerFlags", in: .commands, with: ["Digests", "Images", "Projects", "Stages"]),
+    tests(
+        of: "DockerOutputs", in: .commands,
         with: [
             "BlobStore", "BuildInputs", "CommandSupport", "Digests", "Fetching", "GoCompat", "Images", "Layers",
             "Linux", "Publishing", "Registry", "Reports", "Solver", "Stages", .logging, .system,
         ]),
-    tests(of: "Dashboard", with: ["BuildRecords", "PKI", "RPC"]),
-    tests(of: "VoterSupervisor", with: ["MeshProtocol", .system]),
-    tests(of: "CIEnvironment", with: ["Registry"]),
+    tests(of: "Dashboard", in: .mesh, with: ["BuildRecords", "PKI", "RPC"]),
+    tests(of: "VoterSupervisor", in: .mesh, with: ["MeshProtocol", .system]),
+    tests(of: "CIEnvironment", in: .commands, with: ["Registry"]),
     // Blob exchange and remote execution between nodes in one process.
     .testTarget(
         name: "PeeringTests",
@@ -480,21 +489,22 @@ let modules: [Target] = [
             "HTTPMessages", "Images", "Layers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
             "Registry", "RegistryServer", "RemoteExecution", "Reports", "Scheduling", "Settings", "Solver", "Stages",
             "TLS", "Tasks", "TestSupport", "Transport", .httpTypes, .logging, .system,
-        ], swiftSettings: .house),
+        ], path: "Tests/Unit/Mesh/PeeringTests", swiftSettings: .house),
     tests(
-        of: "RemoteCaching", with: ["BlobStore", "Digests", "Executor", "Images", "Mirroring", "Stages", "Wire"],
+        of: "RemoteCaching", in: .mesh,
+        with: ["BlobStore", "Digests", "Executor", "Images", "Mirroring", "Stages", "Wire"],
         inputs: true),
-    tests(of: "Settings", with: ["Images"], inputs: true),
-    tests(of: "HTTPMessages"),
-    .target(name: "LinkTesting", dependencies: ["TLS"], path: "Tests/LinkTesting", swiftSettings: .house),
-    tests(of: "TLS", with: ["LinkTesting"]),
-    tests(of: "HTTP2", with: ["LinkTesting", .httpTypes]),
+    tests(of: "Settings", in: .mesh, with: ["Images"], inputs: true),
+    tests(of: "HTTPMessages", in: .network),
+    .target(name: "LinkTesting", dependencies: ["TLS"], path: "Tests/Support/LinkTesting", swiftSettings: .house),
+    tests(of: "TLS", in: .network, with: ["LinkTesting"]),
+    tests(of: "HTTP2", in: .network, with: ["LinkTesting", .httpTypes]),
     tests(
-        of: "Transport",
+        of: "Transport", in: .network,
         with: ["HTTP2", "HTTPMessages", "LinkTesting", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioPosix]),
-    tests(of: "Gossip", with: ["MembershipSimulation"]),
+    tests(of: "Gossip", in: .mesh, with: ["MembershipSimulation"]),
     tests(
-        of: "RegistryServer",
+        of: "RegistryServer", in: .mesh,
         with: [
             "BlobStore", "CLinux", "Digests", "HTTPMessages", "Images", "Layers", "Linux", "Settings", .httpTypes,
             .system,
@@ -504,17 +514,17 @@ let modules: [Target] = [
         dependencies: [
             "BlobStore", "Digests", "HTTPMessages", "Images", "Layers", "RegistryServer", "Settings", "TestSupport",
             "Transport", .logging, .system,
-        ], swiftSettings: .house),
-    tests(of: "TemplateRuntime", with: ["Templates"]),
+        ], path: "Tests/Unit/Mesh/RegistryClientsTests", swiftSettings: .house),
+    tests(of: "TemplateRuntime", in: .frontend, with: ["Templates"]),
     tests(
-        of: "Enrollment",
+        of: "Enrollment", in: .mesh,
         with: [
             "CommandSupport", "HTTPMessages", "LedgerRPC", "MeshProtocol", "MeshSetup", "NodeState", "PKI", "Settings",
             "TLS", "Transport", .httpTypes, .logging,
         ]),
-    tests(of: "MeshPolicy", with: ["PKI", "Settings", .logging, .system]),
-    tests(of: "OIDC", with: ["PKI", "Settings", .logging], inputs: true),
-    tests(of: "PKI", with: ["COpenSSL", "Digests", .system], inputs: true),
+    tests(of: "MeshPolicy", in: .mesh, with: ["PKI", "Settings", .logging, .system]),
+    tests(of: "OIDC", in: .mesh, with: ["PKI", "Settings", .logging], inputs: true),
+    tests(of: "PKI", in: .network, with: ["COpenSSL", "Digests", .system], inputs: true),
 
     // Readers of strangers' bytes, and the tests that compare with them.
     .target(
@@ -526,8 +536,10 @@ let modules: [Target] = [
             "MeshSimulation", "OIDC", "PKI", "Projects", "RPC", "Registry", "RegistryServer", "RemoteCaching",
             "Reports", "Settings", "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
-        path: "Tests/FuzzTargets", swiftSettings: .house),
-    tests(of: "FuzzTargets"),
+        path: "Tests/Support/FuzzTargets", swiftSettings: .house),
+    .testTarget(
+        name: "FuzzTargetsTests", dependencies: ["FuzzTargets", "TestSupport"], path: "Tests/Unit/FuzzTargetsTests",
+        swiftSettings: .house),
     // RPC, the protocol, claims and node state, which share their simulated links and messages.
     .testTarget(
         name: "MeshTests",
@@ -535,7 +547,7 @@ let modules: [Target] = [
             "BuildRecords", "Claims", "Digests", "FuzzTargets", "Gossip", "Images", "MembershipSimulation",
             "MeshProtocol",
             "MeshSimulation", "NodeState", "RPC", "Reports", "Scheduling", "Solver", "Stages", "TestSupport",
-        ], exclude: ["Inputs"], swiftSettings: .house),
+        ], path: "Tests/Unit/Mesh/MeshTests", exclude: ["Inputs"], swiftSettings: .house),
 ]
 
 /// Only Tests/Fuzzing/run asks for it: its `main` is libFuzzer's, and everything is compiled to count what runs.
@@ -560,7 +572,7 @@ let stories: [Target] =
                 "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Publishing", "Registry",
                 "RegistryCleanup", "Reports", "Solver", "Stages",
             ],
-            path: "Tests/PublishingTests/Simulation", swiftSettings: .house)
+            path: "Tests/Unit/Publish/PublishingTests/Simulation", swiftSettings: .house)
     ]
 
 /// Only those who measure ask for them: the benchmark tool is no dependency of anything else.
@@ -725,7 +737,7 @@ extension [SwiftSetting] {
     }
 }
 
-/// The directories of Sources, beside the executable's.
+/// The directories of Sources and of Tests/Unit, beside the executable's.
 enum Group: String {
     case base = "Base"
     case content = "Content"
@@ -748,11 +760,13 @@ func library(_ name: String, pkgConfig: String, apt package: String) -> Target {
 
 /// `inputs`: the folder `Inputs` holds saved inputs, which tests read by path. `except`: files of another target.
 func tests(
-    of name: String, with modules: [Target.Dependency] = [], inputs: Bool = false, except files: [String] = []
+    of name: String, in group: Group, with modules: [Target.Dependency] = [], inputs: Bool = false,
+    except files: [String] = []
 ) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: [.byName(name: name), "TestSupport"] + modules,
-        exclude: (inputs ? ["Inputs"] : []) + files, swiftSettings: .house)
+        path: "Tests/Unit/\(group.rawValue)/\(name)Tests", exclude: (inputs ? ["Inputs"] : []) + files,
+        swiftSettings: .house)
 }
 
 /// The tool finds its targets by the folder `Benchmarks`.

@@ -406,7 +406,7 @@ def flood(mesh, pieces):
 
 
 # Messages as they were released: whatever a program of somebody else's may send.
-MESSAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../MeshTests/Inputs/messages-1.txt')
+MESSAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../Unit/Mesh/MeshTests/Inputs/messages-1.txt')
 
 
 def varint(number):

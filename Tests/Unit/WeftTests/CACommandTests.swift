@@ -1,4 +1,3 @@
-// `weft ca`, from the command line to files that nodes and clients start from.
 import ArgumentParser
 import Foundation
 import Logging
@@ -7,6 +6,8 @@ import PeerConnections
 import RPC
 import Settings
 import SystemPackage
+// `weft ca`, from the command line to files that nodes and clients start from.
+import TestSupport
 import Testing
 
 @testable import CommandSupport
@@ -121,11 +122,8 @@ private final class CAFolder: Sendable {
     /// As the head of each file there says.
     @Test func `makes the certificates that cluster-config's three nodes name`() async throws {
         let folder = try CAFolder()
-        let repository = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
         let copy = folder.path + "/three-nodes"
-        try FileManager.default.copyItem(
-            atPath: repository.appendingPathComponent("cluster-config/three-nodes").path, toPath: copy)
+        try FileManager.default.copyItem(atPath: SourceRoot.path + "/cluster-config/three-nodes", toPath: copy)
         let head = try String(contentsOfFile: copy + "/a.yaml", encoding: .utf8).split(separator: "\n").prefix {
             $0.hasPrefix("# ")
         }

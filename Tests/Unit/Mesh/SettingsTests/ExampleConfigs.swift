@@ -1,6 +1,7 @@
-// The config files of `cluster-config`: their values; their comments come from the tables of keys.
 import Foundation
 import Settings
+// The config files of `cluster-config`: their values; their comments come from the tables of keys.
+import TestSupport
 import Testing
 
 struct ExampleConfig: CustomTestStringConvertible {
@@ -18,8 +19,7 @@ struct ExampleConfig: CustomTestStringConvertible {
     /// The file as it is in the repository.
     var file: URL { Self.folder.appendingPathComponent(path) }
 
-    static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appendingPathComponent("cluster-config")
+    static let folder = URL(filePath: SourceRoot.path + "/cluster-config")
 
     static let all = [oneNode] + threeNodes + [threeNodesClient] + fiveNodes + [fiveNodesClient]
 

@@ -1,11 +1,11 @@
-// The inputs that fuzzing kept, each through the check that it was found for.
 import Foundation
 import FuzzTargets
+// The inputs that fuzzing kept, each through the check that it was found for.
+import TestSupport
 import Testing
 
 @Suite struct `Saved inputs of fuzzing` {
-    private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../Fuzzing/Inputs").standardizedFileURL
+    private static let folder = URL(filePath: SourceRoot.path + "/Tests/Fuzzing/Inputs")
 
     /// What stopped a reader once stays here under a name that says so; the others reach all that fuzzing reached.
     @Test(arguments: FuzzTarget.allCases) func `pass their check`(_ target: FuzzTarget) throws {

@@ -24,7 +24,7 @@ struct `SHA-256 for other processors` {
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
         defer { try? FileManager.default.removeItem(at: folder) }
         let tests = URL(filePath: #filePath).deletingLastPathComponent().path
-        let (sources, driver) = (tests + "/../../Sources/Base/CSHA256", folder.path + "/driver")
+        let (sources, driver) = (SourceRoot.path + "/Sources/Base/CSHA256", folder.path + "/driver")
         let freestanding = ["-O2", "-ffreestanding", "-fno-stack-protector", "-nostdlib", "-static", "-fuse-ld=lld"]
         _ = try Programs.run(
             "clang",

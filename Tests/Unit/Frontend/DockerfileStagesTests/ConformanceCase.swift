@@ -1,4 +1,3 @@
-// A folder of Tests/Conformance: its Dockerfile lowered, and what BuildKit made of it.
 import Digests
 import DockerfileStages
 import Dockerfiles
@@ -6,12 +5,13 @@ import Foundation
 import Images
 import Projects
 import Stages
+// A folder of Tests/Conformance: its Dockerfile lowered, and what BuildKit made of it.
+import TestSupport
 
 /// Foundation is used for folders and JSON only.
 struct ConformanceCase: CustomStringConvertible {
     let name: String
-    private static let root = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../Conformance").standardizedFileURL
+    private static let root = URL(filePath: SourceRoot.path + "/Tests/Conformance")
 
     private struct Reference: Decodable {
         let config: ContainerConfig?

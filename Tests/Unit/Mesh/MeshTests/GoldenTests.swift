@@ -1,9 +1,10 @@
-// The bytes of every message as they were when a version was released: they never change, and are always read.
 import Digests
 import Foundation
 import FuzzTargets
 import MeshProtocol
 import RPC
+// The bytes of every message as they were when a version was released: they never change, and are always read.
+import TestSupport
 import Testing
 
 @Suite struct `Golden messages` {
@@ -73,8 +74,7 @@ import Testing
 
     /// Names without those of outer types. A private one is a part of another in its file, whose bytes have it.
     private static func declaredMessages() throws -> Set<String> {
-        let sources = URL(filePath: #filePath).resolvingSymlinksInPath().deletingLastPathComponent()
-            .appending(path: "../../Sources").standardizedFileURL
+        let sources = URL(filePath: SourceRoot.path + "/Sources")
         let paths = FileManager.default.enumerator(atPath: sources.path())?.allObjects as? [String] ?? []
         var names: Set<String> = []
         for path in paths where path.hasSuffix(".swift") {

@@ -1,5 +1,6 @@
-// The repository's own files, as tests about the code read them.
 import Foundation
+// The repository's own files, as tests about the code read them.
+import TestSupport
 
 /// One file of Swift or C.
 struct SourceFile: CustomStringConvertible {
@@ -22,14 +23,17 @@ struct SourceFile: CustomStringConvertible {
 
     var description: String { path }
     var name: String { path.split(separator: "/").last.map(String.init) ?? path }
-    /// `Git` of `Sources/Content/Git/Commit.swift`, `GitTests` of `Tests/GitTests/Clones.swift`.
+    /// `Git` of `Sources/Content/Git/Commit.swift`, `GitTests` of `Tests/Unit/Content/GitTests/Clones.swift`.
     var module: String { pathInGroup.split(separator: "/").first.map(String.init) ?? "" }
     /// `Content` of `Sources/Content/Git/Commit.swift`; `weft` for the executable.
     var group: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
-    /// The path from the module's directory on. The executable and the tests belong to no group.
+    /// The path from the module's directory on.
     var pathInGroup: String {
-        let isGrouped = path.hasPrefix("Sources/") && !Self.ungrouped.contains(group)
-        return path.split(separator: "/").dropFirst(isGrouped ? 2 : 1).joined(separator: "/")
+        let parts = path.split(separator: "/").dropFirst()
+        if path.hasPrefix("Tests/Unit/") { return parts.drop { !$0.hasSuffix("Tests") }.joined(separator: "/") }
+        let isGrouped =
+            path.hasPrefix("Sources/") ? !Self.ungrouped.contains(group) : ["Simulation", "Support"].contains(group)
+        return parts.dropFirst(isGrouped ? 1 : 0).joined(separator: "/")
     }
     var isSwift: Bool { path.hasSuffix(".swift") }
 
@@ -69,13 +73,7 @@ struct SourceFile: CustomStringConvertible {
 }
 
 enum SourceTree {
-    /// Found by the place of this file.
-    static let root: URL = {
-        var folder = URL(filePath: #filePath).resolvingSymlinksInPath()
-        for _ in 0..<3 { folder.deleteLastPathComponent() }
-        return folder
-    }()
-
+    static let root = URL(filePath: SourceRoot.path)
     static let sources = files("Sources")
     static let tests = files("Tests")
     static let manifest = text("Package.swift")

@@ -1,1 +1,0 @@
-../SolverTests/NoWorker.swift

@@ -1,1 +1,0 @@
-../../DockerfileStagesTests/Recipes.swift

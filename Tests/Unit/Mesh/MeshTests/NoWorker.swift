@@ -1,0 +1,1 @@
+../../Solve/SolverTests/NoWorker.swift
