@@ -1,8 +1,8 @@
 """Builds the cases as docker_checks does, but with the real buildx as a client of `weft docker serve`."""
 import threading
 
-import buildx_world
 import docker_checks
+from support import buildx_world
 
 
 class Builder(docker_checks.Builder):

@@ -1,8 +1,8 @@
 """Builds the cases of platform-cases with weft, staged and not, in the `World` of `run`, and compares them with BuildKit's."""
 import json
 
-import multiarch
 import platform_suite
+from support import multiarch
 
 STAGED = '-staged'
 

@@ -5,9 +5,9 @@ import os
 
 import compare
 import image
-import multiarch
 import suite
 from images import folder
+from support import multiarch
 
 CASES = f'{suite.HERE}/platform-cases'
 # Stands for the test's registry in the Dockerfiles.

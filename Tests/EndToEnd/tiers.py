@@ -1,7 +1,6 @@
 """Tiers of end-to-end tests, and the choice of those that run. A test without a decorator is `standard`: CI runs it."""
-import glob
 import importlib
-import os
+from pathlib import Path
 
 TIERS = ('quick', 'standard', 'slow', 'long')
 # CI runs one share of each of these tiers, chosen by its seed.
@@ -44,13 +43,14 @@ def tier_of(test):
 
 
 def discover():
-    """`file/name` → function, for each `test_name` of the files in this directory."""
-    found = {}
-    for path in sorted(glob.glob(os.path.join(os.path.dirname(os.path.abspath(__file__)), '*.py'))):
-        file = os.path.basename(path).removesuffix('.py')
-        for name, test in vars(importlib.import_module(file)).items():
-            if name.startswith('test_') and test.__module__ == file:
-                found[f'{file}/{name.removeprefix("test_")}'] = test
+    """`file/name` → function, for each `test_name` of the files in this directory and its subdirectories."""
+    root, found, modules = Path(__file__).resolve().parent, {}, {}
+    for path in sorted(root.rglob('[a-z]*.py'), key=lambda path: path.name):
+        module = '.'.join(path.relative_to(root).with_suffix('').parts)
+        for name, test in vars(importlib.import_module(module)).items():
+            if name.startswith('test_') and test.__module__ == module:
+                assert modules.setdefault(path.stem, module) == module, f'two files of tests are named {path.name}'
+                found[f'{path.stem}/{name.removeprefix("test_")}'] = test
     return found
 
 
@@ -61,5 +61,7 @@ def share(tests, tier, seed):
 
 
 def named(tests, name):
-    """Titles of the tests of the file `name`; if there is no such file, those that contain it."""
+    """Titles of the tests of the directory `name/`, or of the file `name`; if there is neither, those that contain it."""
+    if in_directory := [title for title, test in tests.items() if name == test.__module__.rpartition('.')[0] + '/']:
+        return in_directory
     return [title for title in tests if title.startswith(name + '/')] or [title for title in tests if name in title]

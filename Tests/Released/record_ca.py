@@ -4,9 +4,9 @@ import re
 import shutil
 import subprocess
 
-import released_world as released
 from recording import pack, source
-from released_remote_cache import ISSUER_URL
+from releases.released_remote_cache import ISSUER_URL
+from support import released_world as released
 from world import need
 
 NODE = '''name: a

@@ -3,11 +3,11 @@ import os
 import zlib
 from pathlib import Path
 
-from changed_files_world import START_TIME, deltas, mirrors
-from docker_world import Directory
 from recording import pack, past_clock, program
-from released_changed_files import MOUNT, Download, recorded_boot
-from released_docker import pushed
+from releases.released_changed_files import MOUNT, Download, recorded_boot
+from releases.released_docker import pushed
+from support.changed_files_world import START_TIME, deltas, mirrors
+from support.docker_world import Directory
 
 # This program writes random bytes to /stamp.
 STAMP = r'''

@@ -1,8 +1,8 @@
 """Commands, flags, the variables that stand for flags, and the flags of werf that are accepted without effect."""
 import re
 
-import released_world as released
 from recording import source
+from support import released_world as released
 
 REPO = f'--repo=127.0.0.1:{released.Probe.PORT}/shop'
 # Command lines on which a variable may show its effect, the cheapest first; True: werf.yaml has uncommitted changes.

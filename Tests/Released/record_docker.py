@@ -2,9 +2,9 @@
 import os
 from pathlib import Path
 
-from docker_world import Directory
 from recording import pack, program
-from released_docker import MOUNTS, pushed
+from releases.released_docker import MOUNTS, pushed
+from support.docker_world import Directory
 
 # Writes the same random bytes into the layer and into both cache mounts, and a line to the log.
 STAMP = r'''

@@ -1,11 +1,11 @@
 """joined.tar.gz: the directories of a first node, a joined node and a joined client, after a build."""
 import signal
 
-import released_world as released
 from mesh_world import built_by
 from record_store import make_project
 from recording import pack_hosts
-from released_joined import JoinedHosts
+from releases.released_joined import JoinedHosts
+from support import released_world as released
 
 # `--store` would put an absolute path into the config.
 STORE = 'store: store\n'

@@ -2,8 +2,8 @@
 import glob
 import os
 
-import released_world as released
 from mesh_ledger import refuse_stages, with_ledger
+from support import released_world as released
 from world import image, werf
 
 

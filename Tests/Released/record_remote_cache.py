@@ -5,15 +5,15 @@ caching-mesh.tar.gz: a node's CA, config and fingerprints, the registry of its `
 import shutil
 from pathlib import Path
 
-from mesh_remote_cache import WAIT_SECONDS_MAX
+from caching.mesh_remote_cache import WAIT_SECONDS_MAX
 from record_ca import LOGIN
 from record_changed_files import STAMP
 from record_docker import make_context
 from recording import pack, past_clock, program
-from released_docker import pushed
-from released_remote_cache import CachingMesh
-from released_world import FixtureRegistry
-from remote_cache_world import LocalCache, RegistryCache
+from releases.released_docker import pushed
+from releases.released_remote_cache import CachingMesh
+from support.released_world import FixtureRegistry
+from support.remote_cache_world import LocalCache, RegistryCache
 
 NODE = '''name: a
 store: node-store

@@ -2,10 +2,10 @@
 import os
 import shutil
 
-import released_world as released
-from layer_compression import ZSTD, formats
 from recording import pack, program
-from stapel_images import stapel
+from registry_clients.layer_compression import ZSTD, formats
+from stapel.stapel_images import stapel
+from support import released_world as released
 from world import image, werf
 
 # The RUN of the stored images. It leaves a whiteout, an opaque directory, links, and bytes that no second run would write.

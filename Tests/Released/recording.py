@@ -4,7 +4,7 @@ import os
 import subprocess
 from pathlib import Path
 
-import released_world as released
+from support import released_world as released
 
 ROOT = os.path.abspath(f'{__file__}/../../..')
 # Without libc a program takes under 1 KiB, and the fixtures hold no code of others.

@@ -50,8 +50,8 @@ import images  # noqa: E402
 import installed_buildkit  # noqa: E402
 import meshnodes  # noqa: E402
 import rounds  # noqa: E402
-from buildx_world import CREATE, Server, add_builder, docker_variables  # noqa: E402
 from emulating_buildkit import EmulatingBuildKit  # noqa: E402
+from support.buildx_world import CREATE, Server, add_builder, docker_variables  # noqa: E402
 from world import Project, World, busybox, image, werf  # noqa: E402
 
 ENGINES = ('BuildKit', 'bake', 'nodes', 'one host', 'werf')

@@ -29,7 +29,7 @@ import rounds  # noqa: E402
 import soak  # noqa: E402
 
 sys.path.append(str(soak.ROOT / 'Tests/EndToEnd'))
-import browser  # noqa: E402
+from support import browser  # noqa: E402
 
 STAGES_PER_IMAGE = 50
 # Resolves in the frame after the one in which the element has the text.

@@ -39,9 +39,9 @@ import chains  # noqa: E402
 import docker_peer  # noqa: E402
 import images  # noqa: E402
 import installed_buildkit  # noqa: E402
-import multiarch  # noqa: E402
 import rounds  # noqa: E402
 from emulating_buildkit import EmulatingBuildKit  # noqa: E402
+from support import multiarch  # noqa: E402
 from world import World, busybox  # noqa: E402
 
 BUILDS = ('cold', 'unchanged', 'one file')

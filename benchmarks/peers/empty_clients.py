@@ -23,9 +23,9 @@ sys.dont_write_bytecode = True
 sys.path.append(f'{HERE}/../../Tests/EndToEnd')
 import bounds  # noqa: E402
 import rounds  # noqa: E402
-from buildx_world import Buildx, Server  # noqa: E402
-from docker_world import Builder, pulling_from  # noqa: E402
 from mesh_world import Mesh  # noqa: E402
+from support.buildx_world import Buildx, Server  # noqa: E402
+from support.docker_world import Builder, pulling_from  # noqa: E402
 from world import World, image, werf  # noqa: E402
 
 MEGABYTE = 1_000_000

@@ -37,9 +37,9 @@ import bounds  # noqa: E402
 import chains  # noqa: E402
 import images  # noqa: E402
 import installed_buildkit  # noqa: E402
-import multiarch  # noqa: E402
 import rounds  # noqa: E402
 from emulating_buildkit import EmulatingBuildKit  # noqa: E402
+from support import multiarch  # noqa: E402
 from world import World, busybox, image, werf  # noqa: E402
 
 FILE_BYTES = 2048

@@ -37,10 +37,10 @@ sys.path += [f'{HERE}/../../Tests/Conformance', f'{HERE}/../../Tests/EndToEnd']
 import bounds  # noqa: E402
 import images  # noqa: E402
 import installed_buildkit  # noqa: E402
-import multiarch  # noqa: E402
 import rounds  # noqa: E402
 from emulating_buildkit import EmulatingBuildKit  # noqa: E402
 from services import Registry  # noqa: E402
+from support import multiarch  # noqa: E402
 
 PLATFORMS = ['linux/amd64', 'linux/arm64']
 WERF_YAML = 'configVersion: 1\nproject: bench\n---\nimage: app\ndockerfile: Dockerfile\n'

@@ -5,8 +5,8 @@ import urllib.request
 from dataclasses import dataclass
 
 import meshnodes
-from buildx_world import CREATE, Server
 from shared_pool import Pool
+from support.buildx_world import CREATE, Server
 
 FRONT, BACKENDS = '127.0.78.100', ('127.0.78.1', '127.0.78.2')
 PORT = 7411

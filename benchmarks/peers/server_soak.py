@@ -42,12 +42,12 @@ import bounds  # noqa: E402
 import meshnodes  # noqa: E402
 import rounds  # noqa: E402
 import soak  # noqa: E402
-from buildx_world import Buildx  # noqa: E402
-from image_contents import ImageReader  # noqa: E402
 from images import shell_layer  # noqa: E402
 from server_pair import BUDGET_MIB, EXIT_SECONDS_MAX, Disk, ServerPair  # noqa: E402
 from services import Deadline  # noqa: E402
 from shared_pool import Pool, new_pool  # noqa: E402
+from support.buildx_world import Buildx  # noqa: E402
+from support.image_contents import ImageReader  # noqa: E402
 from world import busybox  # noqa: E402
 
 FULL_BUILDS = 1000

@@ -10,10 +10,10 @@ from collections.abc import Iterator
 import footprint
 import meshnodes
 import rounds
-from buildx_world import Started
 from far_client import FarClient
 from shared_pool import FINISHED, SAMPLE_SECONDS, WORKER_SLOTS, Figures, Pool, new_pool
 from shared_projects import STEPS_PER_IMAGE, bound, independent, least_seconds, monorepo
+from support.buildx_world import Started
 
 Columns = Iterator[tuple[str, Figures]]
 BAKE = ('bake', '--provenance=false')

@@ -15,8 +15,8 @@ from typing import Any
 import chains
 import meshnodes
 import shared_projects
-from buildx_world import Buildx, Server, Started
 from images import push_shell
+from support.buildx_world import Buildx, Server, Started
 from world import Project, World, busybox
 
 WORKER_SLOTS = 2

@@ -36,9 +36,9 @@ import chains  # noqa: E402
 import docker_peer  # noqa: E402
 import installed_buildkit  # noqa: E402
 import rounds  # noqa: E402
-import toolchains  # noqa: E402
-from buildx_world import Server, add_builder, docker_variables  # noqa: E402
 from emulating_buildkit import EmulatingBuildKit  # noqa: E402
+from support import toolchains  # noqa: E402
+from support.buildx_world import Server, add_builder, docker_variables  # noqa: E402
 from world import World  # noqa: E402
 
 ENGINES = ('weft', 'buildx', 'BuildKit')

@@ -1,4 +1,4 @@
-// Names in pax records, wherever the reads of an archive end. Tests/EndToEnd/odd_names.py has random trees.
+// Names in pax records, wherever the reads of an archive end. Tests/EndToEnd/caching/odd_names.py has random trees.
 import Digests
 import SystemPackage
 import Testing

@@ -1,0 +1,1 @@
+"""Builds for other platforms, native and emulated."""

@@ -1,0 +1,123 @@
+"""Which node of a mesh runs the steps of a platform."""
+import json
+import re
+
+from images import files, sha256
+from mesh_world import Mesh, built_by
+from services import wait_until
+from support import released_world
+from support.multiarch import FOREIGN, HOST, MACHINE, index_entries, push_base
+from tiers import long
+from world import finish, image, werf
+
+NEVER = {'here': 'never'}
+BOTH = f'--platform={HOST},{FOREIGN}'
+# The step of an image `slow` blocks on a node that has built `app` for its platform: cache mounts stay on their node.
+MARKS = 'RUN --mount=type=cache,target=/cache touch /cache/$(uname -m)'
+BLOCKS = 'RUN --mount=type=cache,target=/cache if test -e /cache/$(uname -m); then sleep 1000; fi'
+
+
+def shop(world, mesh, **replaced):
+    """A project with the images app, slow and web, its registry, and the flags for its repo."""
+    registry = mesh.registry()
+    base = push_base(registry, (HOST, FOREIGN))
+    steps = {'app': MARKS, 'slow': BLOCKS, 'web': 'RUN echo web > /web', **replaced}
+    project = world.project({
+        'werf.yaml': werf(*[image(name, name) for name in steps]),
+        **{name: f'FROM {base}\n{step}\nRUN uname -m > /machine && echo {name}\n' for name, step in steps.items()}})
+    return project, registry, ['--insecure-registry', f'--repo={registry.host}/shop']
+
+
+def started(node):
+    """The titles of the steps that began on the node."""
+    titles = re.findall(r'stage started .*?stage=(.*)\n', node.log)
+    return {json.loads(title) if title.startswith('"') else title for title in titles}
+
+
+def steps(label):
+    return {f'{label}/RUN1', f'{label}/RUN2'}
+
+
+def assert_machine(registry, reference, platform):
+    assert files(registry, 'shop', reference)['machine'][-1] == sha256(f'{MACHINE[platform]}\n'.encode())[7:]
+
+
+def test_steps_go_to_the_native_node_and_are_emulated_when_it_is_killed(world):
+    mesh = Mesh(world, 'ab', start=False)
+    emulating, native = mesh['a'], mesh['b']
+    native.settings = {'platforms': {'native': FOREIGN}}
+    mesh.start()
+    status = mesh.status()
+    assert status['a']['platform'] == status['a']['nativePlatforms'][0] == HOST, status
+    assert FOREIGN in status['a']['emulatedPlatforms'] and HOST in status['b']['emulatedPlatforms'], status
+    assert (status['b']['platform'], status['b']['nativePlatforms']) == (FOREIGN, [FOREIGN]), status
+    assert re.search(rf'^b .* {FOREIGN} +{HOST.removeprefix("linux/")},', mesh.weft('mesh', 'status').output, re.MULTILINE)
+
+    project, registry, repo = shop(world, mesh)
+    run = mesh.build(project, 'app', BOTH, *repo)
+    assert started(native) == steps(f'app [{FOREIGN}]') and started(emulating) == steps(f'app [{HOST}]'), run
+    entries = index_entries(registry, 'shop', run.report['Images']['app']['DockerTag'])
+    for platform in HOST, FOREIGN:
+        assert_machine(registry, entries[platform], platform)
+
+    process = mesh.start_build(project, 'slow', f'--platform={FOREIGN}', *repo)
+    wait_until(lambda: 'slow/RUN1' in started(native), 'the step has begun on the native node', 60)
+    assert not started(emulating) & steps('slow')
+    native.kill()
+    run = finish(process)
+    assert run.code == 0 and 'node b was lost' in run.all and steps('slow') <= started(emulating), run
+    run = mesh.build(project, 'slow', f'--platform={FOREIGN}', *repo)
+    assert_machine(registry, run.report['Images']['slow']['DockerTag'], FOREIGN)
+
+
+@long
+def test_configs_forbid_emulation(world):
+    mesh = Mesh(world, 'a', platforms={'emulate': False})
+    assert mesh.status()['a']['emulatedPlatforms'] == []
+    project, registry, repo = shop(world, mesh)
+    world.fails(project, 'build', 'app', BOTH, *repo, *mesh.flags(work=NEVER), says=[FOREIGN, 'qemu-user-static'])
+    # With `work.here: auto` the client emulates what no node runs, and only that.
+    run = mesh.build(project, 'app', BOTH, '--verify', *repo)
+    assert started(mesh['a']) == steps(f'app [{HOST}]'), run
+    assert_machine(registry, index_entries(registry, 'shop', run.report['Images']['app']['DockerTag'])[FOREIGN], FOREIGN)
+
+    mesh.add('b').start()
+    world.fails(project, 'build', 'web', f'--platform={FOREIGN}', *repo, *mesh.flags(work={'emulate': False}),
+                says=[FOREIGN, 'work.emulate'])
+    assert not started(mesh['b'])
+
+
+@long
+def test_a_node_does_not_start_with_a_platform_that_it_cannot_run(world):
+    node = Mesh(world, 'a', start=False, platforms={'native': 'linux/wasm'})['a']
+    node.start(waits=False)
+    assert node.process.wait(30) == 1 and '`platforms.native` is linux/wasm' in node.log, node.log
+
+
+@long
+def test_an_older_node_gets_only_steps_of_the_clients_platform(world):
+    older = released_world.first_release_binary(world)
+    mesh = Mesh(world, 'a', start=False)
+    with released_world.running(world, older):
+        mesh.start()
+    assert mesh.status()['a']['platform'] == ''
+    project, _, repo = shop(world, mesh)
+    world.fails(project, 'build', 'app', BOTH, *repo, *mesh.flags(work=NEVER), says=[FOREIGN, 'qemu-user-static'])
+    run = mesh.build(project, 'app', BOTH, *repo)
+    assert built_by(run) == {'a': 2, '': 2} and f'app [{HOST}]/RUN1 on a' in run.all and f'[{HOST}]/RUN2 on a' in run.all, run
+
+
+@long
+def test_a_node_refuses_the_steps_of_an_older_client_that_it_cannot_run(world):
+    older = released_world.first_release_binary(world)
+    mesh = Mesh(world, 'ab', start=False)
+    # The second of two images finds the only slot of a taken, and goes to b, more often than a stage may be retried.
+    mesh['a'].settings = {'capacity': {'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'}}
+    mesh['b'].settings = {'platforms': {'native': FOREIGN, 'emulate': False}}
+    mesh.start()
+    project, _, repo = shop(world, mesh, app='RUN sleep 8', web='RUN sleep 9')
+    with released_world.running(world, older):
+        assert set(mesh.status()) == {'a', 'b'}
+        run = mesh.build(project, 'app', 'web', *repo, mesh=mesh.flags(work=NEVER))
+    assert 'refused a stage for another platform' in mesh['b'].log, run
+    assert not started(mesh['b']) and started(mesh['a']) == steps('app') | steps('web'), run

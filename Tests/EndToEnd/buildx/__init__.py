@@ -1,0 +1,1 @@
+"""`weft docker serve` with the real buildx."""

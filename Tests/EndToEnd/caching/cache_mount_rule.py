@@ -1,0 +1,295 @@
+"""A step finds in a cache mount what the steps that it depends on wrote there, on one host and on a mesh."""
+import concurrent.futures
+import glob
+import itertools
+import json
+import os
+import re
+import shutil
+import subprocess
+import tarfile
+from io import BytesIO
+
+from docker.docker_mesh import NEVER, on_nodes
+from images import HandMade, shell_layer
+from mesh_world import Mesh
+from services import wait_until
+from stapel.stapel_images import stapel
+from stapel.stapel_mesh import ALLOWED, served
+from stapel.stapel_mounts import KEPT
+from support.docker_world import Builder, build_at_once, contents
+from support.image_contents import ImageReader
+from support.released_world import binary_before_protocol_7, running
+from tiers import long, quick, slow
+from world import Skipped, busybox, image, werf
+
+RUN = 'RUN --mount=type=cache,target=/kept'
+# The writer's layer is empty, so the reader has the same layers below it at every commit.
+COMPILE = f'{RUN} --mount=source=source,target=/source cp /source /kept/program\n'
+COPY_OUT = f'{RUN} cp /kept/program /program\n'
+RESTORE = f'COPY lock /\n{RUN} cp /lock /kept/program\nCOPY source /\n'
+RERUN = 'will run again before one retry'
+SERIALS = itertools.count()
+
+
+def states(run):
+    """What the log says of each mount, without the details of a move."""
+    return re.findall(r'^(?:\S+|\[[^]]+\])  weft: cache mount /kept: (warm|empty|moved)', run.all, re.MULTILINE)
+
+
+def failed_fetches(mesh):
+    return [line for node in mesh.nodes.values() for line in re.findall('cache mount fetch failed.*', node.log)]
+
+
+def build(builder, directory, *flags):
+    """The run and the image. On a mesh, each build has an empty store."""
+    if builder.flags:
+        builder = builder.with_empty_store()
+    run, found = builder.attempt(directory, *flags)
+    assert found, run
+    return run, found
+
+
+def only(mesh, names):
+    """Drains the other nodes."""
+    for node in mesh.nodes.values():
+        if node.is_running:
+            assert mesh.weft('mesh', 'drain', node.name, *['--undo'] * (node.name in names)).code == 0
+
+
+def evict(store):
+    for path in glob.glob(f'{store}/caches/*/'):
+        shutil.rmtree(path)
+
+
+@quick
+def test_a_reader_runs_again_after_a_writer_that_leaves_no_layer(world):
+    builder = Builder(world)
+    directory = builder.directory(COMPILE + COPY_OUT)
+    for text, wanted in ('one', ['empty', 'warm']), ('two', ['warm', 'warm']):
+        directory.write({'source': text})
+        run, found = build(builder, directory)
+        assert (found['/program'].data.decode(), states(run)) == (text, wanted), run
+
+
+@slow
+def test_lost_data_is_written_again_once_or_done_without(world):
+    builder = Builder(world)
+    directory = builder.directory(RESTORE + COPY_OUT, {'lock': 'ours', 'source': '1'})
+    build(builder, directory)
+    evict(world.store)
+    build(builder, builder.directory(RESTORE, {'lock': 'foreign', 'source': ''}))
+    directory.write({'source': '2'})
+    run, found = build(builder, directory)
+    assert found['/program'].data == b'ours' and RERUN in run.errors and states(run) == ['empty', 'warm', 'warm'], run
+
+    # A step that fails by itself has one retry, and none when it had its data.
+    for is_lost in True, False:
+        if is_lost:
+            evict(world.store)
+        directory.write({'Dockerfile': builder.dockerfile(f'{RESTORE}{RUN} exit 3\n')})
+        run = builder.fails(directory, says=['exit code 3'])
+        assert (run.errors.count(RERUN) > 0, len(states(run))) == (is_lost, 3 if is_lost else 1), run
+
+    evict(world.store)
+    directory.write({'Dockerfile': builder.dockerfile(f'{RESTORE}{RUN} cat /source >> /kept/seen && cp -r /kept /found\n')})
+    for source, seen, state in ('3', b'3', 'empty'), ('4', b'34', 'warm'):
+        directory.write({'source': source})
+        run, found = build(builder, directory)
+        assert contents(found, '/found') == {'seen': seen} and states(run) == [state] and RERUN not in run.errors, run
+
+
+def test_clients_at_once_get_their_own_programs(world):
+    """Five projects share one cache on two nodes with one slot each. The last has two independent writers."""
+    mesh = Mesh(world, 'ab', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
+    builder = on_nodes(world, mesh, mesh.registry())
+    steps = [(COMPILE + COPY_OUT).replace('/kept/program', f'/kept/{number}') for number in range(4)]
+    steps.append(f'FROM BASE AS side\n{COMPILE.replace("program", "side")}FROM BASE\n{COMPILE}COPY --from=side /bin/sh /\n'
+                 f'{RUN} cmp /kept/side /kept/program && cp /kept/side /program\n')
+    directories = [builder.directory(each) for each in steps]
+    for commit in range(2):
+        sources = [f'project {number} commit {commit}' for number in range(len(steps))]
+        for directory, source in zip(directories, sources, strict=True):
+            directory.write({'source': source})
+        built = build_at_once([(builder.with_empty_store(), directory) for directory in directories])
+        assert [found['/program'].data.decode() for _, found in built] == sources
+        assert not [run for run, _ in built if 'without the lost files' in run.all]
+
+
+def python_layer():
+    """Debian's Python, with the pip of python3-venv as /pip.whl."""
+    wheels = glob.glob('/usr/share/python-wheels/pip-*.whl')
+    if not wheels:
+        raise Skipped('python3-venv is not installed')
+    program = os.path.realpath('/usr/bin/python3')
+    library = f'/usr/lib/{os.path.basename(program)}'
+    linked = subprocess.run(['ldd', program, *glob.glob(f'{library}/lib-dynload/_*.so')], capture_output=True, text=True)
+    unwanted = re.compile(r'/(test|__pycache__|config-[^/]*|ensurepip|lib2to3|pydoc_data|EXTERNALLY-MANAGED)$')
+    data = BytesIO()
+    with tarfile.open(fileobj=data, mode='w', dereference=True) as archive:
+        for path in sorted({*re.findall(r'\s(/\S+) \(0x', linked.stdout), library}):
+            archive.add(path, filter=lambda member: None if unwanted.search(member.name) else member)
+        archive.add(program, 'usr/bin/python3')
+        archive.add(wheels[0], 'pip.whl')
+    return data.getvalue()
+
+
+@slow
+def test_pip_installs_offline_after_the_writers_node_is_drained(world):
+    mesh = Mesh(world, 'ab')
+    builder = on_nodes(world, mesh, mesh.registry())
+    base = HandMade([shell_layer(busybox()), python_layer()]).push(builder.registry, 'python', '1')
+    wheel, = glob.glob('/usr/share/python-wheels/setuptools-*.whl')
+    pip = '/usr/bin/python3 /pip.whl/pip --disable-pip-version-check'
+    directory = builder.directory(
+        f'FROM {base}\n{RUN} --mount=source=index,target=/index {pip} download --no-index -f /index -d /kept setuptools'
+        ' && cd /kept && ln *.whl hard && ln -s hard soft && chown 7:8 hard && chmod 2750 . && touch -d @1000 hard\n'
+        f'COPY source /\n{RUN} --network=none {pip} install --no-index --no-compile -f /kept -t /site setuptools'
+        " && cd /kept && stat -c '%N %u:%g %a %h %Y' hard soft > /facts && stat -c %a . >> /facts\n"
+        'FROM scratch\nCOPY --from=0 /facts /site/setuptools/__init__.py /\n',
+        {'source': '1', 'index/.keep': ''})
+    shutil.copy(wheel, directory.path('index'))
+    only(mesh, 'a')
+    _, first = build(builder, directory)
+    only(mesh, 'b')
+    directory.write({'source': '2'})
+    run, second = build(builder, directory)
+    # The handover and the step race for the same copy.
+    assert states(run) in (['moved'], ['warm']) and 'cache mount received' in mesh['b'].log and RERUN not in run.errors, run
+    assert b'def setup(' in second['/__init__.py'].data and second['/facts'] == first['/facts']
+    assert first['/facts'].data.startswith(b'hard 7:8 644 2 1000\n'), first['/facts']
+    newest = json.loads(mesh.weft('mesh', 'builds', '--json').output)[0]['id']
+    assert f'cache mount /kept: {states(run)[0]}' in mesh.weft('mesh', 'logs', newest).output
+
+
+def werf_project(world, base):
+    """Every kind of image has a writer that `lock` invalidates, and a reader that `source` does."""
+    def git(stage, path):
+        return [{'add': f'/{path}', 'to': f'/{path}', 'stageDependencies': {stage: ['**']}}]
+
+    def dockerfile(name, first=base):
+        return f'FROM {first}\n' + (RESTORE + COPY_OUT).replace('target=/kept', f'target=/kept,id={name}')
+
+    restore, _, rest = dockerfile('derived').partition('COPY source')
+    below = [{'image': 'below', 'imports': [{'type': 'ImageName', 'targetBuildArg': 'BELOW'}]}]
+    return world.project({
+        'werf-giterminism.yaml': ALLOWED, 'unstaged': dockerfile('unstaged'), 'staged': dockerfile('staged'), 'below': restore,
+        'derived': f'ARG BELOW\nFROM $BELOW\nCOPY source{rest}', 'lock': '', 'source': '',
+        'werf.yaml': werf(
+            image('unstaged', 'unstaged', staged=False), image('staged', 'staged', staged=True),
+            image('below', 'below', staged=True), image('derived', 'derived', dependencies=below),
+            stapel('stapel', base, git=git('install', 'lock') + git('setup', 'source'), mount=[KEPT],
+                   shell={'install': 'cp /lock /kept/program', 'setup': 'cp /kept/program /program'}))})
+
+
+def commit_and_build(world, mesh, project, registry, repo, lock, source):
+    project.write({'lock': lock, 'source': source})
+    project.commit()
+    run = mesh.build(project, *repo, mesh=mesh.flags(work=NEVER), store=world.path(f'store-{next(SERIALS)}'))
+    for name in 'unstaged', 'staged', 'derived', 'stapel':
+        found = ImageReader([]).from_registry(registry, 'shop', run.report['Images'][name]['DockerTag'])
+        assert found['/program'].data.decode() == lock, (name, found['/program'], run)
+    return run
+
+
+@long
+def test_werf_images_get_no_older_copy_after_a_node_is_killed(world):
+    mesh = Mesh(world, 'ab')
+    registry, base, repo = served(mesh)
+    project = werf_project(world, base)
+
+    def commit(lock, source):
+        return commit_and_build(world, mesh, project, registry, repo, lock, source)
+
+    only(mesh, 'a')
+    commit('old', '1')
+    only(mesh, 'b')
+    run = commit('old', '2')
+    assert len(states(run)) == 4 and 'empty' not in states(run), run
+    commit('new', '3')
+    mesh['b'].kill()
+    only(mesh, 'a')
+    run = commit('new', '4')
+    # The writer of the unstaged image was cached on the killed node only, so it runs again anyway.
+    assert set(re.findall(r'WARNING: (\w+)/\S+ failed without', run.errors)) == {'staged', 'derived', 'stapel'}, run.errors
+    assert states(run := commit('new', '5')) == ['warm'] * 4, run
+
+
+@long
+def test_steps_that_build_on_one_writer_spread(world):
+    """The writer's node has one slot, and its copy is in use from the moment that the writer ends."""
+    mesh = Mesh(world, capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
+    builder = on_nodes(world, mesh, mesh.registry())
+    branches = ''.join(f'FROM common AS s{number}\n{RUN} sleep 10 && cp /kept/program /{number}\n' for number in range(3))
+    copies = ''.join(f'COPY --from=s{number} /{number} /out/\n' for number in range(3))
+    directory = builder.directory(f'FROM BASE AS common\n{COMPILE}{branches}FROM scratch\n{copies}', {'source': 'made'})
+    run, found = build(builder, directory)
+    assert contents(found, '/out') == dict.fromkeys('012', b'made')
+    assert sorted(states(run)) == ['empty', 'moved', 'moved', 'warm'] and 'STOPPED' not in run.all, (
+        f'{run}\n{failed_fetches(mesh)}')
+
+
+@long
+def test_a_node_logs_why_it_could_not_fetch_a_copy(world):
+    """One client's step uses the only copy, and its node's only slot, until the other client's fetch has failed."""
+    mesh = Mesh(world, 'ab', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
+    builder = on_nodes(world, mesh, mesh.registry())
+    files = {'lock': 'ours', 'source': ''}
+    holding = builder.directory(f'{RESTORE}{RUN} touch /kept/held && while [ -e /kept/held ]; do sleep 0.1; done\n', files)
+    reading = builder.directory(RESTORE + COPY_OUT, files)
+
+    def markers():
+        return [path for node in mesh.nodes.values() for path in glob.glob(f'{node.store}/caches/*/held')]
+
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        holder = pool.submit(builder.with_empty_store().build, holding)
+        wait_until(markers, 'a step uses the copy')
+        reader = pool.submit(build, builder, reading)
+        try:
+            wait_until(lambda: failed_fetches(mesh), 'a fetch has failed')
+        finally:
+            os.remove(*markers())
+        holder.result()
+        run, found = reader.result()
+    assert 'a running step is using it' in failed_fetches(mesh)[0], failed_fetches(mesh)
+    assert found['/program'].data == b'ours', run
+
+
+@long
+def test_no_cache_empties_a_mount_on_every_node(world):
+    mesh = Mesh(world, 'ab')
+    builder = on_nodes(world, mesh, mesh.registry())
+    directory = builder.directory(f'FROM BASE AS main\nARG NAME\n{RUN} touch /kept/$NAME\n{RUN} cp -r /kept /found\n')
+
+    def found(name, *flags):
+        return set(contents(build(builder, directory, f'--build-arg=NAME={name}', *flags)[1], '/found'))
+
+    only(mesh, 'a')
+    assert found('broken') == {'broken'}
+    only(mesh, 'b')
+    assert found('apart', '--build-arg=BUILDKIT_CACHE_MOUNT_NS=team') == {'apart'}
+    assert found('fresh', '--no-cache') == {'fresh'}
+    assert found('kept') == {'fresh', 'kept'}
+    assert found('filtered', '--no-cache-filter=main') == {'filtered'}
+    mesh['b'].kill()
+    only(mesh, 'a')
+    assert found('later') == {'later'}
+
+
+@long
+def test_beside_an_older_node_steps_go_to_their_data(world):
+    mesh = Mesh(world, 'ab', start=False)
+    with running(world, binary_before_protocol_7(world)):
+        mesh['a'].start()
+    mesh.start()
+    registry, base, repo = served(mesh)
+    project = werf_project(world, base)
+    for number, (lock, nodes) in enumerate([('1', 'a'), ('1', 'ab'), ('2', 'b'), ('2', 'ab'), ('3', 'ab'), ('3', 'ab')]):
+        only(mesh, nodes)
+        run = commit_and_build(world, mesh, project, registry, repo, lock, str(number))
+        assert RERUN not in run.errors, run
+    # The older node can neither fetch the data nor start empty, so the writers run again there.
+    only(mesh, 'b')
+    commit_and_build(world, mesh, project, registry, repo, '4', '6')
+    only(mesh, 'a')
+    assert RERUN in commit_and_build(world, mesh, project, registry, repo, '4', '7').errors

@@ -1,0 +1,465 @@
+"""Steps and cache mounts outlive the nodes of a mesh, in a remote cache or with a peer (RemoteCache.md)."""
+import concurrent.futures
+import json
+import re
+import signal
+import subprocess
+import threading
+from pathlib import Path
+
+from docker.docker_mesh import NEVER, commands_run
+from mesh_hostile import RELOAD_SECONDS_MAX
+from mesh_world import CLIENT, Mesh, Node
+from nodes.mesh_join import Hosts
+from registry_clients.registry_access import auths
+from services import wait_until
+from support.docker_world import Builder, build_at_once, pulling_from
+from support.released_world import command_line, older_binary, running
+from support.remote_cache_world import RegistryCache
+from tiers import long, slow
+from world import Skipped, need
+
+WAIT_SECONDS_MAX = 60
+NO_SLOTS = {'slots': 0, 'memory': '1GiB', 'reserve': '1MiB'}
+RANDOM = 'cat /proc/sys/kernel/random/uuid'
+# Each RUN leaves a random stamp. /history has the sources that the mount has seen.
+STEPS = f'''RUN {RANDOM} > /system
+RUN {RANDOM} > /packages
+COPY source /source
+RUN --mount=type=cache,target=/cache {RANDOM} > /program; cat /source >> /cache/history; cp /cache/history /history
+'''
+BELOW_SOURCE = {'/system', '/packages'}
+STAMPS = BELOW_SOURCE | {'/program'}
+CLASSES = {
+    'classes': [{'name': name, 'publish': ['**'], 'reuse': trusted}
+                for name, trusted in (('default', []), ('tests', []), ('release', ['tests']))],
+    'clients': {CLIENT: 'default', 'tests': 'tests', 'release': 'release'}}
+
+
+def reused(image, earlier):
+    return {path for path in STAMPS if image[path].data == earlier[path].data}
+
+
+def history(image):
+    return image['/history'].data.decode().split()
+
+
+def is_cache_write(method, path):
+    return method not in ('GET', 'HEAD') and path.startswith('/v2/cache/')
+
+
+def metric(node, series):
+    """0 for a series that has had no event."""
+    page = subprocess.check_output(
+        [*node.mesh.inside(node.name), need('curl'), '-fsS', '-m', '10', 'http://127.0.0.1:5070/metrics'], text=True)
+    return sum(map(float, re.findall(rf'^{re.escape(series)} (\S+)$', page, re.M)))
+
+
+class Team:
+    """A mesh, a registry, and CI jobs with empty stores. Each node starts once, with an empty store; `v` has no slots.
+    Images go through `relay`, as does the cache unless a test calls `use_cache`."""
+
+    def __init__(self, world, names, has_setting=True, **settings):
+        self.world, self.mesh = world, Mesh(world, names, start=False, **settings)
+        self.registry = self.mesh.registry()
+        self.relay = self.mesh.relay(self.registry, lambda method, path: None)
+        self.builder, self.repo = Builder(world, self.registry), f'{self.relay.host}/cache'
+        self.builder.name = lambda tag: f'{self.relay.host}/app:{tag}'
+        for node in self.mesh.nodes.values():
+            node.settings = {
+                **node.settings, 'registry': pulling_from(self.registry), **({'capacity': NO_SLOTS} if node.name == 'v' else {})}
+        if has_setting:
+            self.use_cache(self.relay)
+
+    def use_cache(self, registry, **more):
+        for node in self.mesh.nodes.values():
+            node.settings['cache'] = {'repo': f'{registry.host}/cache', 'plainHTTP': True, **more}
+
+    @property
+    def nodes(self):
+        return [node for node in self.mesh.nodes.values() if node.is_running]
+
+    def start(self, names):
+        for name in names:
+            self.mesh[name].start(join=[node.address for node in self.nodes])
+        self.mesh.wait_for_members({node.name: 'alive' for node in self.nodes})
+
+    def hold_writes(self):
+        """Writes to the cache hang until the returned event is set."""
+        may_write = threading.Event()
+
+        def hold(method, path):
+            if is_cache_write(method, path):
+                may_write.wait()
+
+        self.relay.fault = hold
+        return may_write
+
+    def wait_until_written(self):
+        wait_until(lambda: not any(metric(node, 'weft_remote_cache_pending') for node in self.nodes),
+                   'the remote cache is written', WAIT_SECONDS_MAX)
+
+    def kill(self, names):
+        self.wait_until_written()
+        for name in names:
+            self.mesh[name].kill()
+
+    def replace(self, old, new):
+        self.kill(old)
+        self.start(new)
+
+    def count(self, outcome):
+        return sum(metric(node, f'weft_remote_cache_total{{outcome="{outcome}"}}') for node in self.nodes)
+
+    def job(self, source, *flags, client=CLIENT):
+        builder = self.builder.with_empty_store()
+        config = {'client': client, 'class': CLASSES['clients'][client], 'work': {**NEVER, 'wait': f'{WAIT_SECONDS_MAX}s'}}
+        builder.flags = [*self.mesh.flags(via=[node.name for node in self.nodes], **config),
+                         '--require-mesh', '--insecure-registry', *flags]
+        return builder, builder.directory(STEPS, {'source': source + '\n'})
+
+    def build(self, sources, *flags, **options):
+        """The images of simultaneous jobs, one for each source."""
+        return [image for _, image in build_at_once([self.job(source, *flags, **options) for source in sources])]
+
+    def build_twice(self, source, *flags, **options):
+        """The image that two simultaneous jobs agree on."""
+        first, second = self.build([source] * 2, *flags, **options)
+        assert reused(first, second) == STAMPS, f'two jobs share only {reused(first, second)}'
+        return first
+
+    def build_without_mesh(self, source, *flags):
+        builder, directory = self.job(source)
+        builder.flags = ['--insecure-registry']
+        return builder.image(directory, *flags)
+
+    @property
+    def cache(self):
+        return RegistryCache(self.registry)
+
+    def layers(self, repository):
+        return {layer['digest'] for tag in self.registry.tags(repository)
+                for layer in self.registry.manifest(repository, tag)[0]['layers']}
+
+
+def assert_warm(images, first):
+    for image in images:
+        assert reused(image, first) == BELOW_SOURCE, reused(image, first)
+        assert history(image)[0] == 'first' and image['/source'].data.decode().strip() in history(image), history(image)
+
+
+# The nodes' setting
+
+@slow
+def test_new_workers_are_warm_after_all_were_killed(world):
+    team = Team(world, 'vabcd')
+    team.start('vab')
+    first = team.build_twice('first')
+    team.replace('ab', 'cd')
+    before = len(commands_run(team.mesh))
+    assert_warm(team.build(['ann', 'bob', 'eve']), first)
+    assert len(commands_run(team.mesh)) == before + 3, commands_run(team.mesh)
+    assert team.count('hit')
+
+
+@long
+def test_a_build_that_waits_for_the_first_worker_is_warm(world):
+    team = Team(world, 'vab', voters='v')
+    team.start('va')
+    first = team.build_twice('first')
+    team.kill('a')
+    team.mesh.wait_for_members({'v': 'alive', 'a': 'dead'})
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        builds = pool.submit(team.build, ['ann', 'bob'])
+        wait_until(lambda: builds.done() or metric(team.mesh['v'], 'weft_stages_backlog') >= 2, 'jobs wait', WAIT_SECONDS_MAX)
+        team.start('b')
+        assert_warm(builds.result(), first)
+    assert len(commands_run(team.mesh)) == len(STAMPS) + 2, commands_run(team.mesh)
+
+
+@slow
+def test_an_unchanged_push_needs_no_worker_and_moves_no_layer(world):
+    team, requests = Team(world, 'avb'), []
+    team.start('a')
+    first = team.build_twice('first')
+    team.kill('a')
+    layers = team.layers('app') | {*team.cache.layers()}
+    team.relay.fault = lambda method, path: requests.append((method, path))
+    for name in 'vb':
+        team.start(name)
+        assert reused(team.build_twice('first'), first) == STAMPS
+        team.wait_until_written()
+        moved = [(method, path) for method, path in requests
+                 if method in ('GET', 'PUT') and any(layer.partition(':')[2] in path for layer in layers)]
+        assert requests and not moved and team.layers('app') <= layers, (name, moved)
+
+
+@long
+def test_builds_do_not_wait_for_writes_and_sigterm_does(world):
+    team = Team(world, 'ab')
+    may_write = team.hold_writes()
+    team.start('a')
+    first, node = team.build_twice('first'), team.mesh['a']
+    assert metric(node, 'weft_remote_cache_pending') and not team.registry.tags('cache')
+    node.signal(signal.SIGTERM)
+    # Without a flush, the node would be gone by then.
+    threading.Timer(2, may_write.set).start()
+    assert node.process.wait(WAIT_SECONDS_MAX) == 0
+    team.start('b')
+    assert_warm(team.build(['ann', 'bob']), first)
+
+
+@long
+def test_nodes_use_their_own_login_and_may_leave_mounts_out(world):
+    team = Team(world, 'ab')
+    locked, login = team.mesh.registry(locked=True), Path(world.path('login'))
+    login.mkdir()
+    (login / 'config.json').write_text(json.dumps(auths({locked.host: f'{locked.USER}:{locked.PASSWORD}'})))
+    team.use_cache(locked, dockerConfig=str(login), mounts=False)
+    team.start('a')
+    first = team.build_twice('first')
+    team.replace('a', 'b')
+    edited = team.build_twice('edited')
+    assert reused(edited, first) == BELOW_SOURCE and history(edited) == ['edited'], (reused(edited, first), history(edited))
+
+
+@slow
+def test_a_class_reads_only_what_it_trusts(world):
+    team = Team(world, 'ab', **CLASSES)
+    team.start('a')
+    first = team.build_twice('first', client='tests')
+    team.replace('a', 'b')
+    (_, trusting), (_, stranger) = build_at_once([team.job('first', client='release'), team.job('first')])
+    assert reused(trusting, first) == STAMPS, reused(trusting, first)
+    assert not reused(stranger, first) and history(stranger) == ['first'], (reused(stranger, first), history(stranger))
+    assert_warm(team.build(['edited'], client='tests'), first)
+    alone = team.build_without_mesh('first', f'--cache-from=type=registry,ref={team.repo}:mesh,class=tests')
+    assert reused(alone, first) == STAMPS, reused(alone, first)
+
+
+def assert_rebuilt_and_repaired(team, first):
+    """On the nodes `b` and `c`."""
+    team.start('b')
+    second = team.build_twice('first')
+    assert not reused(second, first) and history(second) == ['first'], (reused(second, first), history(second))
+    team.replace('b', 'c')
+    assert_warm(team.build(['ann', 'bob']), second)
+
+
+def with_a_cache_and_no_node(world):
+    team = Team(world, 'abc')
+    team.start('a')
+    first = team.build_twice('first')
+    team.kill('a')
+    return team, first
+
+
+@long
+def test_a_revoked_builders_steps_and_mounts_are_misses(world):
+    team, first = with_a_cache_and_no_node(world)
+    team.mesh.ca('deny', 'a')
+    assert_rebuilt_and_repaired(team, first)
+
+
+@long
+def test_a_revocation_reaches_steps_that_a_node_has_already_read(world):
+    team, first = with_a_cache_and_no_node(world)
+    team.start('b')
+    assert_warm(team.build(['ann', 'bob']), first)
+    team.mesh.ca('deny', 'a')
+    wait_until(lambda: 'certificates reloaded' in team.mesh['b'].log, 'the deny list is read', RELOAD_SECONDS_MAX)
+    assert not reused(team.build_twice('first'), first)
+
+
+def assert_swaps_are_misses(world, pattern):
+    """Each match in the cache's text is replaced by another one."""
+    team, first = with_a_cache_and_no_node(world)
+    found = [part for manifest in team.cache.manifests() for part in re.findall(pattern, team.cache.text(manifest))]
+    team.cache.rewrite(lambda text: re.sub(pattern, lambda own: next(other for other in found if other != own[0]), text))
+    assert_rebuilt_and_repaired(team, first)
+
+
+@long
+def test_entries_with_other_blobs_are_misses(world):
+    assert_swaps_are_misses(world, r'(?m)(?<=^ blob sha256:.{64} ).*')
+
+
+@long
+def test_entries_without_their_own_seal_are_misses(world):
+    assert_swaps_are_misses(world, r'(?m)^ seal .*')
+
+
+@long
+def test_entries_under_another_key_are_misses(world):
+    assert_swaps_are_misses(world, r'(?m)(?:(?<=^step )|(?<=^mount ))\S+')
+
+
+@long
+def test_missing_blobs_are_misses_for_a_push(world):
+    team, first = with_a_cache_and_no_node(world)
+    for digest in team.cache.layers():
+        team.registry.lose_blob(digest)
+    assert_rebuilt_and_repaired(team, first)
+
+
+@long
+def test_missing_blobs_are_misses_for_a_step_above_them(world):
+    team, first = with_a_cache_and_no_node(world)
+    for digest in team.cache.layers():
+        team.registry.lose_blob(digest)
+    team.start('bc')
+    for image in team.build(['ann', 'bob']):
+        assert not reused(image, first) and 'first' not in history(image), (reused(image, first), history(image))
+
+
+@long
+def test_an_outage_fails_no_build_and_writes_resume_after_it(world):
+    team = Team(world, 'ab')
+    cache = team.mesh.registry()
+    team.use_cache(cache)
+    cache.stop()
+    team.start('a')
+    first = team.build_twice('first')
+    wait_until(lambda: team.count('error'), 'the outage is counted', WAIT_SECONDS_MAX)
+    assert re.search(r'warn.*cache', team.mesh['a'].log, re.I), team.mesh['a'].log[-2000:]
+    cache.start()
+    wait_until(lambda: team.build([f'edit-{world.random.random()}']) and team.count('written'), 'writes resume', 120, pause=2)
+    team.build(['last'])
+    team.replace('a', 'b')
+    assert_warm(team.build(['ann', 'bob']), first)
+
+
+def test_a_joining_node_inherits_the_setting(world):
+    hosts = Hosts(world)
+    registry = hosts.network.registry()
+    cache = {'repo': f'{registry.host}/cache', 'plainHTTP': True}
+    hosts.init(extra=f'cache: {json.dumps(cache)}\n')
+    hosts.join('b', hosts.token('node'))
+    assert hosts.ask('drain', 'a').code == 0
+    config = hosts.directory('a') / 'mesh.yaml'
+    config.write_text(f'{config.read_text()}\nwork: {json.dumps(NEVER)}\n')
+    builder = Builder(world, registry, [f'--mesh={config}', '--require-mesh', '--insecure-registry'])
+    builder.image(builder.directory(STEPS, {'source': 'first\n'}))
+    joined = Node(hosts.network, 'b', hosts.addresses['b'], {})
+    wait_until(lambda: metric(joined, 'weft_remote_cache_total{outcome="written"}'), 'b writes', WAIT_SECONDS_MAX)
+    assert registry.tags('cache')
+
+
+@long
+def test_a_setting_with_a_login_is_not_inherited(world):
+    hosts, login = Hosts(world), Path(world.path('login'))
+    login.mkdir()
+    (login / 'config.json').write_text('{}')
+    cache = {'repo': f'{hosts.network.registry().host}/cache', 'plainHTTP': True, 'dockerConfig': str(login)}
+    hosts.init(extra=f'cache: {json.dumps(cache)}\n')
+    hosts.join('b', hosts.token('node'))
+    assert [cache['repo'] in (hosts.directory(host) / 'node.yaml').read_text() for host in 'ab'] == [True, False]
+
+
+# The jobs' flags
+
+@slow
+def test_flags_carry_signed_steps_to_new_nodes(world):
+    team = Team(world, 'abc', has_setting=False)
+    team.start('a')
+    first = team.build_twice('first', f'--cache-to=type=registry,ref={team.repo},mode=max')
+    team.replace('a', 'bc')
+    found = [reused(image, first) for image in team.build(['first', 'ann', 'bob'], f'--cache-from={team.repo}')]
+    assert found == [STAMPS, BELOW_SOURCE, BELOW_SOURCE], found
+    assert len(commands_run(team.mesh)) == len(STAMPS) + 2, commands_run(team.mesh)
+
+
+@long
+def test_flags_import_nothing_unsigned_revoked_or_of_another_class(world):
+    team = Team(world, 'abc', has_setting=False, **CLASSES)
+    unsigned = team.build_without_mesh('first', f'--cache-to={team.repo}')
+    assert team.cache.segments()
+    team.start('a')
+    signed = team.build_twice('first', f'--cache-from={team.repo}', f'--cache-to=type=local,dest={world.path("cache")}')
+    assert not reused(signed, unsigned)
+    team.replace('a', 'b')
+    flag = f'--cache-from=type=local,src={world.path("cache")}'
+    (_, own), (_, other) = build_at_once([team.job('first', flag), team.job('first', f'{flag},class=default', client='tests')])
+    assert (reused(own, signed), reused(other, signed)) == (STAMPS, set())
+    team.mesh.ca('deny', 'a')
+    team.replace('b', 'c')
+    assert not reused(team.build_twice('first', flag), signed)
+
+
+# Handover
+
+def hand_over(team, name):
+    node = team.mesh[name]
+    assert node.stop(WAIT_SECONDS_MAX) == 0 and 'cached steps were handed over' in node.log, node.log[-1500:]
+
+
+@long
+def test_an_idle_node_hands_its_steps_to_a_worker_at_sigterm(world):
+    team = Team(world, 'vabc', has_setting=False)
+    team.start('va')
+    first = team.build_twice('first')
+    team.start('b')
+    hand_over(team, 'a')
+    assert_warm(team.build(['ann']), first)
+    # `b` has used the lower steps, but not built them.
+    team.start('c')
+    hand_over(team, 'b')
+    team.kill('v')
+    assert_warm(team.build(['bob', 'eve']), first)
+
+
+@long
+def test_a_node_whose_writes_were_refused_hands_its_steps_over(world):
+    team = Team(world, 'ab')
+    team.relay.fault = lambda method, path: (403, False) if is_cache_write(method, path) else None
+    team.start('a')
+    first = team.build_twice('first')
+    wait_until(lambda: team.count('error'), 'a write fails', WAIT_SECONDS_MAX)
+    team.start('b')
+    hand_over(team, 'a')
+    assert_warm(team.build(['ann', 'bob']), first)
+
+
+@long
+def test_a_node_whose_flush_hangs_hands_its_steps_over(world):
+    team = Team(world, 'ab', drainTimeout='10s')
+    team.hold_writes()
+    team.start('a')
+    first = team.build_twice('first')
+    team.start('b')
+    hand_over(team, 'a')
+    assert_warm(team.build(['ann', 'bob']), first)
+
+
+# With an earlier release
+
+def older_with_docker_build(world):
+    with running(world, path := older_binary()):
+        if 'weft docker build' not in command_line(world):
+            raise Skipped('set WEFT_OLDER_BINARY to the weft of 917a0f25 or later')
+    return path
+
+
+@long
+def test_older_clients_get_the_remote_cache(world):
+    older, team = older_with_docker_build(world), Team(world, 'ab')
+    team.start('a')
+    with running(world, older):
+        first = team.build_twice('first')
+    team.replace('a', 'b')
+    with running(world, older):
+        assert reused(team.build_twice('first'), first) == STAMPS
+        assert_warm(team.build(['ann', 'bob']), first)
+
+
+@long
+def test_an_older_node_takes_a_handover(world):
+    older, team = older_with_docker_build(world), Team(world, 'ab', has_setting=False)
+    team.start('a')
+    first = team.build_twice('first')
+    with running(world, older):
+        team.start('b')
+    hand_over(team, 'a')
+    # 917a0f25 takes no cache mounts.
+    for image in team.build(['ann', 'bob']):
+        assert reused(image, first) == BELOW_SOURCE, reused(image, first)

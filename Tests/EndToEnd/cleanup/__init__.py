@@ -1,0 +1,1 @@
+"""Commands that delete from a repo."""

@@ -1,0 +1,1 @@
+"""The history test: whatever came before, an image equals a clean build."""

@@ -1,0 +1,95 @@
+"""Whatever came before, and whichever way it is built, an image has the files of a clean build (Testing.md#the-history-test)."""
+import collections
+import json
+import os
+import shlex
+import shutil
+import subprocess
+
+from services import Deadline
+from tiers import very_long
+
+from histories.history_generator import generate
+from histories.history_jobs import WAYS, CleanBuilds
+from histories.history_play import play
+from histories.history_shrinking import shrink
+
+STANDARD_TESTS = 2
+LONG_TESTS, LONG_HISTORIES = 24, 4
+SHRINK_SECONDS = 240
+EVENTS_SHOWN_MAX = 12
+# The histories of a run have the seeds from its own seed times this number on.
+HISTORIES_PER_SEED = 1000
+# A pass says little unless a test's builds have all these counts. A test that lacks one plays spare histories.
+REQUIRED = ['cached steps', 'reused werf images', 'listed layers', 'mirrors of layers', 'mirrors', 'steps on nodes',
+            'files with attributes', 'images with a kept digest', 'warm objects', 'builds with a scope', 'probes of scopes',
+            *(f'{way} on {place}' for way in WAYS for place in ('one host', 'a mesh'))]
+REQUIRED_IN_LONG = [*REQUIRED, 'imported steps', 'warm cache mounts', 'evicted layers', 'damaged files', 'lost nodes',
+                    'returned nodes', 'listed layers on nodes', 'mirrors on nodes', 'hits above a rebuilt stage', 'hard links',
+                    'damaged blobs', 'images after a refresh', 'restored objects', 'restored passed files',
+                    'reviews with protected files']
+SPARE_HISTORIES = 3
+
+
+def tool(world):
+    return f'Tests/EndToEnd/run-history --weft {shlex.quote(world.program)}'
+
+
+def check_history(world, history, counts, shrink_seconds=SHRINK_SECONDS, **options):
+    """Plays it, and returns the report of its failure or None."""
+    clean = CleanBuilds(world.path('clean'))
+
+    def play_candidate(candidate):
+        try:
+            return play(world, candidate, clean, collections.Counter())
+        except Exception:
+            # An error of another kind must not hide the failure that is being shrunk.
+            return None
+
+    try:
+        if not (failure := play(world, history, clean, counts, **options)):
+            return None
+        short, failure = shrink(history, failure, play_candidate, shrink_seconds)
+    finally:
+        shutil.rmtree(clean.directory, ignore_errors=True)
+    events = [f'  {json.dumps(event)}' for event in short['events']]
+    replay = shlex.quote(json.dumps(short, separators=(',', ':')))
+    return '\n'.join([f'the check {failure.check} fails after {len(events)} events:', *events[-EVENTS_SHOWN_MAX:], failure.text,
+                      f'replay: {tool(world)} --replay {replay}'])
+
+
+def summary(counts):
+    others = ', '.join(f'{name} {count}' for name, count in sorted(counts.items()) if name not in ('builds', 'images'))
+    return f'{counts["builds"]} builds with {counts["images"]} images equal clean builds ({others})'
+
+
+def check_seeds(world, seeds, count, required):
+    """Plays `count` of the seeds, and more of them while a required count is missing."""
+    counts = collections.Counter()
+    for number, seed in enumerate(seeds, 1):
+        try:
+            report = check_history(world, generate(seed), counts)
+        except (Deadline, subprocess.TimeoutExpired) as error:
+            raise Deadline(f'{error}\nreplay: {tool(world)} --seed {seed}') from error
+        assert not report, f'history {seed}: {report}'
+        missing = [name for name in required if not counts[name]]
+        if number >= count and not missing:
+            break
+    print(f'history: {summary(counts)}', flush=True)
+    assert not missing, f'the histories {seeds} had no {missing}'
+
+
+def history_test(index, count, required):
+    """Tests take turns at the seeds, so each has its own."""
+    def test(world):
+        first, step = int(os.environ['WEFT_FIRST_SEED']) * HISTORIES_PER_SEED + index, STANDARD_TESTS + LONG_TESTS
+        check_seeds(world, range(first, first + (count + SPARE_HISTORIES) * step, step), count, required)
+    return test
+
+
+# Many tests and not one, because the runner runs them side by side and limits the time of each.
+for index in range(STANDARD_TESTS):
+    globals()[f'test_images_equal_clean_builds_{index + 1}'] = history_test(index, 1, REQUIRED)
+for index in range(LONG_TESTS):
+    globals()[f'test_images_equal_clean_builds_in_more_histories_{index + 1:02}'] = very_long(
+        history_test(STANDARD_TESTS + index, LONG_HISTORIES, REQUIRED_IN_LONG))

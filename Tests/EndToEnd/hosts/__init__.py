@@ -1,0 +1,1 @@
+"""What weft needs of a host, its packages, and the scripts that build and test it."""

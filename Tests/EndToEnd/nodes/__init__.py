@@ -1,0 +1,1 @@
+"""Meshes: setting up, scheduling, operating and monitoring nodes."""

@@ -1,0 +1,244 @@
+"""`weft mesh policy` on running nodes (Policy.md)."""
+import copy
+import json
+import re
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from docs.manual import FENCE, MANUAL
+from hosts.packaging import output
+from mesh_world import CLIENT
+from services import wait_until
+from support.chart_world import manual_block
+from support.docker_world import STAMP, assert_error
+from support.oidc_world import GitLab
+from support.released_world import attempt, older_binary, running
+from support.scope_world import CART, CLASSES, FIX, RULES, SHOP, Tenants
+from tiers import long, quick, slow
+
+from nodes.mesh_builds import BLOCKED, project
+from nodes.mesh_operations import release, sleepers
+
+
+class Governed(Tenants):
+    """Nodes that start with the default class and no `login`. The first has the CA key."""
+
+    def __init__(self, world, names, **settings):
+        super().__init__(world, names, classes=None, **settings)
+        del self.mesh[names[0]].settings['login']
+        self.policy = copy.deepcopy({'classes': CLASSES, 'login': {'issuers': [self.gitlab.config(*RULES)]}})
+
+    def command(self, *words, **config):
+        return self.mesh.weft('mesh', 'policy', *words, mesh=self.mesh.config(**config))
+
+    def apply(self, *flags, policy=None, name='policy.yaml', **config):
+        Path(self.world.path(name)).write_text(json.dumps(policy or self.policy, indent=1))
+        return self.command('apply', self.world.path(name), f'--dir={self.mesh.tls}', *flags, **config)
+
+    def applied(self, *flags, **options):
+        run = self.apply(*flags, **options)
+        assert run.code == 0, run
+        return run
+
+    def states(self, **config):
+        run = self.command('--json', **config)
+        assert run.code == 0, run
+        return {node['name']: node['state'] for node in json.loads(run.output)['nodes']}
+
+    def output_of(self, tenant, command):
+        job = self.direct(tenant)
+        return job.image(job.directory(f'RUN {command} >/output\n'))['/output'].data
+
+    def class_of(self, tenant):
+        found = re.search(r'Logged in as \S+ of class (\w+)', self.weft(tenant, 'mesh', 'login').errors)
+        return found and found[1]
+
+
+def page(mesh, node, path):
+    return output(*mesh.inside(node), 'curl', '-sS', f'http://127.0.0.1:5070/{path}')
+
+
+def metric(mesh, node, name):
+    return float(re.search(rf'^{name} (\S+)$', page(mesh, node, 'metrics'), re.M)[1])
+
+
+def test_classes_and_logins_change_while_nodes_run(world):
+    tenants = Governed(world, 'ab', voters='a').start()
+    mesh, ours = tenants.mesh, project(world, STAMP)
+    wait_until(lambda: mesh.weft('mesh', 'ledger', 'init').code == 0, 'the ledger is open', 60)
+    assert tenants.states() == {'a': 'config', 'b': 'config'}
+    assert tenants.command('show').output == "classes:\n  - {name: default, publish: ['**']}\n"
+
+    run = tenants.applied('--dry-run')
+    assert "On a, b:\n  classes:\n-   - {name: default, publish: ['**']}\n+   - {name: default, publish: " in run.output, run
+    assert tenants.states() == {'a': 'config', 'b': 'config'}
+    run = tenants.applied()
+    assert 'in force on a, b.' in run.output and f'WEFT_MESH_CA={tenants.variables["WEFT_MESH_CA"]}' in run.output, run
+    assert f'WEFT_MESH_JOIN={tenants.variables["WEFT_MESH_JOIN"]}\n' in run.output, run
+
+    def publish(tenant, repo):
+        return world.run(ours, 'build', '--require-mesh', '--insecure-registry', f'--repo={tenants.registry.host}/{repo}',
+                         env=tenants.variables_of(tenant), store=world.path(f'store-{world.random.random()}'))
+
+    with ThreadPoolExecutor() as pool:
+        runs = list(pool.map(publish, [SHOP, CART, SHOP, FIX], ['acme/shop', 'acme/cart', 'acme/cart', 'acme/shop']))
+    assert [(run.code, 'may not publish' in run.all) for run in runs] == [(0, False)] * 2 + [(1, True)] * 2, runs
+
+    number = metric(mesh, 'b', 'weft_policy_number')
+    assert number > 0 and 'No class or rule changes.' in tenants.applied().output
+    assert metric(mesh, 'b', 'weft_policy_number') == number
+
+    tenants.policy['classes'][1] |= {'publish': ['moved/{repository}'], 'network': 'none'}
+    del tenants.policy['login']['issuers'][0]['rules'][1]
+    [difference] = json.loads(tenants.applied('--json').output)['differences']
+    assert [line[0] for line in difference['lines'] if '{' in line] == ['-', '+', '-'], difference
+    assert (tenants.class_of(SHOP), tenants.class_of(FIX)) == ('ci', None)
+    runs = [publish(SHOP, repo) for repo in ('acme/shop', 'moved/acme/shop')]
+    assert ['may not publish' in run.all for run in runs] == [True, False] and runs[1].code == 0, runs
+    assert b'eth0' not in tenants.output_of(SHOP, 'cat /proc/net/dev')
+    # The issuer's keys outlast a change of rules.
+    assert tenants.gitlab.key_requests == 1
+
+    assert tenants.command('reset', f'--dir={mesh.tls}').code == 0 and tenants.states() == {'a': 'config', 'b': 'config'}
+    assert mesh.build(ours, '--require-mesh').code == 0
+    assert all(node.log.count(f'node {node.name} is up') == 1 for node in mesh.nodes.values())
+
+
+@slow
+def test_nodes_that_were_away_catch_up_and_keep_it(world):
+    tenants = Governed(world, 'abc').start()
+    mesh = tenants.mesh
+    tenants.applied()
+    mesh['a'].kill()
+    mesh['c'].kill()
+    shutil.rmtree(mesh['c'].store)
+    del tenants.policy['login']['issuers'][0]['rules'][1]
+    run = tenants.applied(via='b')
+    assert 'in force on b.' in run.output and 'a: it did not answer' in run.errors, run
+
+    mesh.start()
+    wait_until(lambda: tenants.states() == dict.fromkeys('abc', 'current'), 'all have the policy', 15)
+    assert (tenants.class_of(SHOP), tenants.class_of(FIX)) == ('ci', None)
+    for node in mesh.nodes.values():
+        node.kill()
+    mesh['a'].start()
+    assert (tenants.class_of(SHOP), tenants.class_of(FIX)) == ('ci', None)
+
+
+def test_a_queued_step_starts_with_the_new_isolation(world):
+    tenants = Governed(world, 'a', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'}).start()
+    mesh = tenants.mesh
+    tenants.applied()
+    with ThreadPoolExecutor() as pool:
+        running_step = pool.submit(tenants.output_of, SHOP, f'{{ sleep {BLOCKED}; cat /proc/net/dev; }}')
+        wait_until(lambda: sleepers(mesh, BLOCKED), 'the slot is taken')
+        queued_step = pool.submit(tenants.output_of, CART, 'cat /proc/net/dev')
+        wait_until(lambda: metric(mesh, 'a', 'weft_stages_waiting') == 1, 'a step waits')
+        tenants.policy['classes'][1]['network'] = 'none'
+        tenants.applied()
+        release(mesh, BLOCKED)
+    assert b'eth0' in running_step.result() and b'eth0' not in queued_step.result()
+
+
+def test_policies_that_are_applied_at_once_end_as_one(world):
+    tenants = Governed(world, 'ab').start()
+    with ThreadPoolExecutor() as pool:
+        runs = list(pool.map(lambda name: tenants.apply(policy={'classes': [{'name': name}]}, name=name), 'wxyz'))
+    assert all(run.code == 0 or 'applied at the same time' in run.errors for run in runs), runs
+    assert tenants.states() == {'a': 'current', 'b': 'current'}
+    [winner] = json.loads(tenants.command('show').output)['classes']
+    assert runs['wxyz'.index(winner['name'])].code == 0, runs
+
+
+def test_what_is_refused_changes_nothing(world):
+    tenants = Governed(world, 'ab')
+    mesh, issuer = tenants.mesh, tenants.policy['login']['issuers'][0]
+    mesh['b'].settings = mesh['b'].settings | {'administrators': [f'client:{CLIENT}', 'client:gitlab.acme.shop.20']}
+    tenants.start()
+    assert_error(tenants.apply(), 'b: ', 'several classes log in as `gitlab.acme.shop.20`')
+    issuer['rules'][1]['name'] = 'review'
+    assert_error(tenants.apply(policy=tenants.policy | {'login': {'issuers': [issuer | {'authority': 'gone.pem'}]}}),
+                 'a: ', "can't be opened")
+    assert_error(tenants.apply(client='server', **{'class': 'ci'}), 'permission denied')
+    mesh.ca('init', '--node=x=10.9.9.9', folder=world.path('other'))
+    assert_error(tenants.apply(f'--dir={world.path("other")}', '--json'), 'CA of another mesh')
+    assert tenants.states() == {'a': 'config', 'b': 'config'}
+
+    tenants.applied()
+    assert_error(tenants.weft(CART, 'mesh', 'policy', 'show'), 'permission denied')
+    stored = Path(mesh['b'].store, 'mesh-policy')
+    mesh['b'].stop()
+    stored.write_text(re.sub(r'policy \d', 'policy 9', stored.read_text().replace('"ci"', '"forged"')))
+    mesh.start()
+    wait_until(lambda: 'forged' not in stored.read_text(), 'b has the signed policy', 15)
+    assert 'forged' not in tenants.command('show').output
+
+
+def test_a_node_can_require_or_ignore_it(world):
+    tenants = Governed(world, 'ab')
+    mesh, ours = tenants.mesh, project(world, STAMP)
+    mesh['a'].settings |= {'policy': 'required', 'uploads': [{'registry': 'localhost:1', 'classes': ['ci']}]}
+    mesh['b'].settings = mesh['b'].settings | {'policy': 'ignored', 'classes': [{'name': 'release'}]}
+    tenants.start()
+    run = world.run(ours, 'build', '--require-mesh', *mesh.flags())
+    assert run.code == 1 and 'the nodes have: awaiting-policy, release' in run.errors, run
+    assert metric(mesh, 'a', 'weft_policy_problems') == 1 and page(mesh, 'a', 'health') == 'it has no policy\n'
+    run = tenants.applied()
+    assert 'On a:' in run.output and 'b keeps its config' in run.output, run
+    # Node a sets up user namespaces and NAT only now.
+    made = tenants.output_of(SHOP, 'cat /proc/self/uid_map /proc/net/dev')
+    assert b'1879048192' in made and b'eth0' in made, made
+    assert metric(mesh, 'a', 'weft_policy_problems') == 0 and not mesh['b'].titles()
+
+
+def test_a_host_builds_no_class_whose_isolation_it_lacks(world):
+    tenants = Governed(world, 'a')
+    mesh = tenants.mesh
+    # The test has its own mounts.
+    output('mount', '--bind', '/dev/null', shutil.which('slirp4netns'))
+    mesh['a'].settings |= {'classes': [{'name': 'default', 'network': 'none'}]}
+    tenants.start()
+    tenants.policy['classes'][2]['network'] = 'none'
+    run = tenants.apply()
+    assert run.code == 1 and 'in force on a.' in run.output and 'slirp4netns' in run.errors, run
+    mesh['a'].stop()
+    mesh['a'].start()
+    assert tenants.output_of(FIX, 'echo built') == b'built\n'
+    job = tenants.direct(SHOP)
+    assert_error(job.run(job.directory(STAMP)), 'does not build class ci')
+
+
+@quick
+def test_the_manuals_policies_and_claims(world):
+    for page in 'Scopes.md', 'CI.md':
+        Path(world.path('policy.yaml')).write_text(manual_block(page, '# policy.yaml'))
+        run = attempt(world, 'mesh', 'policy', 'check', 'policy.yaml')
+        assert run.code == 0, run
+    blocks = [text for _, text in FENCE.findall((MANUAL / 'Policy.md').read_text())]
+    command = manual_block('Policy.md', 'weft mesh policy match')
+    run = attempt(world, *command.split()[1:], '--policy=policy.yaml')
+    assert (run.code, run.output) == (0, blocks[blocks.index(command) + 1]), run
+
+    Path(world.path('claims.json')).write_text(json.dumps(GitLab.CLAIMS))
+    match = ['mesh', 'policy', 'match', '--policy=policy.yaml', '--claims=claims.json', '--json']
+    github, gitlab = json.loads(attempt(world, *match).output)
+    assert 'class' not in github and (gitlab['class'], gitlab['scope'], gitlab['name']) == (
+        'ci', 'protected', 'gitlab.acme.shop.20'), gitlab
+    assert attempt(world, *match, 'namespace_id=73').code == 1
+
+
+@long
+def test_an_older_node_keeps_its_config(world):
+    older, tenants = older_binary(), Governed(world, 'abc')
+    with running(world, older):
+        tenants.mesh['b'].start()
+    tenants.start()
+    run = tenants.apply()
+    assert run.code == 1 and 'in force on a, c.' in run.output and 'b: its release has no policies' in run.errors, run
+    assert tenants.output_of(SHOP, 'echo new') == b'new\n'
+    with running(world, older):
+        assert tenants.output_of(CART, 'echo old') == b'old\n'
+    tenants.mesh['b'].stop()
+    tenants.mesh.start()
+    wait_until(lambda: tenants.states() == dict.fromkeys('abc', 'current'), 'b has the policy', 15)

@@ -1,0 +1,370 @@
+"""Layers on their way from a node to the registry: who uploads them, with which credentials, and how often."""
+import base64
+import json
+import re
+import subprocess
+import threading
+from pathlib import Path
+
+from images import push_shell, sha256
+from mesh_world import CLIENT, NET, Mesh, within
+from registries import docker_config
+from services import wait_until
+from support.registry_proxy import RegistryProxy, error, respond
+from support.released_world import first_release_binary
+from tiers import long, slow
+from world import RUN_SECONDS_MAX, SHELL, busybox, finish, image, need, werf
+
+BIG_BYTES = 3_000_000
+LAYERS = 3  # of a project on SHELL
+HINT = 'through this host'
+PASSWORDS = {'client': 'the-password-of-a-client', 'node': 'the-password-of-a-node'}
+
+
+class Tokens:
+    """A token server, and the check of its tokens. `form(user, number)` is the response for a new one."""
+
+    def __init__(self):
+        self.form = lambda user, number: {'token': f'{user}-{number}', 'expires_in': 300}
+        self.issued = {}  # token: user and scopes
+        self.lock = threading.Lock()
+
+    def __call__(self, request):
+        request.authorization = request.headers.pop('Authorization', '')
+        value = request.authorization.partition(' ')[2]
+        if request.path == '/token':
+            user, _, password = base64.b64decode(value).decode().partition(':')
+            if PASSWORDS.get(user) != password:
+                return error(401, 'UNAUTHORIZED', 'wrong password')
+            with self.lock:
+                response = self.form(user, len(self.issued))
+                scopes = self.issued.get(response['token'], (user, []))[1]
+                self.issued[response['token']] = user, scopes + request.query.get('scope', [])
+            return respond(200, response)
+        request.user, request.scopes = self.issued.get(value, (None, []))
+        wanted = f'repository:{request.repository}:pull' + ('' if request.method in ('GET', 'HEAD') else ',push')
+        if any(scope.startswith(wanted) for scope in request.scopes):
+            return None
+        return error(401, 'UNAUTHORIZED', 'log in', WWW_Authenticate=f'Bearer realm="http://{request.headers["Host"]}/token"')
+
+
+class Site:
+    """A mesh that is not started, and a registry behind a proxy that knows which host sent each request."""
+
+    def __init__(self, world, names='a', handle=lambda request: None, **options):
+        self.world, self.mesh, self.count = world, Mesh(world, names, start=False, **options), 0
+        self.registry = self.mesh.registry()
+        self.handle = handle
+        self.proxy = self.start_proxy(lambda request: self.handle(request))
+        self.host = self.proxy.host
+        self.login = docker_config(world, 'client-login', self.host, 'client', PASSWORDS['client'])
+
+    def start_proxy(self, handle):
+        names = {node.address: name for name, node in self.mesh.nodes.items()} | {self.mesh.client_address: CLIENT}
+        connection = threading.local()
+
+        def noting(request):
+            request.sender = connection.sender
+            return handle(request)
+
+        def serve(socket, address):
+            connection.sender = names[address[0]]
+            finish_request(socket, address)
+        proxy = within(self.mesh.hub, lambda: RegistryProxy(self.registry, noting, f'{NET}.1'))
+        finish_request, proxy.server.finish_request = proxy.server.finish_request, serve
+        self.world.services.append(proxy)
+        return proxy
+
+    def start(self, *rules, **settings):
+        """Each rule of `uploads` is for the proxy, unless it names a registry."""
+        for node in self.mesh.nodes.values():
+            node.settings = {'uploads': [{'registry': self.host, 'plainHTTP': True, **rule} for rule in rules], **settings}
+        self.mesh.start()
+
+    def project(self, base=SHELL, **more):
+        """Its last layer is big, and unlike that of any other project."""
+        self.count += 1
+        dockerfile = f'{base}RUN head -c {BIG_BYTES} /dev/urandom > /big-{self.count}\n'
+        files = {'Dockerfile': dockerfile, 'busybox': busybox(), 'werf.yaml': werf(image('app', **more))}
+        return self.world.project(files, folder=f'project-{self.count}')
+
+    def flags(self, repo='shop', host=None, **config):
+        return [*self.mesh.flags(**config), f'--repo={host or self.host}/{repo}', '--insecure-registry', self.login]
+
+    def build(self, repo='shop', *flags, project=None, **config):
+        """The run, with the layers of its image checked and listed."""
+        run = self.world.build(project or self.project(), *self.flags(repo, **config), *flags)
+        run.layers = self.layers(repo, run.report['Images']['app']['DockerTag'])
+        return run
+
+    def layers(self, repo, tag):
+        digests = [layer['digest'] for layer in self.registry.manifest(repo, tag)[0]['layers']]
+        assert [sha256(self.registry.blob(repo, digest)) for digest in digests] == digests
+        return digests
+
+    def commits(self, digest, repo='shop'):
+        """The requests that completed an upload of the blob."""
+        return [request for request in self.proxy.seen('PUT', 'uploads')
+                if (request.repository, request.query['digest'], request.status) == (repo, [digest], 201)]
+
+    def uploaders(self, digest, repo='shop'):
+        return [request.sender for request in self.commits(digest, repo)]
+
+    def sent_by(self, name):
+        return [request for request in self.proxy.requests if request.sender == name]
+
+    def outcomes(self, name='a'):
+        """Those that were counted."""
+        page = subprocess.run([*self.mesh.inside(name), need('curl'), '-sS', 'http://127.0.0.1:5070/metrics'],
+                              capture_output=True, text=True, check=True).stdout
+        rows = re.findall(r'^weft_uploads_total{outcome="(\w+)"} ([1-9]\d*)$', page, re.M)
+        return {outcome: int(count) for outcome, count in rows}
+
+
+def hints(run):
+    """Distinct ones: the end of a log repeats its warnings."""
+    return {line for line in run.errors.splitlines() if HINT in line}
+
+
+def assert_not_stored(store):
+    big = [path for path in Path(store).rglob('*') if path.is_file() and path.stat().st_size >= BIG_BYTES]
+    assert not big, big
+
+
+def assert_streamed(site, run, says, repo='shop'):
+    assert site.uploaders(run.layers[-1], repo) == [CLIENT], site.proxy.requests
+    assert len(hints(run)) == 1 and says in run.all, run
+    assert_not_stored(site.world.store)
+
+
+def build_at_once(site, count, *flags):
+    """Clients build one project; no upload proceeds until each has asked for the lock of each layer. The layers, and the runs."""
+    world, project, asked, others = site.world, site.project(), threading.Event(), site.handle
+
+    def hold(request):
+        if request.kind == 'uploads':
+            asked.wait(RUN_SECONDS_MAX)
+        return others(request)
+
+    def requests():
+        return sum(node.log.count('upload lock requested') for node in site.mesh.nodes.values())
+    site.handle, before = hold, requests()
+    repo = f'shop-{site.count}'
+    processes = [world.start(project, 'build', *site.flags(repo), *flags, store=world.path(f'store-{n}')) for n in range(count)]
+    wait_until(lambda: requests() - before >= LAYERS * count, 'all clients want all layers', RUN_SECONDS_MAX)
+    asked.set()
+    runs = [finish(process) for process in processes]
+    site.handle = others
+    assert all(run.code == 0 for run in runs), runs
+    for number in range(count):
+        assert_not_stored(world.path(f'store-{number}'))
+    [tags] = site.registry.stages(repo).values()
+    return [site.uploaders(layer, repo) for layer in site.layers(repo, tags[0])], runs
+
+
+def test_a_layer_streams_through_one_of_many_clients(world):
+    site = Site(world, 'ab')
+    site.start()
+    uploaders, runs = build_at_once(site, 3, '--log-verbose')
+    assert uploaders == [[CLIENT]] * LAYERS, uploaders
+    # Streaming is the default, so only the verbose log mentions it.
+    assert max(run.output.count(HINT) for run in runs) == 1 and not any(map(hints, runs)), runs
+    assert any('list the registry under `uploads`' in run.all for run in runs), runs
+    assert not site.sent_by('a') + site.sent_by('b')
+    assert not any(site.mesh[name].refused()['rights'] for name in 'ab')
+
+
+@slow
+def test_a_node_uploads_once_with_its_own_credentials(world):
+    site = Site(world, handle=Tokens())
+    docker_config(world, 'node-login', site.host, 'node', PASSWORDS['node'])
+    site.start({'classes': ['default'], 'dockerConfig': world.path('node-login')})
+    uploaders, runs = build_at_once(site, 3)
+    assert uploaders == [['a']] * LAYERS and not any(HINT in run.all for run in runs), (uploaders, runs)
+    assert site.outcomes() == {'uploaded': LAYERS}
+
+    # Layers of a base in another registry, of each stage, and of a final repo take the same way.
+    origin = site.mesh.registry()
+    base = f'FROM {push_shell(origin, busybox())}\nRUN echo one > /one\n'
+    site.mesh['a'].settings['registry'] = {'listen': '127.0.0.1:5080', 'upstreams': [
+        {'name': 'origin', 'url': f'http://{origin.host}', 'allow': ['**']}]}
+    final = site.start_proxy(lambda request: None)
+    site.mesh['a'].settings['uploads'].append({'registry': final.host, 'plainHTTP': True})
+    site.mesh['a'].stop()
+    site.mesh.start()
+    before = site.mesh.traffic()[0]
+    run = site.build('shop', f'--final-repo={final.host}/live', project=site.project(base))
+    assert [site.uploaders(layer) for layer in run.layers] == [['a']] * 3, site.proxy.requests
+    assert site.layers('live', run.report['Images']['app']['DockerTag']) == run.layers
+    assert [request.sender for request in final.seen('PUT', 'uploads')].count('a') == 3, final.requests
+    assert site.mesh.traffic()[0] - before < len(busybox()) / 4, 'the client downloaded a layer'
+    assert {request.kind for request in site.sent_by('a')} <= {'uploads', None}, 'a node uploads blobs only'
+    assert {request.user for request in site.sent_by('a') if request.status in (201, 202)} == {'node'}
+
+
+@slow
+def test_a_node_uploads_with_a_token_of_the_client(world):
+    tokens = Tokens()
+    site = Site(world, handle=tokens)
+    site.start({})
+    shared = {'uploads': {'shareTokens': [site.host]}}
+
+    # Not without the client's consent for this registry.
+    run = site.build(uploads={'shareTokens': ['registry.test']})
+    assert_streamed(site, run, 'uploads.shareTokens')
+
+    def jwt(**claims):
+        return 'e30.' + base64.urlsafe_b64encode(json.dumps(claims).encode()).decode().rstrip('=') + '.c2ln'
+    encoded = base64.b64encode(PASSWORDS['client'].encode()).decode()
+    usual = tokens.form
+    for says, tokens.form in (
+            ('has no expiry', lambda user, number: {'token': jwt(jti=number)}),
+            ('contains the credential', lambda user, number: {'token': encoded, 'expires_in': 300})):
+        assert_streamed(site, site.build(**shared), says)
+    assert not any(request.authorization for request in site.sent_by('a')), site.sent_by('a')
+
+    # The first token expires between two requests of the upload.
+    expired = []
+
+    def expiring(request):
+        if request.sender == 'a' and request.method == 'PUT' and not expired:
+            expired.append(request.headers['Authorization'].split()[1])
+            tokens.issued[expired[0]] = None, []
+        return tokens(request)
+    tokens.form, site.handle = usual, expiring
+    run = site.build(**shared)
+    [commit] = site.commits(run.layers[-1])
+    assert (commit.sender, commit.user, commit.scopes) == ('a', 'client', ['repository:shop:pull,push']), commit
+    assert expired and HINT not in run.all, run
+    assert all(request.path != '/token' for request in site.sent_by('a'))
+    assert not any(token in site.mesh['a'].log for token in tokens.issued), 'a token is in the log'
+
+
+def test_a_password_stays_on_the_client(world):
+    basic = 'Basic ' + base64.b64encode(f'client:{PASSWORDS["client"]}'.encode()).decode()
+
+    def check(request):
+        request.authorization = request.headers.pop('Authorization', '')
+        if request.authorization != basic:
+            return error(401, 'UNAUTHORIZED', 'log in', WWW_Authenticate='Basic realm="r"')
+    site = Site(world, handle=check)
+    site.start({})
+    assert_streamed(site, site.build(uploads={'shareTokens': [site.host]}), 'issues no tokens')
+    assert site.sent_by('a') and not any(request.authorization for request in site.sent_by('a'))
+
+
+def test_refused_uploads(world):
+    """The mesh has no ledger, so the client itself may push wherever the registry lets it."""
+    def drop(request):
+        if request.sender == 'a':
+            raise ConnectionError
+    tokens = Tokens()
+    site = Site(world, handle=tokens)
+    elsewhere, down = site.start_proxy(lambda request: None), site.start_proxy(drop)
+    docker_config(world, 'node-login', site.host, 'node', PASSWORDS['node'])
+    site.start({'classes': ['default'], 'dockerConfig': world.path('node-login')}, {'registry': down.host, 'plainHTTP': True},
+               classes=[{'name': 'default', 'publish': ['shop']}])
+    node = site.mesh['a']
+
+    def assert_refused(outcome, says, run, before):
+        assert site.outcomes().get(outcome, 0) > before[0].get(outcome, 0), site.outcomes()
+        assert says in node.log[before[1]:] and says in run.all, (node.log[before[1]:], run)
+
+    def counts():
+        return site.outcomes(), len(node.log)
+
+    before, run = counts(), site.build('other')
+    assert_refused('refused_class', f'may not publish to {site.host}', run, before)
+    assert_streamed(site, run, HINT, 'other')
+    assert not site.sent_by('a')
+
+    before, run = counts(), site.build(host=elsewhere.host)
+    assert_refused('refused_address', f'does not list {elsewhere.host}', run, before)
+
+    for status in (307, 202):
+        def redirect(request, status=status):
+            denied = tokens(request)
+            if denied or request.sender != 'a':
+                return denied
+            return respond(status, Location=f'http://{elsewhere.host}{request.target}')
+        site.handle = redirect
+        before, run = counts(), site.build()
+        assert_refused('refused_redirect', 'redirects the push', run, before)
+        assert_streamed(site, run, HINT)
+    assert {request.sender for request in elsewhere.requests} == {CLIENT}, elsewhere.requests
+
+    run = site.build(host=down.host)
+    assert len(hints(run)) == 1 and site.outcomes()['failed'] and 'upload failed' in node.log, run
+    assert_not_stored(world.store)
+
+
+@long
+def test_a_blob_that_rotted_on_the_node(world):
+    """The registry rejects it, and the node compresses the layer anew."""
+    site = Site(world)
+    site.start({})
+    project = site.project()
+    digest = site.build(project=project).layers[-1]
+    path = Path(site.mesh['a'].store, 'blobs', *digest.split(':'))
+    with path.open('r+b') as file:
+        file.seek(1000)
+        file.write(bytes(100))
+    assert site.build('second', project=project).layers[-1] == digest
+    assert site.uploaders(digest, 'second') == ['a'], site.proxy.requests
+
+
+@long
+def test_another_client_takes_over_from_one_that_is_killed(world):
+    site, streams, killed = Site(world), threading.Event(), threading.Event()
+
+    def hold(request):
+        if len(request.body) >= BIG_BYTES and not streams.is_set():
+            streams.set()
+            killed.wait(RUN_SECONDS_MAX)
+            raise ConnectionError
+    site.handle = hold
+    site.start()
+    project = site.project()
+    first = world.start(project, 'build', *site.flags(), store=world.path('first'))
+    assert streams.wait(RUN_SECONDS_MAX), finish(first)
+    second = world.start(project, 'build', *site.flags())
+    wait_until(lambda: site.mesh['a'].log.count('upload lock requested') >= 2 * LAYERS, 'the second client waits')
+    first.kill()
+    killed.set()
+    run = finish(second)
+    assert run.code == 0, run
+    [[tag]] = site.registry.stages('shop').values()
+    assert site.uploaders(site.layers('shop', tag)[-1]) == [CLIENT]
+
+
+@long
+def test_a_registry_that_restarts_during_an_upload(world):
+    site, stopped = Site(world), threading.Event()
+
+    def stop(request):
+        if len(request.body) >= BIG_BYTES and not stopped.is_set():
+            site.registry.stop()
+            stopped.set()
+    site.handle = stop
+    site.start({})
+    process = world.start(site.project(), 'build', *site.flags())
+    wait_until(lambda: 'upload failed' in site.mesh['a'].log, 'the node gives up', RUN_SECONDS_MAX)
+    site.registry.start()
+    run = finish(process)
+    assert run.code == 0, run
+    [[tag]] = site.registry.stages('shop').values()
+    assert len(site.layers('shop', tag)) == LAYERS
+
+
+@long
+def test_an_older_node_and_an_older_client(world):
+    older, current = first_release_binary(world), world.program
+    site = Site(world)
+    world.program = older
+    site.mesh.start()
+    world.program = current
+    assert_streamed(site, site.build(), 'Upgrade it')
+    site.mesh['a'].stop()
+    site.start({})
+    world.program, world.store = older, world.path('older-store')
+    assert site.uploaders(site.build().layers[-1]) == [CLIENT]

@@ -1,0 +1,1 @@
+"""weft as a client of registries: logins, TLS, proxies and pushes."""

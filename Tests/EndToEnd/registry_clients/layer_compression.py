@@ -1,0 +1,182 @@
+"""--compression and --compression-level: what the registry gets, and that other tools pull and run it."""
+import json
+import os
+import subprocess
+
+from architectures.platform_index import OCI_INDEX
+from architectures.platform_index import project as platforms_project
+from images import push_shell, sha256
+from mesh_world import CLIENT
+from nodes.mesh_uploads import Site, assert_not_stored
+from other_tools import Docker, checked
+from support.multiarch import PLATFORMS
+from support.released_world import first_release_binary, running
+from support.thin_world import ThinClient
+from tiers import long
+from world import busybox, image, need, werf
+
+ZSTD = '--compression=zstd'
+OCI = 'application/vnd.oci.image.manifest.v1+json'
+DOCKER = 'application/vnd.docker.distribution.manifest.v2+json'
+LAYER_TYPES = {
+    (DOCKER, 'application/vnd.docker.image.rootfs.diff.tar.gzip'): 'gzip',
+    (OCI, 'application/vnd.oci.image.layer.v1.tar+gzip'): 'gzip',
+    (OCI, 'application/vnd.oci.image.layer.v1.tar+zstd'): 'zstd'}
+TEXT = ''.join(f'line {number * number % 9973}\n' for number in range(20_000))
+FALLBACK = 'layers are fetched and compressed on this host'
+
+
+def formats(registry, repository, reference):
+    """The format of each layer, after checking that its blob is in that format and holds the layer."""
+    manifest, _ = registry.manifest(repository, reference)
+    config = json.loads(registry.blob(repository, manifest['config']['digest']))
+    found = [LAYER_TYPES[manifest['mediaType'], layer['mediaType']] for layer in manifest['layers']]
+    assert (manifest['mediaType'] == OCI) == ('zstd' in found) == ('oci' in manifest['config']['mediaType']), manifest
+    for name, layer, diff_id in zip(found, manifest['layers'], config['rootfs']['diff_ids'], strict=True):
+        blob = registry.blob(repository, layer['digest'])
+        assert blob.startswith({'gzip': b'\x1f\x8b', 'zstd': b'\x28\xb5\x2f\xfd'}[name]), layer
+        assert sha256(subprocess.run([need(name), '-dc'], input=blob, capture_output=True, check=True).stdout) == diff_id
+    return found
+
+
+def skopeo_copy(source, target):
+    checked(need('skopeo'), 'copy', '--insecure-policy', '--src-tls-verify=false', '--dest-tls-verify=false', source, target)
+
+
+def tag_of(run):
+    return run.report['Images']['app']['DockerTag']
+
+
+def last_layer(registry, repository, tag):
+    return registry.manifest(repository, tag)[0]['layers'][-1]
+
+
+def shop(world, registry, **more):
+    dockerfile = f'FROM {push_shell(registry, busybox())}\nCOPY text /text\n'
+    return world.project({'Dockerfile': dockerfile, 'text': TEXT, 'werf.yaml': werf(image('app', **more))})
+
+
+def copy_only(world):
+    return world.project({'Dockerfile': 'FROM scratch\nCOPY text /text\n', 'text': TEXT, 'werf.yaml': werf(image('app'))})
+
+
+def test_each_setting_has_its_blob_whatever_the_store_has(world):
+    registry = world.registry()
+    project = shop(world, registry)
+    digests = set()
+
+    def build(repo, *flags, **options):
+        tag = tag_of(world.build(project, f'--repo={registry.host}/{repo}', *flags, **options))
+        digests.add(tag.partition('-')[0])
+        return formats(registry, repo, tag), last_layer(registry, repo, tag)
+    zstd, high = build('zstd', ZSTD, '--add-custom-tag=custom'), build('high', '--compression-level=9')
+    standard = build('standard')
+    assert (zstd[0], high[0], standard[0]) == (['gzip', 'zstd'], ['gzip', 'gzip'], ['gzip', 'gzip'])
+    assert formats(registry, 'zstd', 'custom') == zstd[0]
+    assert standard == build('fresh', store=world.path('fresh'))
+    highest = build('highest', env={'WERF_COMPRESSION': 'zstd', 'WERF_COMPRESSION_LEVEL': '19'})
+    assert high[1]['size'] < standard[1]['size'] and highest[1]['size'] < zstd[1]['size'] and highest[0] == zstd[0]
+    assert len(digests) == 1
+
+
+def test_stages_of_both_formats_make_an_image_that_others_run(world):
+    registry = world.registry()
+    project, repo = shop(world, registry, staged=True), f'--repo={registry.host}/shop'
+    first = tag_of(world.build(project, repo, ZSTD))
+    assert tag_of(world.build(project, repo, store=world.path('other'))) == first
+    # The last COPY gives the very layer that the store has just pulled as zstd.
+    with open(f'{project.folder}/Dockerfile', 'a') as file:
+        file.write('RUN tail -n 1 /text > /last && rm /text\nCOPY text /text\n')
+    project.commit()
+    tag = tag_of(world.build(project, repo, f'--final-repo={registry.host}/final', store=world.path('other')))
+    assert formats(registry, 'shop', tag) == formats(registry, 'final', tag) == ['gzip', 'zstd', 'gzip', 'gzip']
+    name = f'{registry.host}/shop:{tag}'
+    skopeo_copy(f'docker://{name}', f'oci:{world.path("layout")}:x')
+    buildah = [need('buildah'), '--root', world.path('buildah'), '--runroot', world.path('buildah-run'), '--storage-driver=vfs']
+    environment = {**os.environ, 'BUILDAH_ISOLATION': 'chroot', 'TMPDIR': world.folder}
+    container = checked(*buildah, 'from', '--ulimit=nofile=1024:1024', '--ulimit=nproc=1024:1024', '--tls-verify=false', name,
+                        env=environment).strip()
+    assert checked(*buildah, 'run', container, '--', 'cat', '/last', env=environment) == TEXT.splitlines(keepends=True)[-1]
+    for wanted in ('gzip', 'zstd'):
+        world.weft(project, 'export', repo, f'--compression={wanted}', f'--tag={registry.host}/out:{wanted}',
+                   store=world.path(wanted))
+        assert formats(registry, 'out', wanted) == [wanted] * 4
+
+
+def test_local_stages_are_compressed_when_they_leave(world):
+    registry = world.registry()
+    project = shop(world, registry)
+    tag = tag_of(world.build(project, ZSTD, f'--final-repo={registry.host}/final'))
+    assert tag_of(world.build(project, ZSTD, f'--repo={registry.host}/shop', '--secondary-repo=:local')) == tag
+    assert formats(registry, 'shop', tag) == formats(registry, 'final', tag) == ['zstd', 'zstd']
+    world.weft(project, 'export', f'--tag={registry.host}/out:standard')
+    assert formats(registry, 'out', 'standard') == ['gzip', 'gzip']
+    assert registry.manifest('out', 'standard')[0]['layers'][0] == registry.manifest('base', '1')[0]['layers'][0]
+    layout = world.path('layout')
+    world.weft(project, 'export', ZSTD, f'--output=oci:{layout}:x')
+    skopeo_copy(f'oci:{layout}:x', f'docker://{registry.host}/out:x')
+    assert formats(registry, 'out', 'x') == ['zstd', 'zstd']
+
+
+def test_an_index_of_zstd_images_is_in_oci_form(world):
+    registry = world.registry()
+    project, repo = platforms_project(world), f'--repo={registry.host}/shop'
+    tag = tag_of(world.build(project, repo, ZSTD))
+    index, digest = registry.manifest('shop', tag)
+    assert index['mediaType'] == OCI_INDEX
+    assert [formats(registry, 'shop', entry['digest']) for entry in index['manifests']] == [['zstd']] * len(PLATFORMS)
+    world.build(project, repo, store=world.path('other'))
+    assert registry.manifest('shop', tag)[1] == digest
+
+
+def test_bad_values(world):
+    project = copy_only(world)
+    world.fails(project, 'build', '--compression=xz', says='--compression=xz: must be gzip or zstd')
+    world.fails(project, 'build', '--compression-level', '-1',
+                says='--compression-level=-1: must be an integer from 1 to 9 for gzip')
+    world.fails(project, 'export', ZSTD, f'--output=oci:{world.path("layout")}', env={'WERF_COMPRESSION_LEVEL': '20'},
+                says='--compression-level=20: must be an integer from 1 to 19 for zstd')
+
+
+def test_a_node_compresses_and_uploads_for_a_thin_client(world):
+    site = Site(world)
+    site.start({})
+    client = ThinClient(world, site.mesh).configure(site.mesh)
+    project = client.checkout(site.project())
+    for repo, flags in (('zstd', [ZSTD]), ('gzip', [])):
+        run = client.build(project, f'--repo={site.host}/{repo}', '--insecure-registry', *flags)
+        assert formats(site.registry, repo, tag_of(run)) == [repo] * 3
+        assert [site.uploaders(layer, repo) for layer in site.layers(repo, tag_of(run))] == [['a']] * 3
+    assert_not_stored(client.store)
+
+
+@long
+def test_the_client_compresses_for_an_older_node(world):
+    older = first_release_binary(world)
+    site = Site(world)
+    with running(world, older):
+        site.start({})
+    project = copy_only(world)
+    run = site.build('zstd', ZSTD, project=project, work={'here': 'never'})
+    assert formats(site.registry, 'zstd', tag_of(run)) == ['zstd'] and site.uploaders(run.layers[0], 'zstd') == [CLIENT]
+    assert FALLBACK in run.errors, run
+    # The node pulls the layer as zstd, and from then on offers that blob for it.
+    project.write({'Dockerfile': f'FROM {site.host}/zstd:{tag_of(run)}\nCOPY text /again\n'})
+    project.commit()
+    site.build('above', project=project, work={'here': 'never'})
+    project.write({'Dockerfile': 'FROM scratch\nCOPY text /text\n'})
+    project.commit()
+    run = world.build(project, *site.flags('gzip', work={'here': 'never'}), store=world.path('other'))
+    assert formats(site.registry, 'gzip', tag_of(run)) == ['gzip']
+
+
+@long
+def test_any_docker_runs_gzip_of_a_high_level(world):
+    docker, registry = Docker(world), world.registry()
+    project = shop(world, registry)
+    project.write({'text': TEXT * 12})
+    project.commit()
+    tag = tag_of(world.build(project, f'--repo={registry.host}/shop', '--compression-level=9'))
+    world.services.append(docker)
+    docker.start()
+    assert docker('run', '--rm', '--network=none', f'{registry.host}/shop:{tag}', 'cat', '/text') == TEXT * 12

@@ -1,0 +1,83 @@
+"""A store in which a release kept a delta layer, a context mirror and a download gives cache hits, and the right files."""
+import contextlib
+import os
+import subprocess
+from pathlib import Path
+
+from docker.remote_inputs import Files
+from support.docker_world import contents
+from support.image_contents import ImageReader
+from support.released_world import CACHE_RELEASES, for_each
+from world import busybox
+
+from releases.released_docker import pushed
+
+MOUNT = '--mount=source=src,target=/mounted'
+BOOT_ID = '/proc/sys/kernel/random/boot_id'
+
+
+class Download(Files):
+    """A file with an ETag. The port is fixed, because the store finds a download by its URL."""
+
+    def __init__(self, world):
+        super().__init__(world, port=5002)
+        self.body, self.headers = b'downloaded\n', {'ETag': '"1"'}
+
+
+@contextlib.contextmanager
+def recorded_boot(world):
+    """Gives this mount namespace a boot ID that no host has. A mirror is valid only in the boot that wrote it."""
+    Path(world.path('boot_id')).write_text('00000000-0000-4000-8000-000000000000\n')
+    subprocess.run(['mount', '--bind', world.path('boot_id'), BOOT_ID], check=True)
+    try:
+        yield
+    finally:
+        subprocess.run(['umount', BOOT_ID], check=True)
+
+
+def unpack(world, release):
+    context = release.project(world, 'changed-files.tar.gz', 'service')
+    # Unpacking gives all files new ctimes. Files that are newer than these records count as changed by another program.
+    for pattern in ('contexts/*/summary', 'layers/*/exact'):
+        for path in Path(world.store).glob(pattern):
+            os.utime(path)
+    return context
+
+
+def assert_builds_on_the_store(world, context, recorded):
+    registry, download, sources = world.registry(), Download(world), Path(context.folder, 'src')
+
+    def assert_files():
+        image = ImageReader([]).from_registry(registry, 'app', '1')
+        wanted = {path.name: path.read_bytes() for path in sources.iterdir()}
+        for directory in ('/copied', '/seen/copied', '/seen/mounted'):
+            different = {name for name, _ in contents(image, directory).items() ^ wanted.items()}
+            assert not different, f'{directory} differs from the context in {sorted(different)}'
+        assert image['/seen/file'].data == download.body, image['/seen/file']
+
+    assert (found := pushed(world, context, registry)) == recorded, found
+
+    context.write({'busybox': busybox()})
+    with open(f'{context.folder}/Dockerfile', 'a') as file:
+        file.write(f'COPY --chmod=755 busybox /\nADD {download.url} /seen/\n'
+                   f'RUN {MOUNT} ["/busybox", "cp", "-a", "/copied", "/mounted", "/seen/"]\n')
+    assert (found := pushed(world, context, registry))['layers'][:-3] == recorded['layers'], found
+    assert_files()
+
+    context.write({'src/edited': 'three\n', 'src/new': 'new\n'})
+    for name in ('added', 'kept'):
+        (sources / name).unlink()
+    assert pushed(world, context, registry)['stamp'] != recorded['stamp'], 'the RUN is a cache hit after an edit'
+    assert_files()
+    assert download.sent == 0, 'the file was downloaded again'
+
+
+@for_each(CACHE_RELEASES)
+def stored_files_are_reused_and_edited_without_a_reboot(world, release):
+    with recorded_boot(world):
+        assert_builds_on_the_store(world, unpack(world, release), release.expected('changed files'))
+
+
+@for_each(CACHE_RELEASES)
+def stored_files_are_reused_and_edited_after_a_reboot(world, release):
+    assert_builds_on_the_store(world, unpack(world, release), release.expected('changed files'))

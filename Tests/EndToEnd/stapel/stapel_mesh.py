@@ -1,0 +1,172 @@
+"""Stapel images over a mesh: which host runs a stage, and that the image is the same as on one host."""
+import os
+import subprocess
+
+from images import HandMade, diff_ids, entry, files, shell_layer, tar
+from mesh_world import Mesh
+from services import wait_until
+from support import released_world
+from tiers import long, slow
+from world import SHELL, busybox, finish, image, need, werf
+
+from stapel.stapel_images import allowing, edit, rebuilt, sha, stapel, tag
+from stapel.stapel_mounts import KEPT, TEMPORARY, hide_bash, temporary_directories
+
+SECRET = 'a-long-token'
+ALLOWED = allowing(
+    stapel={'mount': {'allowBuildDir': True, 'allowFromPaths': ['**']}}, secrets={'allowEnvVariables': ['TOKEN']})
+NEVER = {'here': 'never'}
+# A node keeps the directories of a disconnected client for 30 s.
+EXPIRY_SECONDS_MAX = 120
+
+
+def served(mesh):
+    """A registry that nodes reach, a base image in it, and the flags for a repo in it."""
+    registry = mesh.registry()
+    accounts = tar([entry('etc/passwd', b'root:x:0:0::/:\nshop:x:12:13::/:\n'), entry('etc/group', b'staff:x:50:\n')])
+    base = HandMade([shell_layer(busybox()), accounts]).push(registry, 'base', '1')
+    return registry, base, ['--insecure-registry', f'--repo={registry.host}/shop']
+
+
+def hosts(run, name, stages=('install', 'setup')):
+    """The nodes that built those stages of an image; '' is the client."""
+    built = [stage for stage in run.report['Images'][name]['Stages'] if stage['Name'] in stages]
+    assert len(built) == len(stages) and all(stage['Rebuilt'] for stage in built), built
+    return {node for stage in built for node in stage.get('Nodes') or ['']}
+
+
+def start_without_bash(world, node):
+    hidden = hide_bash(world)
+    node.start()
+    subprocess.run(['umount', hidden], check=True)
+
+
+def relay(name, base, *mounts, setup='cp /scratch/word /word'):
+    """An image whose `setup` needs what `install` left in the tmp_dir."""
+    return stapel(name, base, mount=[TEMPORARY, *mounts], shell={'install': f'echo {name} > /scratch/word', 'setup': setup})
+
+
+@slow
+def test_stages_run_where_their_mounts_and_interpreters_are(world):
+    mesh = Mesh(world, start=False)
+    start_without_bash(world, mesh['a'])
+    mesh.start()
+    registry, base, repo = served(mesh)
+    world.variables = {'TOKEN': SECRET}
+    app = stapel(
+        'app', base, git=[{'add': '/src', 'to': '/app', 'owner': 'shop', 'group': 'staff'}], secrets=[{'env': 'TOKEN'}],
+        mount=[KEPT], shell={
+            'install': ['echo "root is $(head -n 1 /proc/self/uid_map)"', 'stat -c %u:%g /app/one > /owner',
+                        'echo more >> /app/deep/two', 'touch /kept/file', 'echo >> /etc/hosts'],
+            'setup': ['sha256sum < /run/secrets/TOKEN > /sum']})
+    relays = [f'relay-{number}' for number in range(3)]
+    ours = world.project({
+        'src/one': '1\n', 'src/deep/two': '2\n', 'src/gone/three': '3\n', 'werf-giterminism.yaml': ALLOWED,
+        'werf.yaml': werf(
+            app, *[relay(name, base) for name in relays],
+            relay('local', base, {'fromPath': world.path('out'), 'to': '/out'}, setup='cp /scratch/word /out/'),
+            relay('cached', base, {'fromPath': world.path('caches/apt'), 'to': '/out'}, setup='cp /scratch/word /out/'))})
+    flags = mesh.flags(work={**NEVER, 'cachePaths': [world.path('caches')]})
+    run = mesh.build(ours, *repo, mesh=flags)
+    assert hosts(run, 'app') <= set('bc') and '1879048192' in run.all and SECRET not in run.all, run
+    for name in *relays, 'cached':
+        assert hosts(run, name) in ({'b'}, {'c'}), (name, run)
+    for name in relays:
+        assert files(registry, 'shop', tag(run, name))['word'][-1] == sha(name + '\n')
+    assert hosts(run, 'local') == {''} and os.listdir(world.path('out')) == ['word'], run
+    assert not os.path.exists(world.path('caches'))
+
+    alone = {'store': world.path('store-alone')}
+    single = ['app', '--insecure-registry', f'--repo={registry.host}/alone']
+    world.build(ours, *single, **alone)
+    ours.git('rm', '-q', 'src/gone/three')
+    ours.write({'src/one': 'changed\n', 'src/new/four': '4\n'})
+    ours.commit()
+    run = mesh.build(ours, 'app', *repo, mesh=flags)
+    assert rebuilt(run) == ['gitLatestPatch'] and '' not in hosts(run, 'app', ['gitLatestPatch']), run
+    found = files(registry, 'shop', tag(run))
+    assert found == files(registry, 'alone', tag(world.build(ours, *single, **alone)))
+    assert {path: row[1:] for path, row in found.items() if path.startswith('app')} == {
+        'app': (0o755, 12, 50, ''), 'app/one': (0o644, 12, 50, sha('changed\n')),
+        'app/deep': (0o775, 12, 50, ''), 'app/deep/two': (0o644, 12, 50, sha('2\nmore\n')),
+        'app/new': (0o775, 12, 50, ''), 'app/new/four': (0o644, 12, 50, sha('4\n'))}, found
+    assert (found['owner'][-1], found['sum'][-1]) == (sha('12:50\n'), sha(sha(SECRET) + '  -\n')), found
+
+
+def test_a_node_builds_on_a_layer_that_the_client_had_too(world):
+    """The client publishes its own blob of the layer, in a registry that the node cannot read."""
+    mesh = Mesh(world, 'a')
+    registry, base, repo = served(mesh)
+    ours = world.project({'werf.yaml': werf(relay('app', base), relay('web', base))})
+    first = world.build(ours, 'app', *repo)
+    run = mesh.build(ours, 'web', *repo, mesh=mesh.flags(work=NEVER))
+    assert hosts(run, 'web') == {'a'}, run
+    assert diff_ids(registry, 'shop', tag(run, 'web'))[:-1] == diff_ids(registry, 'shop', tag(first))[:-1]
+
+
+@long
+def test_without_bash_on_any_node_the_client_builds_or_names_the_package(world):
+    mesh = Mesh(world, 'a', start=False)
+    start_without_bash(world, mesh['a'])
+    _, base, repo = served(mesh)
+    ours = world.project({'werf.yaml': werf(relay('app', base))})
+    world.fails(ours, 'build', *repo, *mesh.flags(work=NEVER), says=['app/install', 'bash-static'])
+    assert hosts(mesh.build(ours, *repo), 'app') == {''}
+    edit(ours, relay('other', base))
+    hide_bash(world)
+    world.fails(ours, 'build', *repo, *mesh.flags(), says=['other/install', 'bash-static'])
+
+
+@long
+def test_a_node_removes_tmp_dirs_when_their_clients_are_gone(world):
+    mesh = Mesh(world, 'a')
+    _, base, repo = served(mesh)
+    ours = world.project({'werf.yaml': werf(relay('done', base), relay('killed', base, setup='sleep 1000'))})
+    mesh.build(ours, 'done', *repo)
+    process = mesh.start_build(ours, 'killed', *repo)
+    wait_until(lambda: 'killed/setup' in mesh['a'].titles(), 'setup has begun', 60)
+    assert temporary_directories(mesh['a'].store)
+    process.kill()
+    finish(process)
+    wait_until(lambda: not temporary_directories(mesh['a'].store), 'the directories are removed', EXPIRY_SECONDS_MAX)
+
+
+@long
+def test_an_older_node_gets_no_stapel_stage(world):
+    older = released_world.first_release_binary(world)
+    mesh = Mesh(world, 'a', start=False)
+    with released_world.running(world, older):
+        mesh.start()
+    _, base, repo = served(mesh)
+    ours = world.project({'werf.yaml': werf(relay('app', base), relay('web', base))})
+    world.fails(ours, 'build', 'app', *repo, *mesh.flags(work=NEVER), says=['app/', 'version 4 of the mesh protocol'])
+    assert hosts(mesh.build(ours, 'app', *repo), 'app') == {''}
+    mesh.add('b').start()
+    assert hosts(mesh.build(ours, 'web', *repo, mesh=mesh.flags(work=NEVER)), 'web') == {'b'}
+    assert not mesh['a'].titles()
+
+
+def test_a_plan_without_any_node_does_not_call_the_nodes_too_old_for_ssh(world):
+    """For the Stapel image the client keeps slots, which take no other stage."""
+    mesh = Mesh(world, 'a', start=False)
+    _, base, repo = served(mesh)
+    key = world.path('key')
+    subprocess.run([need('ssh-keygen'), '-q', '-t', 'ed25519', '-N', '', '-f', key], check=True)
+    ours = world.project({'werf.yaml': werf(image('app'), relay('web', base)),
+                          'Dockerfile': f'FROM {base}\nRUN --mount=type=ssh true\n'})
+    run = world.weft(ours, 'explain', 'plan', *repo, f'--ssh-key={key}', *mesh.flags(work=NEVER))
+    assert 'no mesh node is reachable' in run.all and 'too old' not in run.all, run
+
+
+@long
+def test_an_older_node_runs_an_optional_ssh_mount_without_the_agent(world):
+    older = released_world.first_release_binary(world)
+    mesh = Mesh(world, 'a', start=False)
+    with released_world.running(world, older):
+        mesh.start()
+    key = world.path('key')
+    subprocess.run([need('ssh-keygen'), '-q', '-t', 'ed25519', '-N', '', '-f', key], check=True)
+    ours = world.project({'werf.yaml': werf(image('app')), 'busybox': busybox(),
+                          'Dockerfile': SHELL + 'RUN --mount=type=ssh test -z "$SSH_AUTH_SOCK"\n'})
+    run = mesh.build(ours, f'--ssh-key={key}', mesh=mesh.flags(work=NEVER))
+    assert 'too old to forward' in run.errors and 'app/RUN3 on a' in run.all, run

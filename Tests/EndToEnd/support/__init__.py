@@ -1,0 +1,1 @@
+"""What tests share: services, clients, projects and checks. No test is here."""

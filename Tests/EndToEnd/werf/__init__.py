@@ -1,0 +1,1 @@
+"""What werf's users write: configs, flags, git repositories and commands."""
