@@ -5,8 +5,8 @@ import shutil
 import subprocess
 
 from recording import pack, source
-from releases.released_remote_cache import ISSUER_URL
 from support import released_world as released
+from support.released_hosts import ISSUER_URL
 from world import need
 
 NODE = '''name: a

@@ -4,10 +4,10 @@ import zlib
 from pathlib import Path
 
 from recording import pack, past_clock, program
-from releases.released_changed_files import MOUNT, Download, recorded_boot
-from releases.released_docker import pushed
 from support.changed_files_world import START_TIME, deltas, mirrors
 from support.docker_world import Directory
+from support.released_inputs import MOUNT, Download, recorded_boot
+from support.released_world import pushed
 
 # This program writes random bytes to /stamp.
 STAMP = r'''

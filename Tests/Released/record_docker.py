@@ -3,8 +3,8 @@ import os
 from pathlib import Path
 
 from recording import pack, program
-from releases.released_docker import MOUNTS, pushed
 from support.docker_world import Directory
+from support.released_world import MOUNTS, pushed
 
 # Writes the same random bytes into the layer and into both cache mounts, and a line to the log.
 STAMP = r'''

@@ -4,8 +4,8 @@ import signal
 from mesh_world import built_by
 from record_store import make_project
 from recording import pack_hosts
-from releases.released_joined import JoinedHosts
 from support import released_world as released
+from support.released_hosts import JoinedHosts
 
 # `--store` would put an absolute path into the config.
 STORE = 'store: store\n'

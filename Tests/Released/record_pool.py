@@ -2,8 +2,8 @@
 from record_docker import make_context
 from record_store import make_project
 from recording import pack_hosts
-from releases.released_docker import pushed
-from releases.released_pool import PoolHosts
+from support.released_hosts import PoolHosts
+from support.released_world import pushed
 
 
 def record_pool(world, out, _):

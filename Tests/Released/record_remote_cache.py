@@ -5,14 +5,13 @@ caching-mesh.tar.gz: a node's CA, config and fingerprints, the registry of its `
 import shutil
 from pathlib import Path
 
-from caching.mesh_remote_cache import WAIT_SECONDS_MAX
 from record_ca import LOGIN
 from record_changed_files import STAMP
 from record_docker import make_context
 from recording import pack, past_clock, program
-from releases.released_docker import pushed
-from releases.released_remote_cache import CachingMesh
-from support.released_world import FixtureRegistry
+from support.mesh_cache_world import WAIT_SECONDS_MAX
+from support.released_hosts import CachingMesh
+from support.released_world import FixtureRegistry, pushed
 from support.remote_cache_world import LocalCache, RegistryCache
 
 NODE = '''name: a

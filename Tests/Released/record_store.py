@@ -3,9 +3,9 @@ import os
 import shutil
 
 from recording import pack, program
-from registry_clients.layer_compression import ZSTD, formats
-from stapel.stapel_images import stapel
 from support import released_world as released
+from support.layer_formats import ZSTD, formats
+from support.stapel_world import stapel
 from world import image, werf
 
 # The RUN of the stored images. It leaves a whiteout, an opaque directory, links, and bytes that no second run would write.

@@ -44,10 +44,10 @@ import incremental  # noqa: E402
 import installed_buildkit  # noqa: E402
 import meshnodes  # noqa: E402
 import rounds  # noqa: E402
-from docker.remote_inputs import Files  # noqa: E402
 from emulating_buildkit import EmulatingBuildKit  # noqa: E402
 from support import git_servers  # noqa: E402
 from support.docker_world import SETTLE_SECONDS, Directory  # noqa: E402
+from support.file_server import Files  # noqa: E402
 from world import World, busybox  # noqa: E402
 
 CASES = ('bind', 'bind-rw', 'bind-fresh', 'from-stage', 'copy', 'copy-fresh', 'url', 'git', 'size', 'equal-size')

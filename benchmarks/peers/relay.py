@@ -27,9 +27,9 @@ sys.path.insert(0, f'{HERE}/../../Tests/EndToEnd')
 import bounds  # noqa: E402
 import rounds  # noqa: E402
 from mesh_nodes import numbers  # noqa: E402
-from nodes.mesh_capacity import project  # noqa: E402
-from nodes.one_address import BALANCER, balance, fronted  # noqa: E402
 from services import wait_until  # noqa: E402
+from support.capacity_world import project  # noqa: E402
+from support.load_balancer import BALANCER, balance, fronted  # noqa: E402
 from world import World  # noqa: E402
 
 BUILD_SECONDS_MAX = 600

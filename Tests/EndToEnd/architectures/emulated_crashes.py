@@ -1,15 +1,13 @@
 """A fatal signal of a step's first process ends the step under QEMU too."""
 import struct
 
-from hosts.rootless import become_user
 from images import entry
 from mesh_world import Mesh
-from support.multiarch import FOREIGN, base_image
+from support.multiarch import FOREIGN, base_image, need_own_tables, need_qemu, program
+from support.rootless_user import become_user
 from tiers import long
 from traces import assert_clean
 from world import image, need, werf
-
-from architectures.platform_emulation import need_own_tables, need_qemu, program
 
 # Machine code that reads address 0.
 CRASH = {'linux/amd64': bytes.fromhex('31c0 8b00'), 'linux/arm64': struct.pack('<2I', 0xd2800000, 0xf9400000)}

@@ -3,8 +3,8 @@ import json
 import os
 
 from images import files
-from stapel.stapel_images import sha, stapel, tag
 from support.multiarch import FOREIGN, HOST, MACHINE, PLATFORMS, base_image, index_entries, platform_of, push_base, push_index
+from support.stapel_world import sha, stapel, tag
 from tiers import quick, slow
 from world import image, werf
 

@@ -4,27 +4,35 @@ import io
 import os
 import re
 import shutil
-import struct
 import subprocess
 import tarfile
 from pathlib import Path
 
-from hosts.doctor import doctor
 from images import HandMade, entry, folder, link, tar
 from mesh_world import Mesh, built_by
-from stapel.stapel_ansible import need_ansible
-from support.multiarch import FOREIGN, HOST, MACHINE, base_image, busybox_for, index_entries, push_base, push_index
+from support.doctor_runs import doctor
+from support.multiarch import (
+    EXIT_WITH_EUID,
+    FOREIGN,
+    HOST,
+    MACHINE,
+    QEMU,
+    base_image,
+    busybox_for,
+    index_entries,
+    need_own_tables,
+    need_qemu,
+    program,
+    push_base,
+    push_index,
+)
+from support.stapel_world import need_ansible
 from support.virtual_machine import VirtualMachine
 from tiers import long, quick
 from traces import assert_clean
-from world import Missing, Skipped, image, need, werf
+from world import Skipped, image, need, werf
 
 BOTH = f'--platform={HOST},{FOREIGN}'
-QEMU = f'/usr/bin/qemu-{MACHINE[FOREIGN]}-static'
-# Machine code for exit(geteuid()). Busybox gives up what a setuid bit grants.
-EXIT_WITH_EUID = {
-    'linux/amd64': (62, bytes.fromhex('b86b000000 0f05 89c7 b83c000000 0f05')),
-    'linux/arm64': (183, struct.pack('<4I', 0xd28015e8, 0xd4000001, 0xd2800ba8, 0xd4000001))}
 EVERY_KIND = '''FROM {base}
 ARG TARGETARCH
 COPY --chown=77:78 --chmod=4755 euid-$TARGETARCH /bin/euid
@@ -46,19 +54,6 @@ RUN ls /sys/class/net > network {listen}
 USER app
 RUN id > user; euid; echo $? > euid
 '''
-
-
-def need_qemu():
-    if not os.path.exists(QEMU):
-        raise Missing('qemu-user-static is not installed')
-
-
-def program(platform, code=None):
-    machine, default = EXIT_WITH_EUID[platform]
-    code = code or default
-    start, size = 0x400000, 120 + len(code)
-    header = b'\x7fELF\2\1\1' + bytes(9) + struct.pack('<HHIQQQI6H', 2, machine, 1, start + 120, 64, 0, 0, 64, 56, 1, 0, 0, 0)
-    return header + struct.pack('<II6Q', 1, 5, 0, start, start, size, size, 0x10000) + code
 
 
 def setcap():
@@ -113,11 +108,6 @@ def assert_as_native(registry, run):
     [attributes] = [layer['out/able'][4] for layer in foreign if 'out/able' in layer]
     assert list(attributes) == ['SCHILY.xattr.security.capability'], attributes
     return found
-
-
-def need_own_tables():
-    if [int(part) for part in re.findall(r'\d+', os.uname().release)[:2]] < [6, 7]:
-        raise Skipped("before Linux 6.7 this test would change the host's binfmt_misc table")
 
 
 def emulated_steps_equal_native_ones(world, runtime):

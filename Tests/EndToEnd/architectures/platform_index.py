@@ -12,27 +12,15 @@ from images import sha256
 from mesh_ledger import with_ledger
 from other_tools import Docker, checked
 from support.multiarch import FOREIGN, HOST, LIST_TYPE, MACHINE, PLATFORMS, busybox_for, index_entries, platform_of, push_base
+from support.platform_projects import DOCKERFILE, OCI_INDEX, architecture, project
 from support.registry_proxy import error, start_proxy
 from tiers import long, quick
 from workers import PODMAN_RUNROOT
-from world import image, need, werf
+from world import image, need
 
 SORTED = sorted(PLATFORMS)
-OCI_INDEX = 'application/vnd.oci.image.index.v1+json'
 MANIFEST_TYPE = 'application/vnd.docker.distribution.manifest.v2+json'
 BY_PLATFORM = {'WERF_ENABLE_REPORT_BY_PLATFORM': '1'}
-DOCKERFILE = 'FROM scratch\nARG TARGETARCH\nCOPY files/$TARGETARCH /architecture\nLABEL architecture=$TARGETARCH\n'
-
-
-def architecture(platform):
-    return platform.split('/')[1]
-
-
-def project(world, *images, files=None):
-    """By default one image, `app`, whose file /architecture and label of that name tell its platforms apart."""
-    return world.project({
-        'Dockerfile': DOCKERFILE, 'werf.yaml': werf(*images or [image('app', platform=list(PLATFORMS))]),
-        **{f'files/{architecture(platform)}': architecture(platform) for platform in PLATFORMS}, **(files or {})})
 
 
 def app(world, ours, *arguments, **options):

@@ -1,37 +1,17 @@
 """Which node of a mesh runs the steps of a platform."""
-import json
 import re
 
 from images import files, sha256
 from mesh_world import Mesh, built_by
 from services import wait_until
 from support import released_world
-from support.multiarch import FOREIGN, HOST, MACHINE, index_entries, push_base
+from support.multiarch import FOREIGN, HOST, MACHINE, index_entries
+from support.platform_projects import shop, started
 from tiers import long
-from world import finish, image, werf
+from world import finish
 
 NEVER = {'here': 'never'}
 BOTH = f'--platform={HOST},{FOREIGN}'
-# The step of an image `slow` blocks on a node that has built `app` for its platform: cache mounts stay on their node.
-MARKS = 'RUN --mount=type=cache,target=/cache touch /cache/$(uname -m)'
-BLOCKS = 'RUN --mount=type=cache,target=/cache if test -e /cache/$(uname -m); then sleep 1000; fi'
-
-
-def shop(world, mesh, **replaced):
-    """A project with the images app, slow and web, its registry, and the flags for its repo."""
-    registry = mesh.registry()
-    base = push_base(registry, (HOST, FOREIGN))
-    steps = {'app': MARKS, 'slow': BLOCKS, 'web': 'RUN echo web > /web', **replaced}
-    project = world.project({
-        'werf.yaml': werf(*[image(name, name) for name in steps]),
-        **{name: f'FROM {base}\n{step}\nRUN uname -m > /machine && echo {name}\n' for name, step in steps.items()}})
-    return project, registry, ['--insecure-registry', f'--repo={registry.host}/shop']
-
-
-def started(node):
-    """The titles of the steps that began on the node."""
-    titles = re.findall(r'stage started .*?stage=(.*)\n', node.log)
-    return {json.loads(title) if title.startswith('"') else title for title in titles}
 
 
 def steps(label):

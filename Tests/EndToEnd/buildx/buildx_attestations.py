@@ -5,15 +5,14 @@ import json
 import subprocess
 from pathlib import Path
 
-from docker import docker_mesh
 from images import HandMade, entry, sha256, shell_layer, tar
 from mesh_world import Mesh
+from support import docker_world
+from support.buildx_mesh_world import on_nodes
 from support.buildx_world import Buildx, both_ways
 from support.docker_world import STAMP
 from tiers import slow
 from world import RUN_SECONDS_MAX, busybox, need
-
-from buildx.buildx_mesh import on_nodes
 
 # syft needs no library, but it names the loader.
 LOADER = '/lib64/ld-linux-x86-64.so.2'
@@ -57,7 +56,7 @@ def test_syft_scans_each_platform_once_for_all_jobs_of_a_mesh(world):
     flag = scanner(registry, SCAN.replace('DOCUMENT', 'syft scan -q -o spdx-json "dir:$source"'),
                    [tar([entry(name, Path(path).read_bytes(), 0o755) for name, path in programs.items()])])
     buildx = Buildx(world, on_nodes(world, mesh).create, registry)
-    command = docker_mesh.on_nodes(world, mesh, registry)
+    command = docker_world.on_nodes(world, mesh, registry)
     jobs = {'served': buildx, 'one': command.with_empty_store(), 'two': command.with_empty_store()}
     versions = {'amd64': '1.2', 'arm64': '3.4'}
     files = {name: f'Package: shop\nStatus: install ok installed\nVersion: {version}\n\n' for name, version in versions.items()}

@@ -7,32 +7,22 @@ import subprocess
 import time
 from pathlib import Path
 
-from docker.docker_mesh import NEVER, commands_run
 from mesh_world import CLIENT, PORT, Mesh, within
-from nodes.dashboard import assert_only_text, browser, get, serve
-from nodes.mesh_builds import BLOCKING, builds, project, start_blocked
-from nodes.mesh_operations import release, sleepers
 from services import wait_until
 from support import git_servers
+from support.blocked_steps import release, sleepers
 from support.browser import DOWN, TAB
+from support.buildx_mesh_world import NetworkServer, blocking, wait_for_step
 from support.buildx_world import assert_refused, last_error, served
-from support.docker_world import STAMP
+from support.dashboard_world import assert_only_text, browser, get, serve
+from support.docker_world import NEVER, STAMP, commands_run
+from support.recorded_builds import BLOCKING, builds, project, start_blocked
 from support.released_world import older_binary, running
 from tiers import long, slow
 from world import finish, need
 
-from buildx.buildx_mesh import NetworkServer
-
 CLIENTS = dict.fromkeys([CLIENT, 'server', 'ann', 'bob'], 'default')
 METRICS = '127.0.0.1:7412'
-
-
-def blocking(seconds):
-    return f'RUN echo begun-{seconds}; {{ sleep {seconds}; }} 2>/dev/null; true\n'
-
-
-def wait_for_step(mesh, client, seconds):
-    wait_until(lambda: client.still(sleepers(mesh, seconds)), f'the step that sleeps {seconds} s runs', 60, pause=0.2)
 
 
 def route(mesh, path):

@@ -4,13 +4,11 @@ import json
 import os
 import re
 
-from docker.docker_mesh import commands_run
 from mesh_world import Mesh
+from support.buildx_mesh_world import on_nodes
 from support.buildx_world import Buildx, assert_refused, both_ways, served
-from support.docker_world import STAMP
+from support.docker_world import STAMP, commands_run
 from tiers import slow
-
-from buildx.buildx_mesh import on_nodes
 
 FLAWED = 'FROM scratch AS unused\nENV OLD form\nFROM scratch as app\nENV DB_PASSWORD=plain\nCOPY Dockerfile *.log /\n'
 DESCRIBED = '''# VERSION of the release

@@ -11,18 +11,16 @@ import tarfile
 import threading
 from pathlib import Path
 
-from docker.docker_mesh import NEVER
 from full_disk import disk
 from mesh_world import CLIENT, Mesh, within
 from services import wait_until
 from support import git_servers
+from support.blocked_buildx import BLOCKING, sleepers, start_blocked
+from support.buildx_mesh_world import on_nodes
 from support.buildx_world import Buildx, Server, last_error, served
-from support.docker_world import SERIALS, STAMP
+from support.docker_world import NEVER, SERIALS, STAMP
 from tiers import slow, very_long
 from world import RUN_SECONDS_MAX, need
-
-from buildx.buildx_mesh import on_nodes
-from buildx.buildx_server import BLOCKING, sleepers, start_blocked
 
 MIB = 1 << 20
 DATA_BYTES = 2 * MIB

@@ -1,22 +1,18 @@
 """What buildx gives to `weft docker serve`: contexts, flags, secrets, SSH agents and registry credentials."""
-import base64
 import gzip
-import json
 import os
 import tarfile
 import threading
 from pathlib import Path
 
-from docker.docker_contexts import COPY_ALL, archive, opened
 from images import HandMade, push_shell, sha256
-from services import Registry, wait_until
-from support import git_servers
-from support.buildx_world import Buildx, Server, served
-from support.docker_world import STAMP, Builder, Directory, WebServer, below, contents, rewrite
+from services import wait_until
+from support import git_servers, ssh_world
+from support.buildx_world import Buildx, Server, log_in, served
+from support.docker_world import COPY_ALL, STAMP, Builder, Directory, WebServer, archive, below, contents, opened, rewrite
 from support.image_contents import differences
 from support.multiarch import FOREIGN, HOST, platform_of
 from tiers import quick
-from werf import ssh
 from world import RUN_SECONDS_MAX, busybox
 
 TOKEN = 'a-long-token'
@@ -148,7 +144,7 @@ def test_flags(world):
 
 def test_a_secret_and_an_agent_serve_only_their_caller(world):
     """The other caller asks while the first is still connected, and the server's owner has both as well."""
-    sshd, asked, released = ssh.Server(world), threading.Event(), threading.Event()
+    sshd, asked, released = ssh_world.Server(world), threading.Event(), threading.Event()
     web = WebServer(world, {'wait': lambda: asked.set() or released.wait(RUN_SECONDS_MAX) and b''})
     server = Server(world, env={'TOKEN': 'of the server', **sshd.agent('of-server')})
     first = Buildx(world, server.create)
@@ -174,12 +170,6 @@ def test_a_secret_and_an_agent_serve_only_their_caller(world):
         'RUN --mount=type=secret,id=TOKEN --mount=type=ssh cat /run/secrets/TOKEN $SSH_AUTH_SOCK > /seen 2>&1 || true\n')
     assert TOKEN.encode() not in (seen := other.image(optional)['/seen'].data) and b'of the server' not in seen, seen
     assert not [path for path in Path(server.store).rglob('*') if path.is_file() and TOKEN.encode() in path.read_bytes()]
-
-
-def log_in(config, registry):
-    os.makedirs(config, exist_ok=True)
-    login = base64.b64encode(f'{Registry.USER}:{Registry.PASSWORD}'.encode()).decode()
-    Path(config, 'config.json').write_text(json.dumps({'auths': {registry.host: {'auth': login}}}))
 
 
 def test_registry_credentials_are_those_of_the_caller(world):

@@ -6,14 +6,13 @@ import uuid
 from pathlib import Path
 from urllib.parse import parse_qs
 
-from nodes.mesh_uploads import Site
+from support.buildx_mesh_world import on_nodes
 from support.buildx_world import Buildx, Server, served
 from support.docker_world import STAMP, Builder
 from support.registry_proxy import error, respond, start_proxy
+from support.upload_world import Site
 from tiers import slow
 from world import image, werf
-
-from buildx.buildx_mesh import on_nodes
 
 PASSWORD, STORED_TOKEN = 'a-long-password', 'a-stored-token'
 LOGIN = {'auth': base64.b64encode(f'user:{PASSWORD}'.encode()).decode()}

@@ -4,15 +4,14 @@ import re
 import resource
 from pathlib import Path
 
-from docker import docker_mesh
 from images import HandMade, entry, tar
 from mesh_world import Mesh
+from support import docker_world
+from support.buildx_mesh_world import on_nodes
 from support.buildx_world import Buildx, Server, both_ways
 from support.docker_world import Builder, build_at_once
 from support.released_world import binary_before_protocol_7, running
 from tiers import long, slow
-
-from buildx.buildx_mesh import on_nodes
 
 CROSS = ('FROM --platform=$BUILDPLATFORM {} AS build\nARG TARGETOS\nRUN echo $TARGETOS > /tool\n'
          'FROM scratch\nCOPY --from=build /tool /\n')
@@ -23,7 +22,7 @@ LIMITS = 'USER 7\nRUN touch /dev/shm/a && echo $(($(stat -fc "%b * %S" /dev/shm)
 def test_other_systems_and_limits_on_a_mesh(world):
     mesh = Mesh(world, 'ab')
     registry = mesh.registry()
-    buildx, command = Buildx(world, on_nodes(world, mesh).create, registry), docker_mesh.on_nodes(world, mesh, registry)
+    buildx, command = Buildx(world, on_nodes(world, mesh).create, registry), docker_world.on_nodes(world, mesh, registry)
     windows = HandMade([tar([entry('Files/a')])])
     windows.config['os'] = 'windows'
     for builder in buildx, command:
@@ -56,7 +55,7 @@ def test_an_older_node_gets_no_step_with_a_ulimit(world):
     registry = mesh.registry()
     with running(world, older):
         mesh['a'].start()
-    builder, flags = docker_mesh.on_nodes(world, mesh, registry), ['--shm-size=1g', '--ulimit=nofile=500']
+    builder, flags = docker_world.on_nodes(world, mesh, registry), ['--shm-size=1g', '--ulimit=nofile=500']
     directory = builder.directory('ARG V=1\n' + LIMITS)
     assert builder.image(directory, flags[0])['/tmp/seen'].data.startswith(b'1024 ')
     builder.fails(directory, *flags, says=['version 9'])

@@ -5,18 +5,14 @@ import stat
 import subprocess
 import tarfile
 from pathlib import Path
-from urllib.parse import quote
 
-from docker.docker_outputs import FILES
 from other_tools import Docker
 from support import git_servers
 from support.buildx_world import served
 from support.docker_world import STAMP
 from support.image_contents import layer_entries
-from support.multiarch import HOST
+from support.output_checks import FILES, digest_set, package_url, provenance
 from world import need
-
-SLSA = 'https://slsa.dev/provenance/v1'
 
 
 def test_files_and_archives_hold_the_pushed_image(world):
@@ -43,30 +39,6 @@ def test_files_and_archives_hold_the_pushed_image(world):
         assert buildx.read(kind) == pushed, kind
     buildx.build(directory, '-t', buildx.name('unpushed'))
     assert 'unpushed' not in buildx.registry.tags('app')
-
-
-def provenance(registry, tag):
-    """The statement of an index of one image, which must be about that image."""
-    index, _ = registry.manifest('app', tag)
-    assert index['mediaType'] == 'application/vnd.oci.image.index.v1+json', index
-    image, attestation = index['manifests']
-    assert attestation['platform'] == {'os': 'unknown', 'architecture': 'unknown'} and attestation['annotations'] == {
-        'vnd.docker.reference.type': 'attestation-manifest', 'vnd.docker.reference.digest': image['digest']}, index
-    manifest, _ = registry.manifest('app', attestation['digest'])
-    [layer] = manifest['layers']
-    assert manifest['subject']['digest'] == image['digest'] and layer['mediaType'] == 'application/vnd.in-toto+json', manifest
-    statement = json.loads(registry.blob('app', layer['digest']))
-    assert statement['predicateType'] == layer['annotations']['in-toto.io/predicate-type'] == SLSA, statement
-    assert {'name': package_url(registry, 'app', tag), 'digest': digest_set(image['digest'])} in statement['subject'], statement
-    return statement
-
-
-def package_url(registry, repository, tag):
-    return f'pkg:docker/{quote(registry.host)}/{repository}@{tag}?platform={quote(HOST, safe="")}'
-
-
-def digest_set(digest):
-    return dict([digest.split(':')])
 
 
 def test_provenance_and_the_files_with_digests(world):

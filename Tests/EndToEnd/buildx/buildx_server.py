@@ -9,25 +9,12 @@ from pathlib import Path
 
 from services import wait_until
 from support import git_servers
+from support.blocked_buildx import BLOCKING, assert_builds_are_freed, sleepers, start_blocked
 from support.buildx_world import CREATE, Buildx, Server, served
 from support.docker_world import STAMP, Builder, WebServer
 from support.multiarch import HOST
 from support.released_world import DOCKER_RELEASES
-from traces import areas, mounts, processes
-from world import RUN_SECONDS_MAX
-
-BLOCKING = 'RUN echo before-$((6 * 7)); sleep 4747\n'
-
-
-def sleepers(world):
-    return [line for line in processes(world.folder) if line.split()[1:] == ['sleep', '4747']]
-
-
-def start_blocked(buildx, directory, *flags, **options):
-    """A client that has shown the first line of a step that still runs."""
-    build = buildx.start(directory, 'build', *flags, '.', **options)
-    wait_until(lambda: build.still('before-42' in build.log and sleepers(buildx.world)), 'the line is shown', RUN_SECONDS_MAX)
-    return build
+from traces import areas, mounts
 
 
 def test_buildx_closes_its_sessions_without_a_protocol_error(world):
@@ -154,16 +141,6 @@ def test_a_policy_is_refused_and_never_skipped(world):
     buildx.fails(directory, '--policy=filename=cwd://Dockerfile.rego', context=without, says=says)
     for context in '.', with_policy:
         assert '/Dockerfile' in buildx.image(directory, '--policy=disabled=true', context=context)
-
-
-def assert_builds_are_freed(server, buildx):
-    """A file whose time is a whole second is sent for each build, so each has a pack that only it holds."""
-    directory = buildx.directory('COPY file /\n' + STAMP, {'file': 'text'})
-    os.utime(directory.path('file'), (1, 1))
-    for _ in range(2):
-        assert buildx.image(directory)['/file'].data == b'text'
-    [area] = areas(server.store)
-    wait_until(lambda: not list(Path(server.store, 'run', area).glob('sent-files-*')), 'the packs are gone')
 
 
 def test_a_build_that_has_ended_holds_no_files(world):

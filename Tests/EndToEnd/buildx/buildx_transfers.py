@@ -4,17 +4,16 @@ import json
 import re
 from pathlib import Path
 
-from docker.docker_mesh import NEVER, commands_run
 from mesh_world import Mesh
-from nodes.mesh_operations import sleepers
-from nodes.mesh_uploads import BIG_BYTES, Site, assert_not_stored
 from services import wait_until
+from support.blocked_steps import sleepers
+from support.buildx_mesh_world import BLOCKED, finish_releasing, on_nodes
 from support.buildx_world import Buildx, Server, served
-from support.docker_world import STAMP, Builder, pulling_from
+from support.docker_world import NEVER, STAMP, Builder, commands_run, pulling_from
+from support.output_checks import blobs
 from support.registry_proxy import error, start_proxy
+from support.upload_world import BIG_BYTES, Site, assert_not_stored
 from tiers import long, quick, slow
-
-from buildx.buildx_mesh import BLOCKED, finish_releasing, on_nodes
 
 BIG = f'RUN head -c {BIG_BYTES} /dev/urandom > /big\n'
 
@@ -22,10 +21,6 @@ BIG = f'RUN head -c {BIG_BYTES} /dev/urandom > /big\n'
 def assert_no_layer_in(store):
     large = [path for path in Path(store).rglob('*') if path.is_file() and path.stat().st_size > 200_000]
     assert not large, large[:3]
-
-
-def blobs(registry, repository, tag):
-    return [layer['digest'] for layer in registry.manifest(repository, tag)[0]['layers']]
 
 
 def uploads(proxy, digest):

@@ -2,24 +2,19 @@
 import functools
 import json
 
-from docker.docker_mesh import NEVER, on_nodes
 from images import push_shell
 from mesh_world import Mesh
 from services import wait_until
-from stapel.stapel_images import stapel
-from stapel.stapel_mesh import ALLOWED
-from stapel.stapel_mesh import served as served_to_nodes
-from stapel.stapel_mounts import KEPT
 from support.buildx_world import Buildx, Server, served
-from support.docker_world import Builder, WebServer, build_at_once, contents
+from support.cache_mount_world import RUN, SERIALS, build, commit_and_build, evict, only, states, werf_project
+from support.docker_world import NEVER, Builder, WebServer, build_at_once, contents, on_nodes
 from support.image_contents import ImageReader
-from support.remote_cache_world import RegistryCache, both_kinds, ran
+from support.mesh_cache_world import Team
+from support.remote_cache_world import RegistryCache, both_kinds, ran, restored
+from support.stapel_world import ALLOWED, KEPT, stapel
+from support.stapel_world import served as served_to_nodes
 from tiers import long, quick, slow
 from world import busybox, image, werf
-
-from caching.cache_mount_rule import RUN, SERIALS, build, commit_and_build, evict, only, states, werf_project
-from caching.mesh_remote_cache import Team
-from caching.remote_cache_mounts import restored
 
 OVERWROTE = 'another build overwrote'
 WRITE = f'COPY source /\n{RUN} echo ran-writer && cp /source /kept/program\n'

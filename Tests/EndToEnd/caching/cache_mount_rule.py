@@ -1,7 +1,6 @@
 """A step finds in a cache mount what the steps that it depends on wrote there, on one host and on a mesh."""
 import concurrent.futures
 import glob
-import itertools
 import json
 import os
 import re
@@ -10,56 +9,33 @@ import subprocess
 import tarfile
 from io import BytesIO
 
-from docker.docker_mesh import NEVER, on_nodes
 from images import HandMade, shell_layer
 from mesh_world import Mesh
 from services import wait_until
-from stapel.stapel_images import stapel
-from stapel.stapel_mesh import ALLOWED, served
-from stapel.stapel_mounts import KEPT
-from support.docker_world import Builder, build_at_once, contents
-from support.image_contents import ImageReader
+from support.cache_mount_world import (
+    COPY_OUT,
+    RERUN,
+    RESTORE,
+    RUN,
+    build,
+    commit_and_build,
+    evict,
+    only,
+    states,
+    werf_project,
+)
+from support.docker_world import Builder, build_at_once, contents, on_nodes
 from support.released_world import binary_before_protocol_7, running
+from support.stapel_world import served
 from tiers import long, quick, slow
-from world import Skipped, busybox, image, werf
+from world import Skipped, busybox
 
-RUN = 'RUN --mount=type=cache,target=/kept'
 # The writer's layer is empty, so the reader has the same layers below it at every commit.
 COMPILE = f'{RUN} --mount=source=source,target=/source cp /source /kept/program\n'
-COPY_OUT = f'{RUN} cp /kept/program /program\n'
-RESTORE = f'COPY lock /\n{RUN} cp /lock /kept/program\nCOPY source /\n'
-RERUN = 'will run again before one retry'
-SERIALS = itertools.count()
-
-
-def states(run):
-    """What the log says of each mount, without the details of a move."""
-    return re.findall(r'^(?:\S+|\[[^]]+\])  weft: cache mount /kept: (warm|empty|moved)', run.all, re.MULTILINE)
 
 
 def failed_fetches(mesh):
     return [line for node in mesh.nodes.values() for line in re.findall('cache mount fetch failed.*', node.log)]
-
-
-def build(builder, directory, *flags):
-    """The run and the image. On a mesh, each build has an empty store."""
-    if builder.flags:
-        builder = builder.with_empty_store()
-    run, found = builder.attempt(directory, *flags)
-    assert found, run
-    return run, found
-
-
-def only(mesh, names):
-    """Drains the other nodes."""
-    for node in mesh.nodes.values():
-        if node.is_running:
-            assert mesh.weft('mesh', 'drain', node.name, *['--undo'] * (node.name in names)).code == 0
-
-
-def evict(store):
-    for path in glob.glob(f'{store}/caches/*/'):
-        shutil.rmtree(path)
 
 
 @quick
@@ -160,36 +136,6 @@ def test_pip_installs_offline_after_the_writers_node_is_drained(world):
     assert first['/facts'].data.startswith(b'hard 7:8 644 2 1000\n'), first['/facts']
     newest = json.loads(mesh.weft('mesh', 'builds', '--json').output)[0]['id']
     assert f'cache mount /kept: {states(run)[0]}' in mesh.weft('mesh', 'logs', newest).output
-
-
-def werf_project(world, base):
-    """Every kind of image has a writer that `lock` invalidates, and a reader that `source` does."""
-    def git(stage, path):
-        return [{'add': f'/{path}', 'to': f'/{path}', 'stageDependencies': {stage: ['**']}}]
-
-    def dockerfile(name, first=base):
-        return f'FROM {first}\n' + (RESTORE + COPY_OUT).replace('target=/kept', f'target=/kept,id={name}')
-
-    restore, _, rest = dockerfile('derived').partition('COPY source')
-    below = [{'image': 'below', 'imports': [{'type': 'ImageName', 'targetBuildArg': 'BELOW'}]}]
-    return world.project({
-        'werf-giterminism.yaml': ALLOWED, 'unstaged': dockerfile('unstaged'), 'staged': dockerfile('staged'), 'below': restore,
-        'derived': f'ARG BELOW\nFROM $BELOW\nCOPY source{rest}', 'lock': '', 'source': '',
-        'werf.yaml': werf(
-            image('unstaged', 'unstaged', staged=False), image('staged', 'staged', staged=True),
-            image('below', 'below', staged=True), image('derived', 'derived', dependencies=below),
-            stapel('stapel', base, git=git('install', 'lock') + git('setup', 'source'), mount=[KEPT],
-                   shell={'install': 'cp /lock /kept/program', 'setup': 'cp /kept/program /program'}))})
-
-
-def commit_and_build(world, mesh, project, registry, repo, lock, source):
-    project.write({'lock': lock, 'source': source})
-    project.commit()
-    run = mesh.build(project, *repo, mesh=mesh.flags(work=NEVER), store=world.path(f'store-{next(SERIALS)}'))
-    for name in 'unstaged', 'staged', 'derived', 'stapel':
-        found = ImageReader([]).from_registry(registry, 'shop', run.report['Images'][name]['DockerTag'])
-        assert found['/program'].data.decode() == lock, (name, found['/program'], run)
-    return run
 
 
 @long

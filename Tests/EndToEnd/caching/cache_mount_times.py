@@ -3,17 +3,14 @@ import collections
 import glob
 import os
 
-from docker.docker_mesh import on_nodes
 from images import entry, folder, hard_link, link, tar
 from mesh_world import Mesh
-from support.docker_world import Builder, build_at_once
+from support.cache_mount_world import RUN, SERIALS, build, only, states
+from support.docker_world import Builder, build_at_once, on_nodes
 from support.image_contents import layer_entries
-from support.remote_cache_world import RegistryCache, unpacked
+from support.remote_cache_world import RegistryCache, restored, unpacked
 from support.toolchains import cargo_layer, gcc_layer, make_layer, push_toolchain
 from tiers import long, quick, slow
-
-from caching.cache_mount_rule import RUN, SERIALS, build, only, states
-from caching.remote_cache_mounts import restored
 
 # `sources` gives the files of a program that prints the texts of its parts a, b and c. `command` builds it as /kept/program, and
 # appends the parts that it has compiled to /compiled.

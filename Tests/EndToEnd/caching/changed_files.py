@@ -6,8 +6,6 @@ import tarfile
 import threading
 from pathlib import Path
 
-from docker.docker_mesh import on_nodes
-from hosts.rootless import become_user
 from mesh_world import Mesh
 from support.changed_files_world import (
     COPY,
@@ -21,14 +19,14 @@ from support.changed_files_world import (
     mirrors,
     stored_bytes,
 )
-from support.docker_world import Builder, WebServer, build_at_once
+from support.copied_trees import EDITS, TREE
+from support.docker_world import Builder, WebServer, build_at_once, on_nodes
 from support.released_world import older_binary, running
 from support.remote_cache_world import RegistryCache, build, corrupt, job, step
+from support.rootless_user import become_user
+from support.step_runs import only_on
 from tiers import long, quick, slow
 from world import image, werf
-
-from caching.copy_shortcuts import EDITS, TREE
-from caching.step_keys import only_on
 
 PLAIN = COPY.format('src /app')
 # The last two write their files before the layer is listed.

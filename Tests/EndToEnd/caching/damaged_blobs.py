@@ -3,20 +3,19 @@ import collections
 import hashlib
 from pathlib import Path
 
-from docker.layout_contexts import ON_PARENT, Layout
-from histories.history import check_history
 from histories.history_recipes import DOCKERFILE_IMAGES
+from histories.history_runs import check_history
 from images import HandMade, entry, push_shell, shell_layer, tar
 from mesh_mirrors import got, mirror
 from mesh_world import Mesh
 from other_repos import two_registries
 from support.damage_world import BLOB_DAMAGES, NUMBERS, OUTPUTS, Jobs, Shop, WerfClient, files_of_output, serve, stored, zero
+from support.disk_images import Disk
 from support.docker_world import SERIALS, Builder
+from support.oci_layouts import ON_PARENT, Layout
 from support.remote_cache_world import UNWRITABLE, both_kinds, ran
 from tiers import slow
 from world import busybox, image, werf
-
-from caching.power_cuts import Disk
 
 
 def damage_blobs(store, damage, are_layers=None):

@@ -1,13 +1,13 @@
 """Cache mounts, downloads and git clones that another program changed: the next build has the right files."""
 from pathlib import Path
 
-from docker.remote_inputs import Files
 from mesh_world import Mesh
-from stapel.stapel_remotes import BRANCHES, Repo
 from support import git_servers
 from support.damage_world import NUMBERS, READS, WRITER, WRITTEN, Jobs, Shop, empty, keeping_times, serve, states, stored, zero
 from support.docker_world import SERIALS, Builder, contents
+from support.file_server import Files
 from support.remote_cache_world import ran
+from support.stapel_world import BRANCHES, Repo
 from tiers import slow
 from world import werf
 

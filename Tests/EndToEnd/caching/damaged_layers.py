@@ -9,7 +9,6 @@ from pathlib import Path
 
 from images import files
 from mesh_world import Mesh
-from stapel.stapel_images import edit, sha, stapel, started, tag
 from support.damage_world import (
     LAYER,
     NUMBERS,
@@ -30,10 +29,10 @@ from support.damage_world import (
 )
 from support.docker_world import SERIALS, Builder
 from support.remote_cache_world import both_kinds, ran
+from support.stapel_world import edit, sha, stapel, started, tag
+from support.step_runs import only_on
 from tiers import long, slow
 from world import finish, werf
-
-from caching.step_keys import only_on
 
 
 def with_mark(change):

@@ -7,16 +7,14 @@ import sys
 import time
 from pathlib import Path
 
-from docker.docker_mesh import on_nodes
 from mesh_world import Mesh
 from other_tools import Docker
 from support.buildx_world import Buildx, Server
 from support.changed_files_world import COPY, FILE_BYTES, FILE_COUNT, Sources, listed, stored_bytes
-from support.docker_world import Builder, build_at_once, contents
+from support.docker_world import Builder, build_at_once, contents, on_nodes
 from support.released_world import older_binary, running
+from support.step_runs import only_on
 from tiers import long, slow
-
-from caching.step_keys import only_on
 
 CONTEXT_BYTES = FILE_BYTES * FILE_COUNT
 TEXT = {f'src/{number}': ''.join(f'const item{number} = lookup({line});\n' for line in range(500)) for number in range(200)}

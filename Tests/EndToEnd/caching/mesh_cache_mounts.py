@@ -4,9 +4,7 @@ import os
 
 from mesh_world import CLIENT, Mesh
 from services import wait_until
-from stapel.stapel_images import stapel
-from stapel.stapel_mesh import ALLOWED, served
-from stapel.stapel_mounts import KEPT
+from support.stapel_world import ALLOWED, KEPT, served, stapel
 from tiers import long
 from world import image, werf
 

@@ -17,6 +17,7 @@ import subprocess
 from support.image_contents import Entry, ImageReader, differences
 from support.random_dockerfiles import push_bases
 from support.random_projects import RandomProject
+from support.seed_ranges import seeds
 from tiers import very_long
 from world import Project, busybox
 
@@ -193,13 +194,6 @@ class Trial:
             raise
         shutil.rmtree(self.directory)
         return Result(self.seed, self.edit, self.is_valid, self.is_changed, fault, report)
-
-
-def seeds(count, skipped=0):
-    if 'WEFT_SEED' in os.environ:
-        return [int(seed) for seed in os.environ['WEFT_SEED'].split(',')]
-    first = int(os.environ.get('WEFT_FIRST_SEED', 0)) + skipped
-    return range(first, first + int(os.environ.get('WEFT_SEEDS', count)))
 
 
 def floor(share, count):

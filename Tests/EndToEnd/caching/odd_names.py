@@ -3,7 +3,6 @@
 A seed is one tree, and all trees share the builds. Python's tarfile is the reference. Seeds are chosen as in never_stale.py.
 """
 import glob
-import io
 import os
 import random
 import shutil
@@ -12,23 +11,18 @@ import tarfile
 
 from images import HandMade, entry, files, folder, link, push_shell, shell_layer, tar
 from mesh_world import Mesh
-from stapel.stapel_images import stapel, tag
+from support.odd_trees import ATTRIBUTE, published, text
+from support.seed_ranges import seeds
+from support.stapel_world import stapel, tag
 from tiers import long, slow
 from world import busybox, image, werf
 
-from caching.never_stale import seeds
-
-ATTRIBUTE = 'SCHILY.xattr.'
 # Names that some conversion or comparison takes for equal. They are put side by side.
 ALIKE = [[text.encode('utf-8', 'surrogatepass') for text in group] for group in (
     ('\u00e9', 'e\u0301'), ('\ud55c', '\u1112\u1161\u11ab'), ('\u212b', '\u00c5', 'A\u030a'), ('K', '\u212a', 'k'),
     ('q\u0307\u0323', 'q\u0323\u0307'), ('\U0001f600', '\ud83d\ude00'), ('\U000e0041', '\U000e0042'), ('\u0301', '\ufeff'))]
 ALIKE += [[b'\xff', b'\xfe', b'\xef\xbf\xbd', b'?'], [b'\xc0\xaf', b'\xe2\x82'], [b' ', b'%20']]
 ALIKE += [[b'\n', b'\r\n', b'\\n'], [b'*', b'"']]
-
-
-def text(name):
-    return name.decode('utf-8', 'surrogateescape')
 
 
 def random_tree(seed):
@@ -78,19 +72,6 @@ class RawKey(str):
 
     def encode(self, *_):
         return super().encode('utf-8', 'surrogateescape')
-
-
-def published(registry, tag, top):
-    """The tree below the directory `top` of an image without whiteouts."""
-    found = {}
-    for layer in registry.manifest('shop', tag)[0]['layers']:
-        with tarfile.open(fileobj=io.BytesIO(registry.blob('shop', layer['digest'])), encoding='utf-8') as members:
-            for member in members:
-                attributes = {key.removeprefix(ATTRIBUTE): value for key, value in member.pax_headers.items()
-                              if key.startswith(ATTRIBUTE)}
-                content = members.extractfile(member).read() if member.isreg() else member.linkname or b''
-                found[member.name] = found[member.linkname] if member.islnk() else (member.type, content, attributes)
-    return {path.removeprefix(top + '/'): value for path, value in found.items() if path.startswith(top + '/')}
 
 
 def check_out(tree, directory):

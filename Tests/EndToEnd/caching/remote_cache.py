@@ -4,9 +4,8 @@ import subprocess
 import threading
 from pathlib import Path
 
-from buildx.buildx_inputs import log_in
 from images import HandMade, entry, tar
-from support.buildx_world import Buildx, Server
+from support.buildx_world import Buildx, Server, log_in
 from support.docker_world import SERIALS, Builder, WebServer, build_at_once
 from support.registry_proxy import start_proxy
 from support.remote_cache_world import (

@@ -1,26 +1,25 @@
 """Cache mounts in the remote cache, without a mesh."""
-import re
 
+from support.cache_mount_world import RERUN
 from support.docker_world import Builder
 from support.registry_proxy import start_proxy
-from support.remote_cache_world import BLOB_DAMAGES, UNFETCHED, LocalCache, RegistryCache, both_kinds, build, job, step
+from support.remote_cache_world import (
+    APPEND,
+    BLOB_DAMAGES,
+    MOUNT,
+    UNFETCHED,
+    LocalCache,
+    RegistryCache,
+    both_kinds,
+    build,
+    job,
+    restored,
+    seen,
+    step,
+)
 from tiers import long, slow
 
-from caching.cache_mount_rule import RERUN
-
-MOUNT = '--mount=type=cache,target=/kept'
-# /seen has the sources of all builds that the mount has been through.
-APPEND = 'COPY source /\n' + step('app', 'cat /source >> /kept/log && cp /kept/log /seen', MOUNT)
 MIB = 1 << 20
-
-
-def restored(run):
-    """The caches that the mount came from."""
-    return re.findall(r'weft: cache mount /kept: restored from (\S+) \(', run.all)
-
-
-def seen(builder, source, *flags, runs='app'):
-    return job(builder, builder.directory(APPEND, {'source': source}), *flags, runs=runs).image['/seen'].data.decode()
 
 
 @long

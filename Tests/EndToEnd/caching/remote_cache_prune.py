@@ -1,30 +1,16 @@
 """`weft cache prune`, and the remote cache in a repo that `weft cleanup` looks after."""
 import concurrent.futures
 import json
-import subprocess
 import threading
 
-from buildx.buildx_inputs import log_in
 from images import HandMade, entry, tar
+from support.buildx_world import log_in
 from support.docker_world import Builder, WebServer
 from support.registry_proxy import error, start_proxy
-from support.remote_cache_world import ALL, STEPS, RegistryCache, both_kinds, job, step
+from support.remote_cache_world import ALL, KIB, STEPS, RegistryCache, both_kinds, job, prune, run_prune, step
 from support.repo_cleanup_world import Shop, items
 from tiers import long, slow
-from world import RUN_SECONDS_MAX, finish
-
-KIB = 1024
-
-
-def run_prune(world, *flags):
-    return finish(subprocess.Popen([world.program, 'cache', 'prune', *flags], cwd=world.folder, env=world.environment(),
-                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
-
-
-def prune(world, cache, *flags):
-    run = run_prune(world, cache.place, '--json', *flags)
-    assert run.code == 0, run
-    return json.loads(run.output)
+from world import RUN_SECONDS_MAX
 
 
 @long

@@ -6,6 +6,7 @@ from support.registry_proxy import error, start_proxy
 from support.remote_cache_world import (
     BLOB_DAMAGES,
     DAMAGED,
+    KIB,
     LAYOUT_TAG,
     UNFETCHED,
     LocalCache,
@@ -14,11 +15,11 @@ from support.remote_cache_world import (
     build,
     corrupt,
     job,
+    prune,
+    run_prune,
     step,
 )
 from tiers import long, slow
-
-from caching.remote_cache_prune import KIB, prune, run_prune
 
 # As many as an OCI index may list.
 DIRECTORY_TAGS_MAX = 1000

@@ -2,16 +2,24 @@
 import json
 import time
 
-from docker.docker_mesh import NEVER
 from images import HandMade, entry, tar
-from support.docker_world import Builder, WebServer
+from support.docker_world import NEVER, Builder, WebServer
+from support.mesh_cache_world import Team, metric
 from support.registry_proxy import error, start_proxy
-from support.remote_cache_world import BLOB_DAMAGES, MARKER_TAG, UNREADABLE, LocalCache, RegistryCache, both_kinds, job, step
+from support.remote_cache_world import (
+    APPEND,
+    BLOB_DAMAGES,
+    MARKER_TAG,
+    UNREADABLE,
+    LocalCache,
+    RegistryCache,
+    both_kinds,
+    job,
+    prune,
+    seen,
+    step,
+)
 from tiers import long, slow
-
-from caching.mesh_remote_cache import Team, metric
-from caching.remote_cache_mounts import APPEND, seen
-from caching.remote_cache_prune import prune
 
 # So many segments call for an index.
 UNINDEXED_MAX = 8

@@ -4,12 +4,11 @@ import json
 import subprocess
 from pathlib import Path
 
-from docker.docker_mesh import commands_run
 from images import HandMade, diff_ids, entry, shell_layer, tar
 from mesh_world import CLIENT
-from nodes.mesh_builds import project
 from services import wait_until
-from support.docker_world import SERIALS, STAMP, Builder, assert_error, pulling_from
+from support.docker_world import SERIALS, STAMP, Builder, assert_error, commands_run, pulling_from
+from support.recorded_builds import project
 from support.released_world import older_binary, running
 from support.scope_world import CART, CLASSES, FEATURE, FIX, RULES, SHOP, Tenant, Tenants
 from tiers import long, slow

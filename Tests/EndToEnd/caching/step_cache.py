@@ -3,13 +3,12 @@ import concurrent.futures
 import time
 
 from mesh_world import shifted_clock
-from registry_clients.registry_pushes import ECR_IMMUTABLE, immutable
 from support.docker_world import SERIALS, Builder
+from support.mesh_cache_world import Team
 from support.registry_proxy import start_proxy
 from support.remote_cache_world import DAY_SECONDS, LocalCache, RegistryCache, build, job, step
+from support.strict_registries import ECR_IMMUTABLE, immutable
 from tiers import slow
-
-from caching.mesh_remote_cache import Team
 
 # Where the step is looked up: by its digest while planning, or by its content key when it is about to run.
 MOMENTS = ['planning', 'running']

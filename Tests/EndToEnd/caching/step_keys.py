@@ -1,10 +1,9 @@
 """Steps are keyed by content: which RUN runs again, and which is a cache hit, on one host and over a mesh."""
-import os
 import re
 
 from images import push_shell
-from mesh_world import Mesh, built_by, holders
-from services import wait_until
+from mesh_world import Mesh, built_by
+from support.step_runs import only_on, ran, says
 from tiers import quick, slow
 from world import SHELL, busybox, image, werf
 
@@ -14,15 +13,6 @@ KINDS = {'plain': False, 'staged': True}
 def shell(kind):
     """Each kind has its own. Two images that run one step at once each cache a layer for it, and only the last stays."""
     return SHELL.replace('--chmod=755', '--chmod=555') if KINDS[kind] else SHELL
-
-
-def says(word):
-    """A RUN that prints `word` when it runs, and writes other bytes each time."""
-    return f'RUN echo ran-{word}; cat /proc/sys/kernel/random/uuid > /{word}\n'
-
-
-def ran(run):
-    return sorted(re.findall(r' ran-(\S+)$', run.all, re.MULTILINE))
 
 
 def both(*words):
@@ -42,16 +32,6 @@ def config(**settings):
 
 def content(world, project, kind, path, *flags, **options):
     return world.weft(project, 'run', kind, *flags, '--entrypoint', '/bin/cat', '--', path, **options).output.split()[-1]
-
-
-def only_on(mesh, node):
-    """Flags of a build whose steps all go to `node`, which has heard of the steps that the others have."""
-    for name, other in mesh.nodes.items():
-        run = mesh.weft('mesh', 'drain', name, *['--undo'] * (name == node))
-        assert run.code == 0, run
-        for step in os.listdir(f'{other.store}/steps') if name != node else []:
-            wait_until(lambda name=name, step=step: name in holders(mesh, step, node), f'{node} heard of {step}')
-    return mesh.flags(work={'here': 'never'})
 
 
 def dependent_project(world):

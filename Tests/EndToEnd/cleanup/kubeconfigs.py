@@ -8,11 +8,10 @@ from pathlib import Path
 from urllib.parse import parse_qs
 
 from kubernetes_locks import Cluster
+from support.cluster_workloads import FaultyCluster, page, pod, workload
 from support.tunnels import LOGIN, ConnectProxy, SocksProxy
 from support.vendor_apis import Server, old_stage, project_without_history, reply
 from tiers import long, slow
-
-from cleanup.repo_cleanup_kubernetes import FaultyCluster, page, pod, workload
 
 EXEC_API = 'client.authentication.k8s.io/v1'
 

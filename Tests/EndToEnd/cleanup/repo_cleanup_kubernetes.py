@@ -2,43 +2,21 @@
 import base64
 import http.client
 import json
-from urllib.parse import parse_qs, urlsplit
+from urllib.parse import urlsplit
 
 from images import push_shell
 from kubernetes_locks import Cluster
 from services import free_port, wait_until
-from stapel.stapel_imports import document, take
+from support.cluster_workloads import KINDS, FaultyCluster, kubeconfig, page, pod, workload
 from support.repo_cleanup_world import Shop, built_tag, check_whole, config, items
-from support.vendor_apis import Server, old_stage, project_without_history, reply
+from support.stapel_world import document, take
+from support.vendor_apis import old_stage, project_without_history, reply
 from tiers import slow
 from world import busybox
 
 PAGE = 500
-KINDS = ['CronJob', 'Job', 'Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'ReplicationController', 'Pod']
 PODS, JOBS = '/api/v1/namespaces/shop/pods', '/apis/batch/v1/namespaces/shop/jobs'
 THEN = '2024-01-01T00:00:00Z'
-
-
-def kubeconfig(world, name, **contexts):
-    """Each context is a cluster's entry, a token and a namespace. The first one is the current one."""
-    with open(world.path(name), 'w') as file:
-        json.dump({'current-context': next(iter(contexts)),
-                   'clusters': [{'name': key, 'cluster': value[0]} for key, value in contexts.items()],
-                   'users': [{'name': key, 'user': {'token': value[1]}} for key, value in contexts.items()],
-                   'contexts': [{'name': key, 'context': {'cluster': key, 'user': key, 'namespace': value[2]}}
-                                for key, value in contexts.items()]}, file)
-    return world.path(name)
-
-
-def pod(name, image, **more):
-    return {'metadata': {'name': name}, 'spec': {'containers': [{'name': 'main', 'image': image}], **more}}
-
-
-def workload(name, image, selects=True, **more):
-    labels = {'app': name}
-    template = {'metadata': {'labels': labels}, 'spec': pod(name, image, **more)['spec']}
-    selector = {'selector': {'matchLabels': labels}} if selects else {}
-    return {'metadata': {'name': name}, 'spec': {'template': template, **selector}}
 
 
 def job(name, image):
@@ -174,21 +152,6 @@ def test_a_deployed_image_keeps_its_stages_and_import_sources(world):
     assert registry.tags('final') == [second]
     check_whole(registry, 'final')
     shop.check_builds_nothing('main', arguments=[flag])
-
-
-class FaultyCluster(Server):
-    """Has no objects, and no CronJobs in batch/v1. `pods` answers a list of pods from its continue token."""
-
-    def serve(self, method, path, headers, body):
-        address = urlsplit(path)
-        if address.path == '/apis/batch/v1/cronjobs':
-            return reply(404, {'kind': 'Status'})
-        kind, = (kind for kind in KINDS if address.path.endswith(f'/{kind.lower()}s'))
-        return self.pods(parse_qs(address.query).get('continue', [None])[0]) if kind == 'Pod' else page(kind)
-
-
-def page(kind='Pod', items=(), **metadata):
-    return reply(200, {'kind': kind + 'List', 'metadata': metadata, 'items': list(items)})
 
 
 def test_a_list_that_is_not_whole_stops_the_run(world):

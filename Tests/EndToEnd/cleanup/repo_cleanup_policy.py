@@ -5,39 +5,29 @@ import shutil
 import threading
 from types import SimpleNamespace
 
-from images import HandMade, entry, push_shell, tar
-from stapel.stapel_imports import document, take
+from images import push_shell
 from support.registry_proxy import error, respond, start_proxy
-from support.repo_cleanup_world import FILES, NO_RECENT, Shop, built_tag, check_whole, config, items
+from support.repo_cleanup_world import (
+    FILES,
+    NO_RECENT,
+    STAGED,
+    Shop,
+    abandoned,
+    alias,
+    built_tag,
+    check_whole,
+    config,
+    items,
+    last_of_each_branch,
+    push_foreign,
+)
+from support.stapel_world import document, take
 from tiers import long, quick, slow
 from world import busybox, finish, image
-
-STAGED = 'FROM scratch AS builder\nCOPY base /base\nCOPY version /version\nFROM scratch\nCOPY --from=builder / /\nENV READY=yes\n'
 
 
 def policies(*entries, **more):
     return {'werf.yaml': config(cleanup={'keepPolicies': list(entries), **more})}
-
-
-def last_of_each_branch(*images, **meta):
-    return config(*images, cleanup={'keepPolicies': [{'references': {'branch': '/.*/'}}]}, **meta)
-
-
-def abandoned(shop, *arguments, **commit):
-    """Builds a commit that origin never gets, and returns to main."""
-    tag = shop.release(*arguments, branch='abandoned', pushes=False, **commit)
-    shop.git('checkout', '-q', 'main')
-    return tag
-
-
-def alias(registry, tag, name, repository='shop'):
-    kind = registry.manifest(repository, tag)[0]['mediaType']
-    _, headers, body = registry.request('GET', f'/v2/{repository}/manifests/{tag}', Accept=kind)
-    registry.push_manifest(repository, name, body, headers['Content-Type'])
-
-
-def push_foreign(registry, tag, repository='shop'):
-    HandMade([tar([entry(tag)])]).push(registry, repository, tag)
 
 
 @quick

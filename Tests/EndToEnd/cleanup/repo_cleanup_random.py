@@ -6,14 +6,11 @@ import collections
 import random
 import shutil
 
-from caching.never_stale import seeds
 from support.artifacts import descriptor, referrer_tag, sign
-from support.repo_cleanup_world import Shop, built_tag, check_whole, config
+from support.repo_cleanup_world import STAGED, Shop, alias, built_tag, check_whole, config, keep_list, push_hotfix
+from support.seed_ranges import seeds
 from tiers import long
 from world import image
-
-from cleanup.repo_cleanup_policy import STAGED, alias
-from cleanup.repo_cleanup_tags import keep_list, push_hotfix
 
 POLICY = {'keepPolicies': [{'references': {'branch': '/.*/'}}, {'references': {'tag': '/.*/'}}]}
 CHECKS = [('build', '--require-built-images'), ('build', '--check-built-images'),

@@ -1,27 +1,23 @@
 """`weft cleanup` in a repo that others write to: moved, dangling and immutable tags, older werf's stages, and signatures."""
-import json
 import os
 import threading
 
 from images import HandMade, entry, sha256, tar
-from support.artifacts import descriptor, index_of, push_artifact, push_blob, push_document, push_fallback, referrer_tag, sign
+from support.artifacts import descriptor, index_of, push_artifact, push_document, push_fallback, referrer_tag, sign
 from support.registry_proxy import error, respond, start_proxy
-from support.repo_cleanup_world import Shop, built_tag, items
+from support.repo_cleanup_world import (
+    Shop,
+    abandoned,
+    alias,
+    built_tag,
+    items,
+    keep_list,
+    last_of_each_branch,
+    push_foreign,
+    push_hotfix,
+)
 from tiers import long, quick, slow
 from world import finish
-
-from cleanup.repo_cleanup_policy import abandoned, alias, last_of_each_branch, push_foreign
-
-
-def push_hotfix(registry, repository, tag, text='1'):
-    """Pushes over the tag an image that is built on it, and so has its labels. Returns the digest."""
-    manifest, _ = registry.manifest(repository, tag)
-    if 'manifests' in manifest:
-        manifest, _ = registry.manifest(repository, manifest['manifests'][0]['digest'])
-    config = json.loads(registry.blob(repository, manifest['config']['digest']))
-    config['config']['Env'] = [f'FIX={text}']
-    manifest['config'] = push_blob(registry, repository, json.dumps(config).encode(), manifest['config']['mediaType'])
-    return push_document(registry, repository, manifest, tag)
 
 
 def old_stage(registry, number, **config):
@@ -29,12 +25,6 @@ def old_stage(registry, number, **config):
     tag, made = f'{number:056}-1720000000000', HandMade([tar([entry('file')])], {'Env': [f'N={number}'], **config})
     made.push(registry, 'shop', tag)
     return tag, sha256(made.config_bytes)
-
-
-def keep_list(world, *tags):
-    with open(world.path('keep'), 'w') as file:
-        file.write('\n'.join(tags))
-    return f'--keep-list={world.path("keep")}'
 
 
 @quick

@@ -8,9 +8,9 @@ import time
 from datetime import datetime
 from pathlib import Path
 
-from caching.input_records import Shop, assert_reused, assert_variant
 from images import entry, files, push_shell, sha256, tar
 from mesh_world import Mesh
+from support.input_record_world import Shop, assert_reused, assert_variant
 from support.multiarch import FOREIGN, HOST, push_base
 from tiers import long
 from world import busybox, image, werf

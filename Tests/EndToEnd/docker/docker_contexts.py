@@ -1,6 +1,5 @@
 """Contexts of `weft docker build`: directories by Docker's rules, standard input, URLs and named contexts."""
 import bz2
-import ctypes
 import gzip
 import itertools
 import lzma
@@ -13,21 +12,28 @@ import threading
 import time
 from pathlib import Path
 
-from hosts.rootless import become_user
 from images import HandMade, entry, folder, link, shell_layer, tar
 from services import wait_until
 from support import git_servers
-from support.docker_world import SETTLE_SECONDS, STAMP, Builder, Directory, WebServer, assert_error, below, contents, rewrite
+from support.docker_world import (
+    COPY_ALL,
+    SETTLE_SECONDS,
+    STAMP,
+    Builder,
+    Directory,
+    WebServer,
+    archive,
+    assert_error,
+    below,
+    contents,
+    opened,
+    rewrite,
+)
+from support.rootless_user import become_user
 from tiers import quick
 from world import RUN_SECONDS_MAX, busybox
 
-IN_OPEN = 0x20
-COPY_ALL = 'FROM scratch\nCOPY . /all\n'
 PRIVATE = b'not of the context\n'
-
-
-def archive(files):
-    return tar([entry(name, text.encode()) for name, text in files.items()])
 
 
 @quick
@@ -68,16 +74,6 @@ def test_ignore_files(world):
     assert set(below(builder.image(directory), '/all')) == {'log', 'log/today'}
     directory.write({'Dockerfile': 'FROM scratch\nCOPY kept.md /\n'})
     builder.fails(directory, says=['Dockerfile:2', 'kept.md'])
-
-
-def opened(paths, work):
-    """The paths that any process opens during `work`."""
-    libc, watches = ctypes.CDLL(None), {}
-    for path in paths:
-        watches[path] = open(libc.inotify_init1(os.O_NONBLOCK), 'rb', buffering=0)
-        assert libc.inotify_add_watch(watches[path].fileno(), os.fsencode(path), IN_OPEN) >= 0
-    work()
-    return [path for path, events in watches.items() if events.read(4096)]
 
 
 def test_only_what_instructions_take_is_read(world):

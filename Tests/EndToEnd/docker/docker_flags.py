@@ -6,10 +6,10 @@ import subprocess
 from pathlib import Path
 
 from images import HandMade, entry, sha256, shell_layer, tar
+from support import ssh_world
 from support.docker_world import STAMP, Builder, Directory, WebServer, contents
 from support.multiarch import FOREIGN, HOST, index_entries, push_base
 from tiers import quick
-from werf import ssh
 from world import busybox
 
 
@@ -79,7 +79,7 @@ def test_secrets_reach_the_step_and_nothing_else(world):
 
 
 def test_ssh_agents_and_keys(world):
-    builder, server = Builder(world), ssh.Server(world)
+    builder, server = Builder(world), ssh_world.Server(world)
     agent, other, key = server.agent('running'), server.agent('other'), server.key('file')
     project = server.project(''.join(
         f'RUN --mount=type=ssh,required{option} log-in > /said-{number}\n'

@@ -3,19 +3,25 @@ import os
 from pathlib import Path
 
 from mesh_world import NET, Mesh, within
-from nodes.thin_clients import assert_nothing_unpacked, thin
-from support.docker_world import STAMP, Builder, Directory, WebServer, below, build_at_once, contents, rewrite
+from support.docker_world import (
+    STAMP,
+    Builder,
+    Directory,
+    WebServer,
+    below,
+    build_at_once,
+    commands_run,
+    contents,
+    on_nodes,
+    rewrite,
+)
 from support.released_world import older_binary, running
+from support.thin_world import assert_nothing_unpacked, thin
 from tiers import long, slow
 
-NEVER = {'here': 'never'}
 STEPS = 'COPY tree /copied\nRUN --mount=source=tree,target=/in cp -a /in /mounted\n'
 # Git has none of these modes, and no empty directory.
 MODES = {'private': '0o600', 'tool': '0o750', 'empty': '0o1777'}
-
-
-def on_nodes(world, mesh, registry, store=None):
-    return Builder(world, registry, [*mesh.flags(work=NEVER), '--require-mesh', '--insecure-registry'], store)
 
 
 def with_modes(builder, steps='', text='one'):
@@ -30,10 +36,6 @@ def assert_modes(image, text='one'):
     for place in '/copied', '/mounted':
         assert {name: each.mode for name, each in below(image, place).items()} == MODES, below(image, place)
         assert image[f'{place}/private'].data == text.encode()
-
-
-def commands_run(mesh):
-    return [title for node in mesh.nodes.values() for title in node.titles(that='built') if '/RUN' in title]
 
 
 def test_nodes_build_the_image_that_one_host_builds(world):

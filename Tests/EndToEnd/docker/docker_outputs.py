@@ -12,13 +12,9 @@ from other_tools import Docker
 from support.docker_world import STAMP, Builder, Directory, assert_error
 from support.image_contents import layer_entries
 from support.multiarch import FOREIGN, HOST, index_entries
+from support.output_checks import FILES
 from support.registry_proxy import error, start_proxy
 from world import need
-
-# The last stage has a whiteout, an owner, a link and an empty directory.
-FILES = ('FROM BASE\nCOPY gone /tree/\n'
-         'RUN cd /tree && rm gone && echo kept > file && busybox chown 12:34 file && busybox chmod 640 file'
-         ' && ln -s file link && mkdir -m 700 empty\n')
 
 
 def test_registry_and_image_outputs(world):

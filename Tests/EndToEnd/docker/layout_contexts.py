@@ -1,59 +1,17 @@
 """`--build-context NAME=oci-layout://…` in `weft docker build` and through the server, on one host and on a mesh."""
 import concurrent.futures
-import json
 from pathlib import Path
 
-from buildx.buildx_mesh import on_nodes
-from buildx.buildx_transfers import blobs
-from images import HandMade, entry, shell_layer, tar
-from nodes.thin_clients import assert_nothing_unpacked, thin
-from registry_clients.layer_compression import skopeo_copy
-from support.buildx_world import Buildx, served
-from support.docker_world import STAMP, Builder
+from support.buildx_mesh_world import on_nodes
+from support.buildx_world import Buildx
+from support.docker_world import Builder, commands_run
 from support.multiarch import FOREIGN, HOST
-from support.thin_world import ThinClient
+from support.oci_layouts import ON_PARENT, PARENT, READS, Layout, both_builders
+from support.output_checks import blobs
+from support.thin_world import ThinClient, assert_nothing_unpacked, thin
 from tiers import slow
-from world import busybox
 
-from docker.docker_mesh import commands_run
-
-# Without its context `parent` is a stage that fails, and so never an image of docker.io.
-PARENT = 'FROM scratch AS parent\nCOPY absent /\n'
-ON_PARENT = f'{PARENT}FROM parent\n{STAMP}'
 COPIES = f'{PARENT}FROM scratch\nCOPY --from=parent /mark /copied\n'
-READS = f'{PARENT}FROM BASE\nCOPY --from=parent /mark /copied\nRUN --mount=from=parent,target=/in cp /in/mark /mounted\n'
-
-
-class Layout:
-    """Written by skopeo, from images that no registry has."""
-
-    def __init__(self, world):
-        self.path, self.source = Path(world.path('layout')), Path(world.path('layout-source'))
-        self.source.mkdir()
-
-    def add(self, tag, mark):
-        """An image with a shell and the file /mark. Gives the digests of its layers."""
-        image = HandMade([shell_layer(busybox()), tar([entry('mark', mark)])], {'WorkingDir': '/tmp'})
-        for descriptor, data in zip([*image.layers, image.manifest['config']], [*image.blobs, image.config_bytes], strict=True):
-            (self.source / descriptor['digest'].removeprefix('sha256:')).write_bytes(data)
-        (self.source / 'manifest.json').write_text(json.dumps(image.manifest))
-        skopeo_copy(f'dir:{self.source}', f'oci:{self.path}:{tag}')
-        return [layer['digest'] for layer in image.layers]
-
-    def digest(self, tag):
-        return next(item['digest'] for item in json.loads((self.path / 'index.json').read_text())['manifests']
-                    if tag in item.get('annotations', {}).values())
-
-    def blob(self, digest):
-        return self.path.joinpath('blobs', *digest.split(':'))
-
-    def flag(self, suffix=''):
-        return f'--build-context=parent=oci-layout://{self.path}{suffix}'
-
-
-def both_builders(world):
-    _, buildx = served(world)
-    return Builder(world, buildx.registry), buildx
 
 
 def push(builder, directory, tag, *flags):

@@ -4,18 +4,17 @@ import json
 import re
 from pathlib import Path
 
-from buildx.buildx_outputs import SLSA, digest_set, package_url, provenance
 from images import sha256
 from other_tools import checked
-from registry_clients.layer_compression import skopeo_copy
 from support.buildx_world import served
 from support.docker_world import STAMP, Builder, Directory
 from support.image_contents import layer_entries
+from support.layer_formats import skopeo_copy
 from support.multiarch import FOREIGN, HOST
+from support.oci_layouts import READS, Layout, both_builders
+from support.output_checks import SLSA, digest_set, package_url, provenance
 from tiers import slow
 from world import image, need, werf
-
-from docker.layout_contexts import READS, Layout, both_builders
 
 # Above gRPC's limit for one message.
 LAYER_BYTES = 5_000_000

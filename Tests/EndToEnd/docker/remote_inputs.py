@@ -1,48 +1,14 @@
 """Unchanged downloads and git contexts are not transferred or written again, and changed ones are seen."""
 import os
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from images import sha256
 from support import git_servers
-from support.docker_world import STAMP, Builder, WebServer
+from support.docker_world import STAMP, Builder
+from support.file_server import Files
 from tiers import quick
 
 DATE, EARLIER, FUTURE = (f'Tue, 04 Feb {year} 05:06:07 GMT' for year in (2020, 2014, 2200))
-
-
-class Files(WebServer):
-    """/file redirects to `target`, which has `body` and `headers`. `sent` counts the bodies."""
-
-    def __init__(self, world, port=0):
-        self.target, self.body, self.headers, self.status, self.sent = '/one', b'', {}, 200, 0
-        files = self
-
-        class Handler(BaseHTTPRequestHandler):
-            def do_GET(self):
-                is_same = self.headers.get('If-None-Match', '') == files.headers.get('ETag') and files.status == 200
-                status = 302 if self.path == '/file' else 304 if is_same else files.status
-                body = files.body if status == 200 else b''
-                self.send_response(status)
-                for name, value in {'Location': files.target, 'Content-Length': len(body), **files.headers}.items():
-                    self.send_header(name, value)
-                self.end_headers()
-                if body and self.command == 'GET':
-                    files.sent += 1
-                    self.wfile.write(body)
-
-            def do_HEAD(self):
-                if self.path != '/no-head':
-                    self.do_GET()
-
-            def log_message(self, *arguments):
-                pass
-
-        self.server = ThreadingHTTPServer(('127.0.0.1', port), Handler)
-        self.url = f'http://127.0.0.1:{self.server.server_port}/file'
-        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
-        world.services.append(self)
 
 
 @quick

@@ -7,24 +7,22 @@ import tarfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from hosts.packaging import attempt, output
 from images import files, sha256
 from mesh_world import CLIENT, NET, built_by, within
-from nodes.mesh_join import Hosts
-from nodes.thin_clients import small
 from services import wait_until
 from support.buildx_world import Server, buildx_program
 from support.chart_world import manual_block, manual_yaml, need_from_conda
 from support.ci_runners import run_github_job, run_gitlab_job
 from support.docker_world import WebServer
+from support.guide_runner import MANUAL
+from support.joined_hosts import Hosts
 from support.oidc_world import SERIALS, GitHub, GitLab
-from support.thin_world import ThinClient, give
+from support.programs import attempt, output
+from support.thin_world import ThinClient, give, small
 from support.token_registry import TokenRegistry
 from support.tunnels import certificate
 from tiers import slow
 from world import SHELL, need
-
-from docs.manual import MANUAL
 
 PASSWORD, JOBS = 'the-token-of-a-job', ('weft', 'buildx')
 

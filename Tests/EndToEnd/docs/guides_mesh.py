@@ -3,10 +3,10 @@ import re
 import shlex
 from pathlib import Path
 
-from nodes.mesh_join import GROWTH_SECONDS_MAX, Hosts
-from nodes.mesh_recovery import RECOVERY
 from services import Deadline, wait_until
 from support.guide_runner import MANUAL, commands_of, is_printed, path_with_weft
+from support.joined_hosts import GROWTH_SECONDS_MAX, Hosts
+from support.manual_pages import RECOVERY
 from world import busybox
 
 NODES = ('a', 'b', 'c')

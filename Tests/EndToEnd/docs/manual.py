@@ -5,10 +5,10 @@ from collections import Counter
 from pathlib import Path
 
 from support.guide_runner import MANUAL, ROOT
+from support.manual_pages import anchors, broken_links, links, prose, resolves
 from tiers import quick
 
 GENERATED = '<!-- Generated from here on. -->\n'
-FENCE = re.compile(r'^ *```(\w*)\n(.*?)^ *```$', re.M | re.S)
 
 
 def pages():
@@ -16,39 +16,10 @@ def pages():
     return sorted(MANUAL.glob('*.md')) + [ROOT / name for name in others]
 
 
-def prose(page):
-    return FENCE.sub('', page.read_text())
-
-
-def links(page):
-    return [target for target in re.findall(r'\]\(([^)]+)\)', prose(page)) if '://' not in target]
-
-
-def anchors(page):
-    """The anchors that GitHub derives from the page's headings."""
-    return [re.sub(r'[^\w -]', '', heading.lower()).replace(' ', '-') for heading in re.findall(r'^#+ (.*)', prose(page), re.M)]
-
-
-def resolves(directory, target):
-    """Whether `FILE` or `FILE#anchor` exists."""
-    name, _, anchor = target.partition('#')
-    file = directory / name
-    if not anchor or not file.exists():
-        return file.exists()
-    return anchor in anchors(file)
-
-
 def swift_text(directory):
     """All Swift below `directory`, without comment lines and with concatenated string literals joined."""
     text = '\n'.join(file.read_text() for file in sorted(directory.rglob('*.swift')))
     return re.sub(r'"\s*\+\s*"', '', re.sub(r'^ *//.*', '', text, flags=re.M))
-
-
-def broken_links(files):
-    found = [(page, target) for page in files for target in links(page)]
-    assert len(found) > 100, 'the links were not found'
-    return [f'{page.name}: {target}' for page, target in found
-            if not resolves(page.parent, page.name + target if target.startswith('#') else target)]
 
 
 @quick

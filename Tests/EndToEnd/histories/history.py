@@ -1,25 +1,17 @@
 """Whatever came before, and whichever way it is built, an image has the files of a clean build (Testing.md#the-history-test)."""
 import collections
-import json
 import os
-import shlex
-import shutil
 import subprocess
 
 from services import Deadline
 from tiers import very_long
 
 from histories.history_generator import generate
-from histories.history_jobs import WAYS, CleanBuilds
-from histories.history_play import play
-from histories.history_shrinking import shrink
+from histories.history_jobs import WAYS
+from histories.history_runs import HISTORIES_PER_SEED, check_history, summary, tool
 
 STANDARD_TESTS = 2
 LONG_TESTS, LONG_HISTORIES = 24, 4
-SHRINK_SECONDS = 240
-EVENTS_SHOWN_MAX = 12
-# The histories of a run have the seeds from its own seed times this number on.
-HISTORIES_PER_SEED = 1000
 # A pass says little unless a test's builds have all these counts. A test that lacks one plays spare histories.
 REQUIRED = ['cached steps', 'reused werf images', 'listed layers', 'mirrors of layers', 'mirrors', 'steps on nodes',
             'files with attributes', 'images with a kept digest', 'warm objects', 'builds with a scope', 'probes of scopes',
@@ -29,38 +21,6 @@ REQUIRED_IN_LONG = [*REQUIRED, 'imported steps', 'warm cache mounts', 'evicted l
                     'damaged blobs', 'images after a refresh', 'restored objects', 'restored passed files',
                     'reviews with protected files']
 SPARE_HISTORIES = 3
-
-
-def tool(world):
-    return f'Tests/EndToEnd/run-history --weft {shlex.quote(world.program)}'
-
-
-def check_history(world, history, counts, shrink_seconds=SHRINK_SECONDS, **options):
-    """Plays it, and returns the report of its failure or None."""
-    clean = CleanBuilds(world.path('clean'))
-
-    def play_candidate(candidate):
-        try:
-            return play(world, candidate, clean, collections.Counter())
-        except Exception:
-            # An error of another kind must not hide the failure that is being shrunk.
-            return None
-
-    try:
-        if not (failure := play(world, history, clean, counts, **options)):
-            return None
-        short, failure = shrink(history, failure, play_candidate, shrink_seconds)
-    finally:
-        shutil.rmtree(clean.directory, ignore_errors=True)
-    events = [f'  {json.dumps(event)}' for event in short['events']]
-    replay = shlex.quote(json.dumps(short, separators=(',', ':')))
-    return '\n'.join([f'the check {failure.check} fails after {len(events)} events:', *events[-EVENTS_SHOWN_MAX:], failure.text,
-                      f'replay: {tool(world)} --replay {replay}'])
-
-
-def summary(counts):
-    others = ', '.join(f'{name} {count}' for name, count in sorted(counts.items()) if name not in ('builds', 'images'))
-    return f'{counts["builds"]} builds with {counts["images"]} images equal clean builds ({others})'
 
 
 def check_seeds(world, seeds, count, required):

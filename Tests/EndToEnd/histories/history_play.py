@@ -4,8 +4,8 @@ import json
 import shutil
 import time
 
-from docker.docker_mesh import commands_run
 from services import wait_until
+from support.docker_world import commands_run
 from world import RUN_SECONDS_MAX
 
 from histories.history_checks import CHECKS, count_shortcuts, has_only_hits

@@ -5,10 +5,10 @@ Every step but STAMPED is deterministic and records no time, so two builds of th
 import collections
 import json
 
-from caching.copy_shortcuts import EDITS, TREE
 from images import HandMade, entry, folder, hard_link, link, shell_layer, tar
-from stapel.stapel_images import allowing, stapel
+from support.copied_trees import EDITS, TREE
 from support.random_dockerfiles import ARCHITECTURE
+from support.stapel_world import allowing, stapel
 from world import busybox, image, werf
 
 # `parent` is a linked target in bake, a dependency in werf.yaml, and otherwise a named context.

@@ -6,8 +6,8 @@ import signal
 import subprocess
 from pathlib import Path
 
-from buildx.buildx_mesh import NetworkServer
 from mesh_world import Mesh
+from support.buildx_mesh_world import NetworkServer
 from support.buildx_world import Server, docker_variables
 from support.docker_world import SERIALS, pulling_from
 from support.oidc_world import GitLab, accept_logins

@@ -4,15 +4,12 @@ import re
 import struct
 import tarfile
 
-from docker.docker_mesh import NEVER, commands_run
 from images import HandMade, entry, folder, shell_layer, tar
 from mesh_world import Mesh
-from support.docker_world import Builder
-from support.rootless_user import as_namespace_root
+from support.docker_world import NEVER, Builder, commands_run
+from support.rootless_user import as_namespace_root, become_user
 from tiers import slow
 from world import busybox
-
-from hosts.rootless import become_user
 
 # Revision 2 of security.capability, with CAP_NET_RAW permitted and effective.
 CAPABILITY = struct.pack('<5I', 0x2000001, 1 << 13, 0, 0, 0).decode('latin-1')

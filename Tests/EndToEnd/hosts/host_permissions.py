@@ -3,10 +3,9 @@ import glob
 import os
 import struct
 
-from caching.odd_names import ATTRIBUTE, published, text
 from images import HandMade, entry, files, folder, shell_layer, tar
-from stapel.stapel_images import stapel, started, tag
-from stapel.stapel_mounts import KEPT, MOUNTS_ALLOWED, TEMPORARY
+from support.odd_trees import ATTRIBUTE, published, text
+from support.stapel_world import KEPT, MOUNTS_ALLOWED, TEMPORARY, stapel, started, tag
 from tiers import slow
 from world import busybox, image, werf
 

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from support.multiarch import REPOSITORY
+from support.programs import REPOSITORY
 from tiers import slow
 from world import RUN_SECONDS_MAX, need
 

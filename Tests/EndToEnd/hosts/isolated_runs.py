@@ -10,7 +10,7 @@ from pathlib import Path
 from mesh_world import Mesh
 from run_limits import CGROUPS, cgroups_of, read
 from services import wait_until
-from support.multiarch import REPOSITORY
+from support.programs import REPOSITORY
 from tiers import quick
 from traces import mounts, processes
 from world import RUN_SECONDS_MAX, SHELL, busybox, finish, image, werf

@@ -2,24 +2,22 @@
 import glob
 import os
 import re
-import subprocess
 import tarfile
 from pathlib import Path
 
-from docs.manual import MANUAL, broken_links
+from support.debian_package import TOOLS, bootstrap, package
+from support.guide_runner import MANUAL
+from support.manual_pages import broken_links
+from support.programs import REPOSITORY, attempt, output
 from tiers import host_network, long, quick, slow
-from world import Skipped, finish, need
+from world import Skipped, need
 
-REPOSITORY = os.path.abspath(os.path.join(os.path.dirname(__file__), '../../..'))
 # Those of RHEL 9: glibc 2.34, and libstdc++ and libgcc of GCC 11.
 SYMBOL_VERSIONS_MAX = {'GLIBC': (2, 34), 'GLIBCXX': (3, 4, 29), 'CXXABI': (1, 3, 13), 'GCC': (11, 0), 'OPENSSL': (3, 0, 0)}
 # Libraries of Ubuntu 22.04 with its updates.
 UBUNTU_VERSIONS = {
     'libarchive13': '3.6.0', 'libgcc-s1': '12.3.0', 'libisal2': '2.30.0', 'libnghttp2-14': '1.43.0-1ubuntu0.2',
     'libssl3': '3.0.2', 'libstdc++6': '12.3.0', 'libyaml-0-2': '0.2.2', 'zlib1g': '1:1.2.11'}
-COMMAND_SECONDS_MAX = 600
-# The script would install them, but most tests have no network.
-TOOLS = ('dpkg-shlibdeps', 'objdump', 'gcc')
 # $1 becomes the root. Not chroot: runtimes need a root that is a mount point, and user namespaces are refused in a chroot.
 ENTER = '''
 mount --bind "$1" "$1"; cd "$1"; shift
@@ -36,52 +34,11 @@ rm -r /root/example /var/lib/weft
 '''
 
 
-def attempt(*command, **options):
-    process = subprocess.Popen(
-        command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors='replace', **options)
-    return finish(process, timeout=COMMAND_SECONDS_MAX)
-
-
-def output(*command, **options):
-    run = attempt(*command, **options)
-    assert run.code == 0, f'{" ".join(command)[:300]}: {run}'
-    return run.output
-
-
 def inside(root, script):
     """The output of a shell script in `root`, without a network."""
     return output(
         'unshare', '--mount', '--net', '--propagation', 'private', 'sh', '-ec', ENTER, 'sh', root, 'sh', '-ec', script,
         env={'PATH': '/usr/sbin:/usr/bin:/sbin:/bin', 'HOME': '/root', 'LANG': 'C.UTF-8'})
-
-
-def need_release_build(world):
-    need(*TOOLS)
-    if 'libswiftCore' in output('objdump', '-p', world.program):
-        raise Skipped('only a release build can be packaged')
-
-
-def package(world, repository, name):
-    """Paths of the Debian package, the archive and the portable archive."""
-    need_release_build(world)
-    return output(f'{repository}/cluster-config/package', '--binary', world.program, '--output', world.path(name)).splitlines()
-
-
-def bootstrap(target, *options):
-    """A new Debian from the host's apt sources, as a directory or a `.tar`."""
-    sources = output(
-        'apt-get', 'indextargets', '--format', '$(CODENAME) deb $(REPO_URI) $(RELEASE) $(COMPONENT)',
-        'Created-By: Packages', 'Origin: Debian').splitlines()
-    if not sources:
-        raise Skipped("apt has no package list of Debian's: this is another distribution, or `apt-get update` never ran")
-    settings = output('apt-config', 'dump', '--no-empty', 'Acquire').splitlines()
-    kept = [line for line in settings if re.match(r'Acquire::(https?::|Check-|Retries)', line)]
-    output(
-        'unshare', '--mount', '--propagation', 'private', need('mmdebstrap'), '--mode=root', *options,
-        '--dpkgopt=force-unsafe-io', *[f'--aptopt={line}' for line in kept], '--aptopt=Acquire::Languages "none"',
-        '--hook-dir=/usr/share/mmdebstrap/hooks/file-mirror-automount',
-        sources[0].split()[0], target, *sorted({line.partition(' ')[2] for line in sources}))
-    return target
 
 
 def debian_with(world, deb):

@@ -10,14 +10,14 @@ from pathlib import Path
 
 from images import files, sha256
 from mesh_world import CLIENT, Mesh, built_by, within
-from nodes.mesh_join import Hosts, shop
 from services import wait_until
+from support.debian_package import need_release_build, package
+from support.joined_hosts import Hosts, shop
 from support.portable_world import PLACE, REGISTRY, BareRoot, RegistryDNS, registry_with_tls
+from support.programs import REPOSITORY, attempt, output
 from tiers import slow
 from traces import processes
 from world import RUN_SECONDS_MAX, SHELL, busybox, finish, image, need, werf
-
-from hosts.packaging import REPOSITORY, attempt, need_release_build, output, package
 
 HOSTS = f'127.0.0.1 {REGISTRY}\n'
 BUNDLES = {'debian': '/etc/ssl/certs/ca-certificates.crt', 'alpine': '/etc/ssl/cert.pem',

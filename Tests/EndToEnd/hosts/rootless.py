@@ -8,33 +8,21 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from architectures.platform_emulation import need_own_tables, need_qemu
 from images import HandMade, entry, files, folder, hard_link, shell_layer, tar
 from mesh_world import Mesh, built_by
 from services import wait_until
-from stapel.stapel_ansible import need_ansible, push_busybox
-from support.multiarch import FOREIGN, MACHINE, busybox_for
-from support.rootless_user import FIRST_ID, ID, NAME, RootlessUser
+from support.doctor_runs import cover, doctor, script
+from support.kernel_probes import LOOK, SEEN, ordinary_project
+from support.multiarch import FOREIGN, MACHINE, busybox_for, need_own_tables, need_qemu
+from support.rootless_user import FIRST_ID, ID, NAME, become_user
+from support.ssh_world import Server
+from support.stapel_world import need_ansible, push_busybox
 from support.virtual_machine import VirtualMachine
 from tiers import long, quick
 from traces import assert_clean, processes
-from werf.ssh import Server
 from world import RUN_SECONDS_MAX, SHELL, busybox, finish, image, need, werf
 
-from hosts.doctor import cover, doctor, script
-from hosts.old_kernels import LOOK, SEEN, ordinary_project
-
 DEVICES = 'the kernel does not let a rootless build create device files'
-
-
-def become_user(world):
-    """From now on the world's runs are the user's. Projects are to be given to the user."""
-    need('newuidmap')
-    user = RootlessUser(world.folder, world.program, world.path('user'))
-    user.own(world.home, world.path('user'))
-    os.chown(world.folder, ID, ID)
-    world.prefix, world.program = [*world.prefix, *user.prefix], user.program
-    return user
 
 
 def project_of(user, world, dockerfile, folder='shop', **options):

@@ -5,11 +5,10 @@ import subprocess
 
 from mesh_world import Mesh
 from services import wait_until
+from support.kernel_probes import AWKWARD, LOOK, SEEN, ordinary_project
 from tiers import quick
 from traces import areas
 from world import SHELL, busybox, finish, image, need, werf
-
-from hosts.old_kernels import AWKWARD, LOOK, SEEN, ordinary_project
 
 
 def small_project(world):

@@ -4,26 +4,27 @@ import json
 import re
 from pathlib import Path
 
-from docs.manual import FENCE, MANUAL
-from hosts.packaging import REPOSITORY, output
 from services import wait_until
-from support.chart_world import CHART, GROUPS, PodCluster, Release, helm, need_from_conda, parse_yaml
+from support.chart_world import (
+    CHART,
+    GROUPS,
+    IMAGE,
+    ODD,
+    PodCluster,
+    Release,
+    helm,
+    need_from_conda,
+    parse_yaml,
+    templates,
+    variables,
+)
+from support.guide_runner import MANUAL
+from support.manual_pages import FENCE
+from support.programs import REPOSITORY, output
 from tiers import slow
 from world import need
 
-IMAGE = 'localhost:1/weft/node:1'
 SECRETS = ('ca', 'worker', 'ci')
-# Would break a template that does not quote it.
-ODD = 'a: "b", {{ c }} #d\n- e'
-
-
-def variables(pod):
-    return {entry['name']: entry.get('value') for entry in pod['spec']['containers'][0]['env']}
-
-
-def templates(release):
-    owners = {**release.all('statefulsets'), **release.all('deployments')}
-    return {name: owner['spec']['template'] for name, owner in owners.items()}
 
 
 def selected(release, labels):

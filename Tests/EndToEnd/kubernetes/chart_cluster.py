@@ -3,17 +3,17 @@ import json
 import urllib.request
 from pathlib import Path
 
-from hosts.packaging import output
 from images import files, sha256
 from mesh_example import EXAMPLE
 from mesh_world import built_by
-from nodes.thin_clients import small
 from services import Relay
 from support.chart_bakes import Caller
 from support.chart_images import build_images
 from support.chart_jobs import Command, Job, build_with_a_projected_token
 from support.chart_world import CHART, HOST, Release, manual_yaml
 from support.kubelet_world import Kubernetes, eventually, is_ready, need_kubernetes
+from support.programs import output
+from support.thin_world import small
 from tiers import host_network, very_long
 from workers import leave_host_network
 

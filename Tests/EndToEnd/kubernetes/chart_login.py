@@ -2,27 +2,15 @@
 import base64
 import json
 
-from hosts.packaging import output
 from images import files, sha256
 from kubernetes_locks import ISSUER
-from mesh_world import built_by, within
-from nodes.thin_clients import small
-from support.chart_world import API_SERVICE, CHART, authority_hash, helm, need_from_conda, parse_yaml
+from mesh_world import built_by
+from support.chart_voters import BUILDX, OWN_CLUSTER, RULES, LoginVoters, render
+from support.chart_world import ODD, need_from_conda, parse_yaml
+from support.programs import output
+from support.thin_world import small
 from tiers import slow
 from world import finish
-
-from kubernetes.chart import IMAGE, ODD, templates
-from kubernetes.voter_secrets import NAMES, Voters
-
-ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
-RULES = [{'class': 'default', 'claims': {'namespace': 'ci'}}]
-OWN_CLUSTER = {'kind': 'kubernetes', 'rules': RULES}
-BUILDX = {'enabled': True, 'tlsSecret': 'served'}
-
-
-def render(world, **values):
-    need_from_conda('helm')
-    return helm(world, 'template', 'weft', CHART, '--namespace=builds', values={'image': IMAGE, **values})
 
 
 def voter_of(world, **values):
@@ -85,48 +73,6 @@ def test_bad_values_are_refused(world):
             ({'buildx': BUILDX, 'login': twice}, 'use buildx.address')):
         run = render(world, **values)
         assert run.code == 1 and says in run.errors, f'{values}: {run}'
-
-
-class LoginVoters(Voters):
-    """With the config and the service account that the chart gives them. `url` is a second issuer at the same server."""
-
-    def __init__(self, world):
-        super().__init__(world)
-        self.url = self.cluster.server.replace('127.0.0.1', API_SERVICE)
-        self.installed = self.values() | {
-            'image': IMAGE, 'config': {'capacity': {'reserve': '1MiB'}, 'administrators': [f'node:{name}' for name in NAMES]}}
-        within(self.network.hub, lambda: self.release.helm(
-            'install', CHART, '--take-ownership', '--no-hooks', values=self.installed))
-        (self.account / 'voter.yaml').write_text(templates(self.release)['weft-voter']['metadata']['annotations']['weft/config'])
-        (self.account / 'token').write_text(self.account_token('default', 'weft-voter'))
-        self.start_voters(*NAMES, POLICY_SECRET='true')
-        self.wait_ready(*NAMES)
-        self.start_worker()
-        self.audience = authority_hash(self.ok('me', 'ca', 'show', self.directory('v-0') / 'authority.pem').output)
-
-    def values(self):
-        return {'login': {'issuers': [OWN_CLUSTER, {
-            'kind': 'kubernetes', 'url': self.url, 'authority': f'{ACCOUNT}/ca.crt', 'tokenFile': f'{ACCOUNT}/token',
-            'rules': [{**RULES[0], 'name': 'other'}]}]}}
-
-    def account_token(self, namespace, account, *audiences):
-        accounts = f'/api/v1/namespaces/{namespace}/serviceaccounts'
-        # Either may exist.
-        self.cluster.ask('POST', '/api/v1/namespaces', {'metadata': {'name': namespace}})
-        self.cluster.ask('POST', accounts, {'metadata': {'name': account}})
-        return self.cluster.call('POST', f'{accounts}/{account}/token', {'spec': {'audiences': audiences}})['status']['token']
-
-    def job_token(self, account):
-        return self.account_token('ci', account, self.audience)
-
-    def job_variables(self, token):
-        return {'WEFT_MESH': '', 'WEFT_MESH_CA': self.audience, 'WEFT_OIDC_TOKEN': token,
-                'WEFT_MESH_JOIN': ','.join(f'{self.addresses[name]}:5090' for name in NAMES)}
-
-    def log_in(self, token, says, code=0):
-        run = self.run('me', 'mesh', 'login', **self.job_variables(token))
-        assert run.code == code and says in run.all, run
-        assert token.rpartition('.')[2] not in run.all + ''.join(map(self.log, NAMES))
 
 
 def algorithm(token):

@@ -4,16 +4,13 @@ import json
 import os
 from pathlib import Path
 
-from hosts.packaging import attempt
 from mesh_world import built_by, within
-from nodes.thin_clients import small
 from services import wait_until
-from support.chart_world import CHART, manual_yaml, need_from_conda, parse_yaml
+from support.chart_voters import BUILDX, NAMES, LoginVoters, render
+from support.chart_world import CHART, IMAGE, manual_yaml, need_from_conda, parse_yaml, templates, variables
+from support.programs import attempt
+from support.thin_world import small
 from tiers import slow
-
-from kubernetes.chart import IMAGE, templates, variables
-from kubernetes.chart_login import BUILDX, LoginVoters, render
-from kubernetes.voter_secrets import NAMES
 
 
 def manuals_policy(world):

@@ -3,9 +3,9 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from caching.mesh_remote_cache import WAIT_SECONDS_MAX, Team, is_cache_write, metric
 from mesh_ledger import with_ledger
 from services import wait_until
+from support.mesh_cache_world import WAIT_SECONDS_MAX, Team, is_cache_write, metric
 from tiers import slow
 from world import need
 

@@ -11,51 +11,15 @@ import time
 from mesh_example import EXAMPLE
 from mesh_world import CLIENT, Mesh, within
 from services import wait_until
-from support.browser import DOWN, END, ENTER, ESCAPE, HOME, TAB, Browser
+from support.blocked_steps import node_of, release, sleepers
+from support.browser import DOWN, END, ENTER, ESCAPE, HOME, TAB
+from support.dashboard_world import LOOPBACK, assert_only_text, browser, get, serve, token
+from support.recorded_builds import BLOCKED, BLOCKING, NEVER, builds, project, start_blocked
 from tiers import slow
 from world import SHELL, busybox, finish, image, need, werf
 
-from nodes.mesh_builds import BLOCKED, BLOCKING, NEVER, builds, project, start_blocked
-from nodes.mesh_operations import node_of, release, sleepers
-
-LOOPBACK = 'http://127.0.0.1:5075'
 MARKUP = '<script>window.ran=1</script><img src=x onerror=window.ran=1>'
 NAME = '<script>ran=1<b>'
-
-
-def browser(mesh, space=CLIENT):
-    need('chromium', 'chromedriver')
-    page = Browser(mesh.world.path('browser'), lambda work: within(mesh.space(space), work))
-    mesh.world.services.append(page)
-    return page
-
-
-def serve(mesh, *words, config=None, **environment):
-    """The link that `weft mesh dashboard` prints. The process ends with the mesh."""
-    command = [*mesh.inside(CLIENT), mesh.world.program, 'mesh', 'dashboard', f'--mesh={config or mesh.config()}', *words]
-    process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
-                               env=mesh.environment(**environment))
-    return process.stdout.readline().strip()
-
-
-def token(mesh, *words, config=None):
-    run = mesh.weft('mesh', 'dashboard', '--token', *words, mesh=config)
-    assert run.code == 0, run
-    return run.output.strip()
-
-
-def get(mesh, space, path, bearer='', *words, url=LOOPBACK, user=0):
-    curl = [*mesh.inside(space), 'setpriv', f'--reuid={user}', need('curl')]
-    answer = subprocess.run([*curl, '-s', '-m', '30', '--path-as-is', '-w', '\n%{http_code}', '-H',
-                             f'Authorization: Bearer {bearer}', *words, url + path],
-                            capture_output=True, text=True, errors='replace')
-    body, _, status = answer.stdout.rpartition('\n')
-    return int(status), body
-
-
-def assert_only_text(page):
-    assert page.evaluate('[window.ran, document.querySelectorAll("main script, main img").length]') == [None, 0]
-    assert page.errors() == []
 
 
 @slow

@@ -7,36 +7,14 @@ import subprocess
 from mesh_nodes import METRICS, fetched, numbers
 from mesh_world import CLIENT, Mesh
 from services import wait_until
+from support.blocked_steps import release, sleepers
+from support.recorded_builds import BLOCKED, BLOCKING, NEVER, builds, project, start_blocked
 from tiers import long, slow
-from world import SHELL, busybox, finish, image, need, werf
+from world import SHELL, busybox, finish, need
 
-from nodes.mesh_operations import release, sleepers
-
-NEVER = {'here': 'never'}
 OPEN = {'listen': f'0.0.0.0:{METRICS}'}
-BLOCKED = 1007
-BLOCKING = f'RUN echo before-$((1+1)); {{ sleep {BLOCKED}; }} 2>/dev/null; echo after-$((2+2))\n'
 TESTS = pathlib.Path(__file__).resolve().parent
 RULES = TESTS.parents[2] / 'cluster-config/prometheus-rules.yaml'
-
-
-def project(world, steps, **more):
-    return world.project({'busybox': busybox(), 'Dockerfile': SHELL + steps, 'werf.yaml': werf(image('app', **more))})
-
-
-def builds(mesh, *words, config=None):
-    run = mesh.weft('mesh', 'builds', '--json', *words, mesh=config)
-    assert run.code == 0, run
-    return json.loads(run.output)
-
-
-def start_blocked(mesh, ours, **config):
-    """The client and the ID of a build whose step waits, with its first line recorded."""
-    process = mesh.start_build(ours, mesh=mesh.flags(**{'work': NEVER, **config}))
-    wait_until(lambda: builds(mesh, '--running'), 'the build is listed', 60)
-    build = builds(mesh, '--running')[0]['id']
-    wait_until(lambda: 'before-2' in mesh.weft('mesh', 'logs', build).output, 'its line is recorded', 60)
-    return process, build
 
 
 def holders(mesh, build):

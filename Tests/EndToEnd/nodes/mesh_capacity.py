@@ -5,33 +5,17 @@ import shutil
 import signal
 import subprocess
 
-from mesh_nodes import METRICS, numbers
+from mesh_nodes import numbers
 from mesh_world import Mesh
 from run_limits import CGROUPS, cgroups_of
 from services import wait_until
+from support.blocked_steps import sleepers
+from support.capacity_world import BLOCKED, NEVER, OPEN, SECONDS_MAX, capacity, project, release_until_done, total, wait_blocked
 from support.virtual_machine import VirtualMachine
 from tiers import long, slow
-from world import SHELL, Skipped, busybox, finish, image, werf
+from world import Skipped, finish
 
-from nodes.mesh_operations import sleepers
-
-NEVER = {'here': 'never'}
-# Seconds of a `sleep` that blocks a step until the test ends it.
-BLOCKED = 1003
-SECONDS_MAX = 120
-OPEN = {'listen': f'0.0.0.0:{METRICS}'}
 KILLED = 'killed for the memory limit that stages share'
-
-
-def capacity(slots, memory='1GiB'):
-    return {'slots': slots, 'memory': memory, 'reserve': '1MiB'}
-
-
-def project(world, name, steps, count=1, salt=''):
-    """`count` images with the same instructions; another salt makes them run again."""
-    images = [image(f'{name}-{n}', args={'N': f'{n}{salt}'}) for n in range(count)]
-    dockerfile = f'{SHELL}ARG N\n{steps}\n'
-    return world.project({'busybox': busybox(), 'Dockerfile': dockerfile, 'werf.yaml': werf(*images)}, folder=name + salt)
 
 
 def holding(mebibytes, wait):
@@ -41,25 +25,6 @@ def holding(mebibytes, wait):
 
 def start(mesh, ours, **config):
     return mesh.start_build(ours, mesh=mesh.flags(work=NEVER, **config))
-
-
-def release_until_done(mesh, process):
-    def is_done():
-        for number in sleepers(mesh, BLOCKED):
-            subprocess.run(['sh', '-c', f'kill -9 {number}'], check=False, capture_output=True)
-        return process.poll() is not None
-    wait_until(is_done, 'the end of the build', SECONDS_MAX)
-    run = finish(process)
-    assert run.code == 0, run
-    return run
-
-
-def total(mesh, metric):
-    return sum(numbers(mesh, name)[f'weft_stages_{metric}'] for name in mesh.nodes)
-
-
-def wait_blocked(mesh, count):
-    wait_until(lambda: len(sleepers(mesh, BLOCKED)) == count, f'{count} blocked steps', SECONDS_MAX)
 
 
 @slow

@@ -8,9 +8,7 @@ from images import files
 from mesh_nodes import translators
 from mesh_world import Mesh, built_by
 from services import wait_until
-from stapel.stapel_images import sha, stapel, tag
-from stapel.stapel_mesh import served
-from stapel.stapel_mounts import TEMPORARY, temporary_directories
+from support.stapel_world import TEMPORARY, served, sha, stapel, tag, temporary_directories
 from tiers import long, slow
 from world import SHELL, busybox, finish, image, need, werf
 

@@ -5,21 +5,18 @@ import os
 import time
 from pathlib import Path
 
-from buildx.buildx_callers import blocking, wait_for_step
-from buildx.buildx_mesh import NetworkServer
-from docker.docker_mesh import commands_run
 from mesh_world import CLIENT, Mesh
 from services import wait_until
+from support.blocked_steps import sleepers
+from support.buildx_mesh_world import NetworkServer, blocking, wait_for_step
 from support.buildx_world import Buildx, assert_refused
-from support.docker_world import STAMP, Builder, assert_error
+from support.dashboard_world import browser, serve
+from support.docker_world import STAMP, Builder, assert_error, commands_run
 from support.oidc_world import GitHub, GitLab, accept_logins
-from support.released_world import attempt, older_binary, running
+from support.recorded_builds import BLOCKED, BLOCKING, builds, project
+from support.released_world import attempt, log_in, older_binary, running
 from tiers import long, slow
 from world import finish
-
-from nodes.dashboard import browser, serve
-from nodes.mesh_builds import BLOCKED, BLOCKING, builds, project
-from nodes.mesh_operations import sleepers
 
 CLASSES = [{'name': 'default', 'publish': ['**']}, {'name': 'pr', 'publish': ['try/**'], 'reuse': ['default']}]
 PROTECTED = {'class': 'default', 'claims': {'namespace_id': 72, 'ref_protected': True}}
@@ -31,10 +28,6 @@ def with_gitlab(world, names='a', logins='a', rule=PROTECTED, **settings):
     mesh = Mesh(world, names, start=False, **settings)
     gitlab = GitLab(mesh)
     return mesh, gitlab, accept_logins(mesh, logins, {'issuers': [gitlab.config(rule)]})
-
-
-def log_in(world, job, *flags):
-    return attempt(world, 'mesh', 'login', *flags, **job)
 
 
 def assert_logs_in(world, job):

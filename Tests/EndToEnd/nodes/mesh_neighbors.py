@@ -2,10 +2,9 @@
 from mesh_nodes import numbers
 from mesh_world import Mesh
 from services import wait_until
+from support.capacity_world import OPEN, capacity
+from support.slot_jobs import assert_none_started_twice, finish_jobs, start_job
 from tiers import long
-
-from nodes.mesh_capacity import OPEN, capacity
-from nodes.mesh_slots import assert_none_started_twice, finish_jobs, start_job
 
 NEIGHBORS_MAX = 6
 

@@ -9,9 +9,10 @@ from images import files, sha256
 from mesh_ledger import VOTES_SECONDS, with_ledger
 from mesh_nodes import METRICS, numbers
 from mesh_world import Mesh, built_by
-from releases.released import Upgrade
 from services import wait_until
+from support.blocked_steps import node_of, release, sleepers
 from support.released_world import answer, older_binary
+from support.upgrade_world import Upgrade
 from tiers import long, slow
 from world import SHELL, busybox, finish, image, werf
 
@@ -25,25 +26,6 @@ RUN sleep {LONG}; echo long > /long
 FROM long
 COPY --from=short /short /short
 '''
-
-
-def sleepers(mesh, seconds):
-    return [number for number, words in mesh.leftovers() if words.strip() == f'sleep {seconds}']
-
-
-def release(mesh, seconds):
-    (number,) = sleepers(mesh, seconds)
-    os.kill(number, signal.SIGKILL)
-
-
-def node_of(mesh, seconds):
-    """The node whose runtime is an ancestor of the blocked step."""
-    wait_until(lambda: sleepers(mesh, seconds), f'a step that sleeps {seconds} s')
-    nodes, (number,) = {node.process.pid: node for node in mesh.nodes.values()}, sleepers(mesh, seconds)
-    while number not in nodes:
-        with open(f'/proc/{number}/stat') as file:
-            number = int(file.read().rpartition(')')[2].split()[1])
-    return nodes[number]
 
 
 class BlockedBuild:

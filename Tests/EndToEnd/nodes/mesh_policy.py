@@ -6,19 +6,19 @@ import shutil
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from docs.manual import FENCE, MANUAL
-from hosts.packaging import output
 from mesh_world import CLIENT
 from services import wait_until
+from support.blocked_steps import release, sleepers
 from support.chart_world import manual_block
 from support.docker_world import STAMP, assert_error
+from support.guide_runner import MANUAL
+from support.manual_pages import FENCE
 from support.oidc_world import GitLab
+from support.programs import output
+from support.recorded_builds import BLOCKED, project
 from support.released_world import attempt, older_binary, running
 from support.scope_world import CART, CLASSES, FIX, RULES, SHOP, Tenants
 from tiers import long, quick, slow
-
-from nodes.mesh_builds import BLOCKED, project
-from nodes.mesh_operations import release, sleepers
 
 
 class Governed(Tenants):

@@ -1,28 +1,20 @@
 """Why did it rebuild? Each build has an empty store, so only the mesh knows the one before it."""
 import json
 import os
-import re
 from pathlib import Path
 
-from buildx import buildx_mesh
-from docker import docker_mesh
 from images import push_shell
 from mesh_world import CLIENT, Mesh
+from support import buildx_mesh_world, docker_world
 from support.buildx_world import Buildx
 from support.docker_world import SERIALS, build_at_once
+from support.recorded_builds import NEVER, builds, causes
 from support.released_world import older_binary, running
 from tiers import long, slow
 from world import busybox, image, need, werf
 
-from nodes.mesh_builds import NEVER, builds
-
 STEPS = 'COPY src /src\nARG TOKEN\nRUN echo one > /one\nRUN echo two > /two\n'
 FILES = {'src/kept': '1', 'src/edited': '1', 'src/gone': '1'}
-
-
-def causes(run):
-    """Step → what the log says has changed."""
-    return dict(re.findall(r'Cache miss at (.*?): changed since (?:build )?[0-9a-f]{8}: (.*)', run.all))
 
 
 def recorded(mesh):
@@ -39,7 +31,7 @@ def checkout(builder, origin, files):
 def test_another_server_names_files_and_arguments(world):
     mesh = Mesh(world, 'a')
     registry = mesh.registry()
-    first, second = [Buildx(world, buildx_mesh.on_nodes(world, mesh).create, registry) for _ in range(2)]
+    first, second = [Buildx(world, buildx_mesh_world.on_nodes(world, mesh).create, registry) for _ in range(2)]
     old = checkout(first, 'https://git.test/shop.git', FILES)
     assert causes(first.build(old, '--build-arg=TOKEN=hunter22')) == {}
     assert causes(first.build(checkout(first, 'https://git.test/blog.git', {'src/post': '1'}))) == {}
@@ -55,14 +47,14 @@ def test_another_server_names_files_and_arguments(world):
     assert b'src/kept' in stored and b'hunter' not in stored
 
     new.write({'src/kept': '2'})
-    run = docker_mesh.on_nodes(world, mesh, registry).build(new, '--build-arg=TOKEN=hunter33', '-f', 'Dockerfile')
+    run = docker_world.on_nodes(world, mesh, registry).build(new, '--build-arg=TOKEN=hunter33', '-f', 'Dockerfile')
     assert causes(run) == {'[2/4]': 'file src/kept'}, run
 
 
 @slow
 def test_docker_build_names_bases_and_instructions(world):
     mesh = Mesh(world, 'ab', clients={CLIENT: 'default', 'guest': 'pr'}, classes=[{'name': 'default'}, {'name': 'pr'}])
-    builder = docker_mesh.on_nodes(world, mesh, mesh.registry())
+    builder = docker_world.on_nodes(world, mesh, mesh.registry())
     steps = f'FROM BASE AS build\n{STEPS}FROM scratch\nARG TO\nCOPY --link src/kept /$TO\nCOPY --from=build /two /\n'
     directory = builder.directory(steps, FILES)
 
@@ -123,7 +115,7 @@ def test_one_newer_node_among_older_ones_is_enough(world):
         mesh['a'].start()
         mesh['b'].start()
     mesh.start()
-    builder = docker_mesh.on_nodes(world, mesh, mesh.registry())
+    builder = docker_world.on_nodes(world, mesh, mesh.registry())
     builder.build(builder.directory(STEPS, FILES))
     run = builder.with_empty_store().build(builder.directory(STEPS, {**FILES, 'src/edited': '2'}))
     assert causes(run) == {'[2/4]': 'file src/edited'} and recorded(mesh) == ['file src/edited'], run

@@ -5,19 +5,17 @@ import shutil
 import signal
 from pathlib import Path
 
-from docs.manual import FENCE, MANUAL
 from mesh_world import NET, ip
 from services import wait_until
-from support.guide_runner import path_with_weft
+from support.guide_runner import MANUAL, path_with_weft
+from support.joined_hosts import CLASSES, Hosts
+from support.manual_pages import FENCE, RECOVERY
 from tiers import long, quick, slow
 from world import image, need, werf
-
-from nodes.mesh_join import CLASSES, Hosts
 
 SECONDS_MAX = 90
 # All hosts share one file system.
 SCP = 'scp() { cp "${@#*:}"; }\n'
-RECOVERY = '\n## Recovering from failures\n'
 
 
 def procedures():

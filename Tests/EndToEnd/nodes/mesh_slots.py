@@ -1,34 +1,34 @@
 """Many builds at once: queued steps move to idle slots, and the builds of a server share connections and steps."""
-import contextlib
 import json
-import os
 import resource
 import signal
 import time
 from pathlib import Path
 
-from buildx.buildx_mesh import on_nodes
-from caching.cache_mount_rule import only
 from mesh_nodes import numbers
 from mesh_world import Mesh
 from services import wait_until
+from support.buildx_mesh_world import on_nodes
 from support.buildx_world import Buildx, served
-from support.docker_world import SERIALS, STAMP
+from support.cache_mount_world import only
+from support.capacity_world import OPEN, capacity, total
+from support.docker_world import STAMP
 from support.released_world import answer, older_binary, running
+from support.slot_jobs import (
+    GATE,
+    SECONDS_MAX,
+    SHARED_GATE,
+    assert_none_started_twice,
+    blocked,
+    finish_jobs,
+    release,
+    release_until_ended,
+    start_job,
+)
 from tiers import long, slow
-from traces import processes
-from world import SHELL, Skipped, busybox, finish, image, werf
+from world import SHELL, Skipped, busybox
 
-from nodes.mesh_capacity import NEVER, OPEN, capacity, total
-
-# Commands that block a step until the test ends them.
-GATE, SHARED_GATE = 'sleep 3001', 'sleep 3002'
 BLOCKED = f'ARG N\nRUN {GATE}; echo $N > /n\n'
-SECONDS_MAX = 60
-
-
-def blocked(world, gate=GATE):
-    return {int(words[0]) for words in map(str.split, processes(world.folder)) if words[1:] == gate.split()}
 
 
 def wait_blocked(world, count, gate=GATE):
@@ -37,42 +37,6 @@ def wait_blocked(world, count, gate=GATE):
 
 def wait_total(mesh, metric, count):
     wait_until(lambda: total(mesh, metric) == count, f'weft_stages_{metric} is {count}', SECONDS_MAX, pause=0.1)
-
-
-def release(world, gate=GATE):
-    for number in blocked(world, gate):
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(number, signal.SIGKILL)
-
-
-def release_until_ended(world, *clients):
-    wait_until(lambda: release(world) or all(client.poll() is not None for client in clients), 'the builds end', SECONDS_MAX)
-
-
-def start_job(mesh, name, steps, *flags, count=1, salt='', **settings):
-    """A client with an empty store builds `count` images. `ARG N` and the file `source` differ by name and salt."""
-    world, folder = mesh.world, f'job-{next(SERIALS)}'
-    images = [image(f'{name}-{n}', args={'N': f'{name}{n}{salt}'}, **settings) for n in range(count)]
-    project = world.project({
-        'busybox': busybox(), 'source': name + salt, 'werf.yaml': werf(*images),
-        'Dockerfile': SHELL.replace('scratch', 'scratch AS shell') + steps}, folder=folder)
-    return mesh.start_build(project, *flags, mesh=mesh.flags(work=NEVER), store=world.path(f'{folder}-store'),
-                            home=world.path(f'{folder}-home'))
-
-
-def finish_jobs(world, *jobs):
-    release_until_ended(world, *jobs)
-    runs = [finish(job) for job in jobs]
-    assert not any(run.code for run in runs), runs
-    return runs
-
-
-def started(mesh):
-    return sorted(title for node in mesh.nodes.values() for title in node.titles())
-
-
-def assert_none_started_twice(mesh):
-    assert started(mesh) == sorted(set(started(mesh))), started(mesh)
 
 
 def start_bake(buildx, steps, count, *flags):

@@ -5,13 +5,12 @@ import time
 
 from mesh_world import CLIENT, Mesh
 from services import wait_until
+from support.dashboard_world import assert_only_text, browser, get, serve, token
+from support.recorded_builds import BLOCKING, NEVER, project, start_blocked
 from support.released_world import command_line, older_binary, running
 from support.scope_world import CART, FIX, SHOP, Tenants
 from tiers import long, slow
 from world import Skipped, finish
-
-from nodes.dashboard import assert_only_text, browser, get, serve, token
-from nodes.mesh_builds import BLOCKING, NEVER, project, start_blocked
 
 MIB = 1 << 20
 CACHE_ONLY = '-o', 'type=cacheonly'

@@ -1,45 +1,18 @@
 """A client that reaches the mesh only at a load balancer, and one that finds no worker."""
 import re
-import subprocess
 
-from architectures.platform_placement import shop, started
 from images import HandMade, entry, files, push_shell, sha256, tar
 from mesh_nodes import numbers
-from mesh_world import CLIENT, NET, PORT, Mesh, built_by
+from mesh_world import CLIENT, built_by
 from services import wait_until
-from stapel.stapel_images import stapel
+from support.capacity_world import BLOCKED, SECONDS_MAX, project, release_until_done, wait_blocked
+from support.load_balancer import BALANCER, balance, fronted
 from support.multiarch import FOREIGN
+from support.platform_projects import shop, started
+from support.stapel_world import stapel
 from support.thin_world import ThinClient
 from tiers import long, slow
-from world import busybox, finish, need, werf
-
-from nodes.mesh_capacity import BLOCKED, OPEN, SECONDS_MAX, capacity, project, release_until_done, wait_blocked
-
-FRONT, FRONT_PORT = f'{NET}.200', 443
-BALANCER = f'{FRONT}:{FRONT_PORT}'
-
-
-def balance(mesh, backends, others='drop'):
-    """Round robin in the kernel, as kube-proxy does it. `others` is the verdict on the client's direct connections."""
-    nodes = ', '.join(node.address for node in mesh.nodes.values())
-    turns = ', '.join(f'{number}: {mesh[name].address}' for number, name in enumerate(backends))
-    target = f'numgen inc mod {len(backends)} map {{ {turns} }}'
-    rules = f'''flush ruleset
-        add table ip lb
-        add chain ip lb wall {{ type filter hook output priority -200; }}
-        add chain ip lb front {{ type nat hook output priority -100; }}
-        add rule ip lb wall ip daddr {{ {nodes} }} tcp dport {PORT} {others}
-        add rule ip lb front ip daddr {FRONT} tcp dport {FRONT_PORT} dnat to {target} : {PORT}
-    '''
-    subprocess.run([*mesh.inside(CLIENT), need('nft'), '-f', '-'], input=rules, text=True, check=True)
-
-
-def fronted(world, fronts, workers, **options):
-    """Nodes without slots for the load balancer, and workers with one each."""
-    mesh = Mesh(world, workers + fronts, start=False, **options)
-    for name, node in mesh.nodes.items():
-        node.settings = {'capacity': capacity(int(name in workers)), 'metrics': OPEN}
-    return mesh
+from world import busybox, finish, werf
 
 
 def test_a_build_uses_all_nodes_publishes_and_survives_its_relay(world):

@@ -1,5 +1,4 @@
 """A user without any privilege builds over a mesh, and gets the images that root gets."""
-import glob
 import json
 import os
 import shutil
@@ -9,13 +8,12 @@ from images import HandMade, entry, files, push_shell, sha256, tar
 from mesh import assert_same_images, module
 from mesh_world import CLIENT, Mesh, built_by, within
 from services import Relay
-from stapel.stapel_images import allowing, edit, stapel
-from support import git_servers
+from support import git_servers, ssh_world
 from support.multiarch import FOREIGN, HOST, index_entries, push_base
-from support.thin_world import ThinClient, give
+from support.stapel_world import allowing, edit, stapel
+from support.thin_world import ThinClient, assert_nothing_unpacked, give, small, thin
 from tiers import long, quick, slow
 from verification import UNSTEADY
-from werf import ssh
 from world import SHELL, busybox, image, werf
 
 SECRET = 'a-long-token'
@@ -30,15 +28,6 @@ RUN --mount=type=secret,id=TOKEN sha256sum < /run/secrets/TOKEN > /sum
 '''
 ALLOWED = allowing(secrets={'allowEnvVariables': ['TOKEN']}, stapel={'mount': {'allowFromPaths': ['**']}})
 NAMES = ('plain', 'staged', 'app')
-
-
-def thin(world, names='a', **settings):
-    mesh = Mesh(world, names, **settings)
-    return mesh, ThinClient(world, mesh).configure(mesh)
-
-
-def small(world, steps):
-    return world.project({'busybox': busybox(), 'Dockerfile': SHELL + steps, 'werf.yaml': werf(image('app'))})
 
 
 def every_kind(world, mesh, registry):
@@ -71,10 +60,6 @@ def exported(client, project, *flags):
     for name in NAMES:
         client.weft(project, 'export', name, f'--output=oci:{place}-{name}', *flags)
     return {name: module('image').describe(f'{place}-{name}') for name in NAMES}
-
-
-def assert_nothing_unpacked(client):
-    assert os.path.isdir(client.store + '/layers') and not glob.glob(client.store + '/layers/*/fs')
 
 
 @slow
@@ -190,13 +175,13 @@ def test_stages_that_are_not_reproducible_are_explained(world):
 @long
 def test_a_step_uses_the_ssh_key_of_the_client(world):
     mesh, client = thin(world)
-    server = ssh.Server(world, mesh)
-    ours = server.project('USER app\nRUN --mount=type=ssh log-in\n', image('app'), *ssh.stapel())
+    server = ssh_world.Server(world, mesh)
+    ours = server.project('USER app\nRUN --mount=type=ssh log-in\n', image('app'), *ssh_world.stapel())
     server.key('own', path=client.home + '/.ssh/id_ed25519')
     give(client.home)
     run = client.build(client.checkout(ours), f'--ssh-key={client.home}/.ssh/id_ed25519')
     for user in (0, 1000):
-        ssh.logged_in(run, 'own', user)
+        ssh_world.logged_in(run, 'own', user)
 
 
 @long

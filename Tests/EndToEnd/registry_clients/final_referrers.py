@@ -3,12 +3,11 @@ import json
 
 from images import sha256
 from support.artifacts import OCI_INDEX, OCI_MANIFEST, descriptor, push_blob, referrer_tag
+from support.registry_auth import small
 from support.registry_proxy import error, respond, start_proxy
 from support.repo_cleanup_world import check_whole
+from support.strict_registries import oci_only
 from tiers import slow
-
-from registry_clients.registry_access import small
-from registry_clients.registry_pushes import oci_only
 
 BUNDLE = 'application/vnd.dev.sigstore.bundle+json;version=0.3'
 SIGNATURE = 'dev.cosignproject.cosign/signature'

@@ -1,46 +1,21 @@
 """--compression and --compression-level: what the registry gets, and that other tools pull and run it."""
-import json
 import os
-import subprocess
 
-from architectures.platform_index import OCI_INDEX
-from architectures.platform_index import project as platforms_project
-from images import push_shell, sha256
+from images import push_shell
 from mesh_world import CLIENT
-from nodes.mesh_uploads import Site, assert_not_stored
 from other_tools import Docker, checked
+from support.layer_formats import ZSTD, formats, skopeo_copy
 from support.multiarch import PLATFORMS
+from support.platform_projects import OCI_INDEX
+from support.platform_projects import project as platforms_project
 from support.released_world import first_release_binary, running
 from support.thin_world import ThinClient
+from support.upload_world import Site, assert_not_stored
 from tiers import long
 from world import busybox, image, need, werf
 
-ZSTD = '--compression=zstd'
-OCI = 'application/vnd.oci.image.manifest.v1+json'
-DOCKER = 'application/vnd.docker.distribution.manifest.v2+json'
-LAYER_TYPES = {
-    (DOCKER, 'application/vnd.docker.image.rootfs.diff.tar.gzip'): 'gzip',
-    (OCI, 'application/vnd.oci.image.layer.v1.tar+gzip'): 'gzip',
-    (OCI, 'application/vnd.oci.image.layer.v1.tar+zstd'): 'zstd'}
 TEXT = ''.join(f'line {number * number % 9973}\n' for number in range(20_000))
 FALLBACK = 'layers are fetched and compressed on this host'
-
-
-def formats(registry, repository, reference):
-    """The format of each layer, after checking that its blob is in that format and holds the layer."""
-    manifest, _ = registry.manifest(repository, reference)
-    config = json.loads(registry.blob(repository, manifest['config']['digest']))
-    found = [LAYER_TYPES[manifest['mediaType'], layer['mediaType']] for layer in manifest['layers']]
-    assert (manifest['mediaType'] == OCI) == ('zstd' in found) == ('oci' in manifest['config']['mediaType']), manifest
-    for name, layer, diff_id in zip(found, manifest['layers'], config['rootfs']['diff_ids'], strict=True):
-        blob = registry.blob(repository, layer['digest'])
-        assert blob.startswith({'gzip': b'\x1f\x8b', 'zstd': b'\x28\xb5\x2f\xfd'}[name]), layer
-        assert sha256(subprocess.run([need(name), '-dc'], input=blob, capture_output=True, check=True).stdout) == diff_id
-    return found
-
-
-def skopeo_copy(source, target):
-    checked(need('skopeo'), 'copy', '--insecure-policy', '--src-tls-verify=false', '--dest-tls-verify=false', source, target)
 
 
 def tag_of(run):

@@ -1,5 +1,4 @@
 """Getting into registries and reading them whole: tokens, credentials, mirrors, proxies for locks, and tag listings."""
-import base64
 import json
 import os
 import ssl
@@ -10,54 +9,15 @@ from urllib.parse import urlsplit
 
 from images import push_shell
 from services import Registry
+from support.registry_auth import LOGIN, TokenAuth, auths, encoded, small, write
 from support.registry_proxy import Response, error, respond, start_proxy
 from synchronization import LockServer
 from tiers import quick
-from world import busybox, image, need, werf
-
-LOGIN = f'{Registry.USER}:{Registry.PASSWORD}'
-
-
-def small(world, base='scratch', name='shop'):
-    files = {'Dockerfile': f'FROM {base}\nCOPY word /word\n', 'word': 'first\n', 'werf.yaml': werf(image('app'))}
-    return world.project(files, name)
-
-
-def write(path, content):
-    path = Path(path)
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(content if isinstance(content, str) else json.dumps(content))
-    return str(path)
-
-
-def encoded(login):
-    return base64.b64encode(login.encode()).decode()
-
-
-def auths(logins):
-    return {'auths': {key: {'auth': encoded(login)} for key, login in logins.items()}}
+from world import busybox, need
 
 
 def tag_of(run):
     return run.report['Images']['app']['DockerTag']
-
-
-class TokenAuth:
-    """Token authentication. `grant(repository, actions)` gives the allowed actions; a listing needs `listing`."""
-
-    def __init__(self, grant=lambda repository, actions: actions, listing='pull'):
-        self.grant, self.listing = grant, listing
-
-    def __call__(self, request):
-        if request.path == '/token':
-            scopes = [scope.split(':') for scope in request.query.get('scope', [])]
-            granted = [f'{name}:{action}' for _, name, actions in scopes for action in self.grant(name, actions.split(','))]
-            return respond(200, {'token': '+'.join(['token', *granted])})
-        action = self.listing if request.kind == 'tags' else 'pull' if request.method in ('GET', 'HEAD') else 'push'
-        if f'{request.repository}:{action}' in request.headers.pop('Authorization', '').split('+'):
-            return None
-        challenge = f'Bearer realm="http://{request.headers["Host"]}/token",scope="repository:{request.repository}:{action}"'
-        return error(401, 'UNAUTHORIZED', 'authentication required', WWW_Authenticate=challenge)
 
 
 @quick

@@ -13,14 +13,13 @@ from images import HandMade, entry, files, push_shell, sha256, tar
 from mesh_ledger import with_ledger
 from mesh_world import NET, within
 from support.registry_proxy import RegistryProxy, error, respond, start_proxy
+from support.strict_registries import ECR_IMMUTABLE, OCI_MANIFEST, immutable, is_put, is_tag_put, oci_only
 from tiers import long, quick
 from two_builds import assert_once
 from world import RUN_SECONDS_MAX, busybox, finish, image, werf
 
 STAGE_TAG = re.compile(r'[0-9a-f]{56}-\d{13}')
-OCI_MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
 COPY = 'FROM scratch\nCOPY word /word\n'
-ECR_IMMUTABLE = error(400, 'TAG_INVALID', 'the tag already exists, and the repository is immutable')
 HARBOR_IMMUTABLE = error(412, 'PRECONDITION', 'the tag is configured as immutable')
 
 
@@ -37,14 +36,6 @@ def app(run):
     return run.report['Images']['app']
 
 
-def is_put(request):
-    return (request.method, request.kind) == ('PUT', 'manifests')
-
-
-def is_tag_put(request):
-    return is_put(request) and ':' not in request.reference
-
-
 def strict(request):
     """Quay compares history and layers; ECR wants a layer."""
     if not is_put(request):
@@ -56,31 +47,6 @@ def strict(request):
     if sum(not line.get('empty_layer') for line in history) != len(manifest['layers']):
         return error(400, 'MANIFEST_INVALID', 'manifest invalid', {'message': 'history and layers differ'})
     return None
-
-
-def oci_only(request):
-    """zot without its Docker compatibility."""
-    if is_put(request) and (request.headers['Content-Type'] != OCI_MANIFEST or b'vnd.docker' in request.body):
-        return error(415, 'MANIFEST_INVALID', 'manifest invalid', {'mediaType': request.headers['Content-Type']})
-    return None
-
-
-def immutable(rejection, raced=lambda request: False):
-    """No tag is put twice. Where `raced`, another build has just put the same image with other bytes."""
-    lock = threading.Lock()
-
-    def handle(request):
-        if not is_tag_put(request):
-            return None
-        with lock:
-            if request.reference in request.registry.tags(request.repository):
-                return rejection
-            if not raced(request):
-                return request.forward()
-            request.registry.push_manifest(
-                request.repository, request.reference, request.body + b' ', request.headers['Content-Type'])
-            return rejection
-    return handle
 
 
 def assert_in_registry(registry, repository, reported):

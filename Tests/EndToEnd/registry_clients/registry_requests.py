@@ -4,10 +4,9 @@ import json
 import threading
 
 from support.registry_proxy import error, respond, start_proxy
+from support.strict_registries import is_put, oci_only
 from tiers import quick, slow
 from world import image, werf
-
-from registry_clients.registry_pushes import is_put, oci_only
 
 IMAGES = 12
 SERVICE_PREFIXES = ('meta-', 'managed-image-')

@@ -4,7 +4,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from cleanup.repo_cleanup_kubernetes import FaultyCluster, kubeconfig, page
+from support.cluster_workloads import FaultyCluster, kubeconfig, page
 from support.tunnels import LOGIN, ConnectProxy, Front, SocksProxy, certificate
 from support.vendor_apis import project_without_history
 from synchronization import LockServer

@@ -3,9 +3,9 @@ import base64
 import json
 
 from images import push_shell
-from nodes.mesh_uploads import PASSWORDS, Site
 from registries import docker_config
 from support.registry_proxy import error, respond, start_proxy
+from support.upload_world import PASSWORDS, Site
 from tiers import slow
 from world import busybox, image, werf
 

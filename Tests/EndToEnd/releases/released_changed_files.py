@@ -1,38 +1,12 @@
 """A store in which a release kept a delta layer, a context mirror and a download gives cache hits, and the right files."""
-import contextlib
 import os
-import subprocess
 from pathlib import Path
 
-from docker.remote_inputs import Files
 from support.docker_world import contents
 from support.image_contents import ImageReader
-from support.released_world import CACHE_RELEASES, for_each
+from support.released_inputs import MOUNT, Download, recorded_boot
+from support.released_world import CACHE_RELEASES, for_each, pushed
 from world import busybox
-
-from releases.released_docker import pushed
-
-MOUNT = '--mount=source=src,target=/mounted'
-BOOT_ID = '/proc/sys/kernel/random/boot_id'
-
-
-class Download(Files):
-    """A file with an ETag. The port is fixed, because the store finds a download by its URL."""
-
-    def __init__(self, world):
-        super().__init__(world, port=5002)
-        self.body, self.headers = b'downloaded\n', {'ETag': '"1"'}
-
-
-@contextlib.contextmanager
-def recorded_boot(world):
-    """Gives this mount namespace a boot ID that no host has. A mirror is valid only in the boot that wrote it."""
-    Path(world.path('boot_id')).write_text('00000000-0000-4000-8000-000000000000\n')
-    subprocess.run(['mount', '--bind', world.path('boot_id'), BOOT_ID], check=True)
-    try:
-        yield
-    finally:
-        subprocess.run(['umount', BOOT_ID], check=True)
 
 
 def unpack(world, release):

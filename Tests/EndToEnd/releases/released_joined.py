@@ -1,74 +1,12 @@
 """A mesh that a release set up with `weft mesh init` and `weft mesh join` starts from its directories and works."""
 import json
 import os
-from pathlib import Path
 
-from mesh_world import Node, built_by
-from nodes.mesh_join import Hosts
-from services import wait_until
+from mesh_world import built_by
 from support import released_world as released
+from support.released_hosts import START_SECONDS_MAX, JoinedHosts
 from support.released_world import HOUR, LATER_RELEASES, for_each
-from world import busybox, need
-
-START_SECONDS_MAX = 60
-# A Go program's clock can't be shifted, so etcd would refuse the node's certificate as expired. This one asks for none;
-# the node still verifies etcd's.
-ETCD = """#!/bin/bash
-words=()
-while (($#)); do
-    case $1 in
-    --trusted-ca-file) shift ;;
-    --client-cert-auth) ;;
-    *) words+=("$1") ;;
-    esac
-    shift
-done
-exec PROGRAM "${words[@]}"
-"""
-
-
-class JoinedHosts(Hosts):
-    """The first node a, the node b and the client me, so many seconds after their certificates were issued."""
-
-    def __init__(self, world, seconds):
-        super().__init__(world)
-        # Addresses follow from this order, and the certificates have them.
-        self.addresses.update((host, self.network.plug(host)) for host in 'ab')
-        self.registry = f'{self.addresses["a"]}:5080'
-        self.client = f'--mesh={self.directory("me")}/mesh.yaml'
-        etcd = Path(world.path('tools/etcd'))
-        etcd.parent.mkdir()
-        etcd.write_text(ETCD.replace('PROGRAM', need('etcd')))
-        etcd.chmod(0o755)
-        self.variables = {**released.clock_after_issue(world, seconds), 'PATH': f'{etcd.parent}:{os.environ["PATH"]}'}
-
-    def start(self, host, *words, **options):
-        return super().start(host, *words, **self.variables, **options)
-
-    def start_nodes(self):
-        for host in 'ab':
-            node = self.network.nodes[host] = Node(self.network, host, self.addresses[host], {})
-            node.launch(self.directory(host) / 'node.yaml', **self.variables)
-            node.wait_up()
-        self.wait_for_voters('a')
-
-    def weft(self, *words):
-        return self.run('me', *words, self.client)
-
-    def states(self):
-        run = self.weft('mesh', 'members', '--json')
-        return {row['name']: row['state'] for row in json.loads(run.output)} if run.code == 0 else {}
-
-    def leave_work_to_b(self):
-        wait_until(lambda: self.states() == {'a': 'alive', 'b': 'alive'}, 'both nodes', START_SECONDS_MAX)
-        run = self.ask('drain', 'a')
-        assert run.code == 0, run
-
-    def build(self, project):
-        return self.world.build(project, 'unstaged', self.client, f'--repo={self.registry}/shop', env=self.variables)
-
-    def exported(self, project):
-        return released.exported(self.world, project, 'unstaged', self.client, f'--repo={self.registry}/shop', env=self.variables)
+from world import busybox
 
 
 @for_each(LATER_RELEASES, slow_for=['917a0f25'])

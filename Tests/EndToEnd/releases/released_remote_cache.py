@@ -1,23 +1,12 @@
 """CI jobs with empty stores use the remote caches, the fingerprints and the `login` config of a release."""
-import os
-import re
-import shutil
-from pathlib import Path
-from unittest import mock
 
-from mesh_world import Mesh
-from nodes.mesh_login import log_in
-from nodes.mesh_rebuilds import causes
 from support import released_world as released
-from support.oidc_world import GitLab, login_variables
+from support.oidc_world import GitLab
+from support.recorded_builds import causes
 from support.registry_proxy import error, start_proxy
-from support.released_world import CACHE_RELEASES, HOUR, FixtureRegistry, for_each
+from support.released_hosts import CachingMesh
+from support.released_world import CACHE_RELEASES, HOUR, FixtureRegistry, assert_mounts_are_kept, for_each, log_in, pushed
 from support.remote_cache_world import LocalCache, RegistryCache
-
-from releases.released_docker import assert_mounts_are_kept, pushed
-
-# In the stored config, this stands for the issuer, which has another port in each run.
-ISSUER_URL = 'https://127.0.0.1:5443'
 
 
 @for_each(CACHE_RELEASES)
@@ -38,42 +27,6 @@ def a_cache_in_a_registry_needs_no_right_to_list_tags(world, release):
 def a_cache_in_a_directory_gives_steps_and_cache_mounts(world, release):
     context, cache = release.project(world, 'remote-cache.tar.gz', 'service'), LocalCache(world.path('cache'))
     assert_mounts_are_kept(world, context, world.registry(), release.expected('remote cache'), cache.read)
-
-
-class CachingMesh:
-    """The node a with its cache's registry and its issuer, so many seconds after its certificate was issued."""
-
-    REGISTRY_PORT = 5001
-    BUILD_FLAGS = ('--require-mesh', '--insecure-registry')
-
-    def __init__(self, world, seconds):
-        self.world, self.mesh, self.now = world, Mesh(world, 'a', start=False), released.ISSUED + seconds
-        self.node, self.clock = self.mesh['a'], released.clock_after_issue(world, seconds)
-        self.mesh.tls = world.path('ca')
-        self.registry = self.mesh.registry(port=self.REGISTRY_PORT)
-        os.makedirs(world.path(FixtureRegistry.DATA), exist_ok=True)
-        os.symlink(world.path(FixtureRegistry.DATA), f'{self.registry.folder}/data')
-        # The issuer's certificates must be valid by the node's clock.
-        with mock.patch.dict(os.environ, self.clock):
-            self.gitlab = GitLab(self.mesh)
-
-    def start(self, scope=None):
-        """`scope` is added to the rule for protected branches."""
-        shutil.copy(self.gitlab.authority, self.world.path('issuer.pem'))
-        config = Path(self.world.path('running.yaml'))
-        text = Path(self.world.path('node.yaml')).read_text().replace(ISSUER_URL, self.gitlab.url)
-        config.write_text(re.sub('(?m)^( +)name: main$', rf'\g<0>\n\1scope: {scope}', text) if scope else text)
-        self.node.launch(config, **self.clock)
-        self.node.wait_up()
-
-    def job(self, **claims):
-        """The environment of a GitLab job."""
-        with mock.patch.dict(os.environ, self.clock):
-            variables = login_variables(self.mesh, 'a') | self.clock
-        return self.gitlab.job(variables, iat=self.now, nbf=self.now, exp=self.now + HOUR, **claims)
-
-    def build(self, project, *flags):
-        return self.world.weft(project, 'docker', 'build', *self.BUILD_FLAGS, *flags, '.', env=self.job())
 
 
 @for_each(CACHE_RELEASES)

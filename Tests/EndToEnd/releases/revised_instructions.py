@@ -1,8 +1,8 @@
 """What a release may have built wrongly is built again once, and nothing else (Digests.md#revised-instructions)."""
 import json
 
-from architectures.platform_emulation import program
-from caching.input_records import RECORD, Shop, assert_reused, assert_variant
+from support.input_record_world import RECORD, Shop, assert_reused, assert_variant
+from support.multiarch import program
 from world import image, werf
 
 # Instructions: the beginnings of what 30c0890b gives them, in the order of `keys`.

@@ -10,39 +10,24 @@ import subprocess
 import threading
 import zipfile
 
-from hosts.doctor import cover, doctor
-from hosts.packaging import bootstrap, output
 from images import HandMade, entry, files, folder, link, tar
 from mesh_world import Mesh, built_by
+from support.debian_package import bootstrap
+from support.doctor_runs import cover, doctor
+from support.programs import output
+from support.stapel_world import PACKAGES, need_ansible, push_busybox
 from tiers import host_network, long, slow
 from workers import leave_host_network
-from world import Missing, busybox, need, werf
+from world import need, werf
 
-PACKAGES = '/usr/lib/python3/dist-packages'
 # What any step leaves in a base that lacks them.
 MOUNT_POINTS = {'dev', 'proc', 'sys'}
-
-
-def need_ansible(*more):
-    for package in ('ansible', *more):
-        if not os.path.isdir(f'{PACKAGES}/{package}'):
-            raise Missing(f'{PACKAGES}/{package} is not installed')
 
 
 def hide(package):
     """From this test's mount namespace."""
     if os.path.isdir(f'{PACKAGES}/{package}'):
         subprocess.run(['mount', '-t', 'tmpfs', 'tmpfs', f'{PACKAGES}/{package}'], check=True)
-
-
-def push_busybox(registry, *extra, **config):
-    """With busybox's own tar and unzip, which Ansible cannot use."""
-    names = 'sh cat chmod chown env id ls mkdir rm sleep tar touch unzip'.split()
-    layer = tar([
-        folder('bin'), folder('etc'), folder('root', 0o700), folder('tmp', 0o1777), entry('bin/busybox', busybox(), 0o755),
-        entry('etc/passwd', b'root:x:0:0:root:/root:/bin/sh\n'), entry('etc/group', b'root:x:0:\n'),
-        *[link('bin/' + name, 'busybox') for name in names], *extra])
-    return HandMade([layer], config).push(registry, 'base', '1')
 
 
 def config(base, stages):

@@ -3,15 +3,13 @@ import hashlib
 import json
 import os
 import random
-import shutil
 import tarfile
 
 from images import HandMade, entry, files, shell_layer, tar
 from mesh_world import Mesh, built_by
+from support.stapel_world import Executable, Link, put, rebuilt, stapel, tag
 from tiers import long, quick
 from world import Project, busybox, werf
-
-from stapel.stapel_images import rebuilt, stapel, tag
 
 MIB = 1 << 20
 SOURCES = {'add': '/src', 'to': '/app'}
@@ -64,31 +62,6 @@ class App:
         clone.folder = self.world.path(name)
         self.git('clone', '-q', *options, f'file://{self.project.folder}', clone.folder)
         return clone
-
-
-class Link(str):
-    pass
-
-
-class Executable(str):
-    pass
-
-
-def put(root, path, content):
-    """Whatever stands in the way is removed."""
-    place = root
-    for part in path.split('/'):
-        os.makedirs(place, exist_ok=True)
-        place = os.path.join(place, part)
-        if os.path.islink(place) or os.path.isfile(place):
-            os.remove(place)
-    shutil.rmtree(place, ignore_errors=True)
-    if isinstance(content, Link):
-        os.symlink(content, place)
-    elif content is not None:
-        with open(place, 'wb') as file:
-            file.write(content if isinstance(content, bytes) else content.encode())
-        os.chmod(place, 0o755 if isinstance(content, Executable) else 0o644)
 
 
 def on_disk(root):

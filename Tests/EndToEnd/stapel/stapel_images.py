@@ -1,46 +1,13 @@
 """Stapel images without git: bases, shell stages, cache versions, secrets and the `docker` section."""
 import hashlib
-import json
 
-from images import HandMade, diff_ids, files, push_shell, shell_layer
+from images import HandMade, diff_ids, files, shell_layer
 from registries import renamed
+from support.stapel_world import KERNEL_DIRECTORIES, allowing, edit, rebuilt, sha, stapel, started, tag
 from tiers import quick, slow
 from world import SHELL, busybox, image, werf
 
 USER_STAGES = ['beforeInstall', 'install', 'beforeSetup', 'setup']
-# Every container has them, and they stay as after a Dockerfile's RUN.
-KERNEL_DIRECTORIES = {'dev', 'proc', 'sys'}
-
-
-def stapel(name, base, **more):
-    return '\n'.join(f'{key}: {json.dumps(value)}' for key, value in {'image': name, 'from': base, **more}.items())
-
-
-def allowing(**config):
-    return json.dumps({'giterminismConfigVersion': 1, 'config': config})
-
-
-def edit(project, *images):
-    project.write({'werf.yaml': werf(*images)})
-    project.commit()
-
-
-def rebuilt(run, name='app'):
-    return [stage['Name'] for stage in run.report['Images'][name]['Stages'] if stage['Rebuilt']]
-
-
-def tag(run, name='app'):
-    return run.report['Images'][name]['DockerTag']
-
-
-def sha(text):
-    return hashlib.sha256(text.encode()).hexdigest()
-
-
-def started(world):
-    """A registry, its base image with a shell, and the flag for a repo in it."""
-    registry = world.registry()
-    return registry, push_shell(registry, busybox()), f'--repo={registry.host}/shop'
 
 
 @quick

@@ -4,12 +4,11 @@ import os
 import random
 import subprocess
 
-from caching.never_stale import seeds
 from images import HandMade, entry, files, folder, link, tar
+from support.seed_ranges import seeds
+from support.stapel_world import stapel, tag
 from tiers import long, quick, slow
 from world import need, werf
-
-from stapel.stapel_images import stapel, tag
 
 NAMES = ['a', 'b', 'out', 'a.key', 'b.txt', '.c', 'a b', '7', 'é', '*']
 PARTS = ['a', 'a', 'b', 'b', 'out', 'a b', 'é', '*', '*', '**', '**', '*.key', '**.key', 'a**', 'a*', '?', '??', '[ab]', '[!a]*',

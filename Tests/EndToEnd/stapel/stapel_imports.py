@@ -1,28 +1,18 @@
 """Imports and dependencies of Stapel images: what is copied, what rebuilds, the `import-metadata-` tags, and the mesh."""
-import json
 import os
 import tarfile
 
 from images import HandMade, diff_ids, entry, files, folder, link, push_shell, shell_layer, tar
 from mesh_world import CLIENT, Mesh
 from support.registry_proxy import error, start_proxy
+from support.stapel_world import document, rebuilt, sha, tag, take
 from tiers import long, quick, slow
 from world import SHELL, busybox, image, werf
-
-from stapel.stapel_images import rebuilt, sha, tag
 
 PREFIX = 'import-metadata-'
 STAGE = 'dependenciesAfterInstall'
 ONE_FILE = 'db10b9bc87bc40fdd71e1a7936da0206'  # werf's checksum of /app/a.txt with the line `one`
 WRITE = 'mkdir /app; echo one > /app/a.txt'
-
-
-def document(**keys):
-    return '\n'.join(f'{key.rstrip("_")}: {json.dumps(value)}' for key, value in keys.items())
-
-
-def take(source, add, to=None, **more):
-    return {'image': source, 'add': add, 'to': to or add, 'after': 'install', **more}
 
 
 def pair(base, command=WRITE, add='/app', **more):

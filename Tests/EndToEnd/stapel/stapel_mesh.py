@@ -2,37 +2,31 @@
 import os
 import subprocess
 
-from images import HandMade, diff_ids, entry, files, shell_layer, tar
+from images import diff_ids, files
 from mesh_world import Mesh
 from services import wait_until
 from support import released_world
+from support.stapel_world import (
+    ALLOWED,
+    KEPT,
+    NEVER,
+    TEMPORARY,
+    edit,
+    hide_bash,
+    hosts,
+    rebuilt,
+    served,
+    sha,
+    stapel,
+    tag,
+    temporary_directories,
+)
 from tiers import long, slow
 from world import SHELL, busybox, finish, image, need, werf
 
-from stapel.stapel_images import allowing, edit, rebuilt, sha, stapel, tag
-from stapel.stapel_mounts import KEPT, TEMPORARY, hide_bash, temporary_directories
-
 SECRET = 'a-long-token'
-ALLOWED = allowing(
-    stapel={'mount': {'allowBuildDir': True, 'allowFromPaths': ['**']}}, secrets={'allowEnvVariables': ['TOKEN']})
-NEVER = {'here': 'never'}
 # A node keeps the directories of a disconnected client for 30 s.
 EXPIRY_SECONDS_MAX = 120
-
-
-def served(mesh):
-    """A registry that nodes reach, a base image in it, and the flags for a repo in it."""
-    registry = mesh.registry()
-    accounts = tar([entry('etc/passwd', b'root:x:0:0::/:\nshop:x:12:13::/:\n'), entry('etc/group', b'staff:x:50:\n')])
-    base = HandMade([shell_layer(busybox()), accounts]).push(registry, 'base', '1')
-    return registry, base, ['--insecure-registry', f'--repo={registry.host}/shop']
-
-
-def hosts(run, name, stages=('install', 'setup')):
-    """The nodes that built those stages of an image; '' is the client."""
-    built = [stage for stage in run.report['Images'][name]['Stages'] if stage['Name'] in stages]
-    assert len(built) == len(stages) and all(stage['Rebuilt'] for stage in built), built
-    return {node for stage in built for node in stage.get('Nodes') or ['']}
 
 
 def start_without_bash(world, node):

@@ -1,31 +1,27 @@
 """Stapel's mounts on one host, and the bash that runs shell stages."""
-import glob
 import os
 import pathlib
 import tarfile
 
-from hosts.doctor import cover, doctor
 from images import HandMade, entry, files, folder, link, shell_layer, tar
 from services import wait_until
+from support.doctor_runs import doctor
+from support.stapel_world import (
+    KEPT,
+    KERNEL_DIRECTORIES,
+    MOUNTS_ALLOWED,
+    TEMPORARY,
+    edit,
+    hide_bash,
+    rebuilt,
+    sha,
+    stapel,
+    started,
+    tag,
+    temporary_directories,
+)
 from tiers import quick
-from world import busybox, finish, image, need, werf
-
-from stapel.stapel_images import KERNEL_DIRECTORIES, allowing, edit, rebuilt, sha, stapel, started, tag
-
-TEMPORARY = {'from': 'tmp_dir', 'to': '/scratch'}
-KEPT = {'from': 'build_dir', 'to': '/kept'}
-MOUNTS_ALLOWED = allowing(stapel={'mount': {'allowBuildDir': True, 'allowFromPaths': ['**']}})
-
-
-def temporary_directories(store):
-    return glob.glob(f'{store}/run/*/tmp_dir-*')
-
-
-def hide_bash(world):
-    """Until `umount` of the path that is returned."""
-    path = os.path.realpath(need('bash-static'))
-    cover(world, path)
-    return path
+from world import busybox, finish, image, werf
 
 
 @quick

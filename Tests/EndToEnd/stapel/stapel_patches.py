@@ -4,14 +4,12 @@ import os
 import random
 import shutil
 
-from caching.never_stale import seeds
 from images import HandMade, entry, files, folder, link, sha256, shell_layer, tar
 from mesh_world import Mesh, built_by
+from support.seed_ranges import seeds
+from support.stapel_world import Executable, Link, put, rebuilt, stapel, tag
 from tiers import long, quick, slow
 from world import busybox, werf
-
-from stapel.stapel_git import Executable, Link, put
-from stapel.stapel_images import rebuilt, stapel, tag
 
 PATCH = ['gitLatestPatch']
 SOURCES = {'add': '/src', 'to': '/app'}

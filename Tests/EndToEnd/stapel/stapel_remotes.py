@@ -1,41 +1,13 @@
 """Other git repositories in images: remote git mappings of Stapel, and ADD in Dockerfiles."""
-import hashlib
 import json
 import os
 import subprocess
-import tarfile
 
-import images
 from mesh_world import CLIENT, Mesh, built_by, within
 from support.git_servers import Backend, Daemon, force_push, forget_clones, head, push, repository
+from support.stapel_world import BRANCHES, Repo
 from tiers import long, quick
 from world import SHELL, busybox, image, werf
-
-BRANCHES = {'werf-giterminism.yaml': 'giterminismConfigVersion: 1\nconfig: {stapel: {git: {allowBranch: true}}}\n'}
-
-
-class Repo:
-    """Builds into a registry, and reads the images of the last build."""
-
-    def __init__(self, world, registry=None, *flags):
-        self.world, self.registry = world, registry or world.registry()
-        self.flags = [f'--repo={self.registry.host}/shop', '--insecure-registry', *flags]
-
-    def build(self, project, **options):
-        self.run = self.world.build(project, *self.flags, **options)
-        self.rows = self.run.report['Images']
-
-    def files(self, name):
-        found = images.files(self.registry, 'shop', self.rows[name]['DockerTag'])
-        return {path: entry for path, entry in found.items() if entry[0] != tarfile.DIRTYPE}
-
-    def holds(self, name, expected):
-        """The image has these regular files and no others."""
-        found = {path: entry[4] for path, entry in self.files(name).items()}
-        assert found == {path: hashlib.sha256(text.encode()).hexdigest() for path, text in expected.items()}, (name, found)
-
-    def rebuilt(self, name):
-        return [stage['Name'] for stage in self.rows[name]['Stages'] if stage['Rebuilt']]
 
 
 def library(world):

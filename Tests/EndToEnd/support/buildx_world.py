@@ -1,4 +1,5 @@
 """What the tests of `weft docker serve` share: the server, and Docker's CLI with the real buildx as its client."""
+import base64
 import contextlib
 import json
 import os
@@ -9,7 +10,7 @@ import time
 from pathlib import Path
 
 from mesh_world import CRASH, FAULT_SIGNALS
-from services import START_SECONDS_MAX, Deadline
+from services import START_SECONDS_MAX, Deadline, Registry
 from world import RUN_SECONDS_MAX, Run, need
 
 from support.docker_world import SERIALS, Builder
@@ -192,3 +193,9 @@ def both_ways(world):
     """buildx with a server, and `weft docker build`. They share a registry, and no store."""
     _, buildx = served(world)
     return buildx, Builder(world, buildx.registry)
+
+
+def log_in(config, registry):
+    os.makedirs(config, exist_ok=True)
+    login = base64.b64encode(f'{Registry.USER}:{Registry.PASSWORD}'.encode()).decode()
+    Path(config, 'config.json').write_text(json.dumps({'auths': {registry.host: {'auth': login}}}))

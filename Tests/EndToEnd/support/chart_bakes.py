@@ -4,10 +4,9 @@ import copy
 import json
 from pathlib import Path
 
-from hosts.packaging import output
-
 from support.buildx_world import CREATE, Buildx
 from support.kubelet_world import eventually
+from support.programs import output
 
 
 class Bake:

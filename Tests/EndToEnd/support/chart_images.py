@@ -2,8 +2,10 @@
 import shutil
 from pathlib import Path
 
-from hosts.packaging import COMMAND_SECONDS_MAX, REPOSITORY, bootstrap, package
 from images import HandMade
+
+from support.debian_package import bootstrap, package
+from support.programs import COMMAND_SECONDS_MAX, REPOSITORY
 
 IMAGES = 'cluster-config/container-images'
 

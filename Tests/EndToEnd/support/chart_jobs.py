@@ -6,11 +6,11 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from hosts.packaging import COMMAND_SECONDS_MAX, output
 from world import SHELL, Run, image, werf
 
 from support.chart_world import HOST, authority_hash, manual_block, parse_yaml
 from support.kubelet_world import eventually, is_ready
+from support.programs import COMMAND_SECONDS_MAX, output
 
 # Builds the project $1, with the werf.yaml $2 and the Dockerfile $3.
 BUILD = '''

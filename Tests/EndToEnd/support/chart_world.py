@@ -5,10 +5,12 @@ import re
 import shutil
 from pathlib import Path
 
-from docs.manual import FENCE, MANUAL
-from hosts.packaging import REPOSITORY, attempt, output
 from kubernetes_locks import Cluster
 from world import Skipped
+
+from support.guide_runner import MANUAL
+from support.manual_pages import FENCE
+from support.programs import REPOSITORY, attempt, output
 
 CHART = f'{REPOSITORY}/cluster-config/chart'
 # The address that `Cluster` advertises, and that of its Service.
@@ -17,6 +19,9 @@ GROUPS = {
     'statefulsets': 'apis/apps/v1', 'deployments': 'apis/apps/v1', 'poddisruptionbudgets': 'apis/policy/v1',
     'podmonitors': 'apis/monitoring.coreos.com/v1', 'prometheusrules': 'apis/monitoring.coreos.com/v1',
     'scaledobjects': 'apis/keda.sh/v1alpha1'}
+IMAGE = 'localhost:1/weft/node:1'
+# Would break a template that does not quote it.
+ODD = 'a: "b", {{ c }} #d\n- e'
 
 
 def need_from_conda(*programs):
@@ -104,3 +109,12 @@ class Release:
     def secret(self, suffix):
         data = self.get(f'secrets/{self.name}-{suffix}').get('data', {})
         return {key: base64.b64decode(value).decode() for key, value in data.items()}
+
+
+def variables(pod):
+    return {entry['name']: entry.get('value') for entry in pod['spec']['containers'][0]['env']}
+
+
+def templates(release):
+    owners = {**release.all('statefulsets'), **release.all('deployments')}
+    return {name: owner['spec']['template'] for name, owner in owners.items()}

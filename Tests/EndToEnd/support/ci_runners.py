@@ -3,9 +3,9 @@ import re
 import string
 from pathlib import Path
 
-from hosts.packaging import attempt
 from world import BUSYBOX, Run, need
 
+from support.programs import attempt
 from support.thin_world import give
 
 

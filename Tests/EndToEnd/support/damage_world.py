@@ -5,12 +5,11 @@ import shutil
 import tarfile
 from pathlib import Path
 
-from docker.docker_mesh import on_nodes
 from images import HandMade, entry, folder, shell_layer, tar
 from world import busybox, image, werf
 
 from support.buildx_world import Buildx, Server
-from support.docker_world import SERIALS, Builder, below, contents, rewrite
+from support.docker_world import SERIALS, Builder, below, contents, on_nodes, rewrite
 from support.image_contents import layer_entries
 from support.remote_cache_world import ran
 

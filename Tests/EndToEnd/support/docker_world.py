@@ -1,6 +1,7 @@
 """What the tests of `weft docker build` share: directories without git, runs of the command, and the images that it pushes."""
 import concurrent.futures
 import copy
+import ctypes
 import itertools
 import os
 import subprocess
@@ -8,7 +9,7 @@ import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from images import push_shell
+from images import entry, push_shell, tar
 from world import RUN_SECONDS_MAX, Project, Run, busybox
 
 from support.image_contents import ImageReader
@@ -18,6 +19,9 @@ STAMP = 'RUN cat /proc/sys/kernel/random/uuid > /stamp\n'
 # weft's index trusts the status of a file only if its last change is at least two seconds old.
 SETTLE_SECONDS = 2.1
 SERIALS = itertools.count()
+IN_OPEN = 0x20
+COPY_ALL = 'FROM scratch\nCOPY . /all\n'
+NEVER = {'here': 'never'}
 
 
 class Directory(Project):
@@ -164,3 +168,25 @@ class WebServer:
     def stop(self):
         self.server.shutdown()
         self.server.server_close()
+
+
+def archive(files):
+    return tar([entry(name, text.encode()) for name, text in files.items()])
+
+
+def opened(paths, work):
+    """The paths that any process opens during `work`."""
+    libc, watches = ctypes.CDLL(None), {}
+    for path in paths:
+        watches[path] = open(libc.inotify_init1(os.O_NONBLOCK), 'rb', buffering=0)
+        assert libc.inotify_add_watch(watches[path].fileno(), os.fsencode(path), IN_OPEN) >= 0
+    work()
+    return [path for path, events in watches.items() if events.read(4096)]
+
+
+def on_nodes(world, mesh, registry, store=None):
+    return Builder(world, registry, [*mesh.flags(work=NEVER), '--require-mesh', '--insecure-registry'], store)
+
+
+def commands_run(mesh):
+    return [title for node in mesh.nodes.values() for title in node.titles(that='built') if '/RUN' in title]

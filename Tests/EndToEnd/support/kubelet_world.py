@@ -8,13 +8,13 @@ import signal
 import subprocess
 from pathlib import Path
 
-from hosts.packaging import output
 from images import HandMade, shell_layer
 from services import wait_until
 from world import busybox, need
 
 from support.chart_world import HOST, PodCluster, need_from_conda
 from support.cluster_dns import ClusterDNS
+from support.programs import output
 
 NODE, POD_NETWORK, CNI_PLUGINS = 'one', '10.88.0.0/24', '/usr/lib/cni'
 WAIT_SECONDS_MAX = 240

@@ -1,12 +1,15 @@
-"""Busybox of other architectures, base images of several platforms, and the entries of a published index."""
+"""Busybox of other architectures, base images of several platforms, the entries of a published index, and QEMU."""
 import json
 import os
+import re
+import struct
 import subprocess
 
 from images import HandMade, entry, folder, link, sha256, tar
-from world import Missing
+from world import Missing, Skipped
 
-REPOSITORY = os.path.abspath(f'{os.path.dirname(__file__)}/../../..')
+from support.programs import REPOSITORY
+
 BUSYBOXES = f'{REPOSITORY}/.build/busybox'
 LIST_TYPE = 'application/vnd.docker.distribution.manifest.list.v2+json'
 PLATFORMS = ('linux/amd64', 'linux/arm64', 'linux/arm/v7')
@@ -17,6 +20,11 @@ HOST = 'linux/arm64' if os.uname().machine == 'aarch64' else 'linux/amd64'
 FOREIGN = 'linux/amd64' if HOST == 'linux/arm64' else 'linux/arm64'
 APPLETS = ('sh awk cat chmod chown cp date dd echo env false find grep head id ln ls mkdir mkfifo mv od readlink rm sed seq '
            'sha256sum sleep sort stat tail test touch tr true uname wc')
+QEMU = f'/usr/bin/qemu-{MACHINE[FOREIGN]}-static'
+# Machine code for exit(geteuid()). Busybox gives up what a setuid bit grants.
+EXIT_WITH_EUID = {
+    'linux/amd64': (62, bytes.fromhex('b86b000000 0f05 89c7 b83c000000 0f05')),
+    'linux/arm64': (183, struct.pack('<4I', 0xd28015e8, 0xd4000001, 0xd2800ba8, 0xd4000001))}
 
 
 def fetch():
@@ -79,3 +87,21 @@ def index_entries(registry, repository, reference):
     entries = {platform_of(item['platform']): item['digest'] for item in index['manifests']}
     assert len(entries) == len(index['manifests']), f'a platform is listed twice: {index}'
     return entries
+
+
+def need_qemu():
+    if not os.path.exists(QEMU):
+        raise Missing('qemu-user-static is not installed')
+
+
+def program(platform, code=None):
+    machine, default = EXIT_WITH_EUID[platform]
+    code = code or default
+    start, size = 0x400000, 120 + len(code)
+    header = b'\x7fELF\2\1\1' + bytes(9) + struct.pack('<HHIQQQI6H', 2, machine, 1, start + 120, 64, 0, 0, 64, 56, 1, 0, 0, 0)
+    return header + struct.pack('<II6Q', 1, 5, 0, start, start, size, size, 0x10000) + code
+
+
+def need_own_tables():
+    if [int(part) for part in re.findall(r'\d+', os.uname().release)[:2]] < [6, 7]:
+        raise Skipped("before Linux 6.7 this test would change the host's binfmt_misc table")

@@ -6,10 +6,10 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from hosts.packaging import output
 from world import BUSYBOX, busybox, finish, need
 
 from support.cluster_dns import ClusterDNS
+from support.programs import output
 from support.tunnels import Front, certificate
 
 USER = '1001:1001'

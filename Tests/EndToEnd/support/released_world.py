@@ -16,7 +16,10 @@ from images import merge
 from mesh_world import shifted_clock
 from services import Registry
 from tiers import slow
-from world import Project, Skipped, finish, need
+from world import Project, Skipped, busybox, finish, need
+
+from support.docker_world import below
+from support.image_contents import ImageReader
 
 # When the fixture's certificates are issued, by a shifted clock. They have all expired, so no test depends on today's date.
 ISSUED = 1735689600  # 2025-01-01T00:00:00Z
@@ -24,6 +27,7 @@ ISSUED = 1735689600  # 2025-01-01T00:00:00Z
 TAR = ['tar', '--format=posix', '--numeric-owner', '--xattrs', '--xattrs-include=*']
 HOUR = 3600
 BY_PLATFORM = {'WERF_ENABLE_REPORT_BY_PLATFORM': '1'}
+MOUNTS = '--mount=type=cache,target=/cache --mount=type=cache,id=named,target=/named,uid=7,mode=0750,sharing=locked'
 
 
 class Release:
@@ -315,3 +319,29 @@ class Probe:
             return f'{variable}={value} has no effect on weft {" ".join(words)}'
         by_flag = self.outcome([*words, flag], {}, is_dirty)
         return '' if by_variable == by_flag else f'{variable}={value} gives {by_variable}, but {flag} gives {by_flag}'
+
+
+def log_in(world, job, *flags):
+    return attempt(world, 'mesh', 'login', *flags, **job)
+
+
+def pushed(world, context, registry, *flags, **options):
+    """What is recorded of the image that `weft docker build --push` makes of the context."""
+    world.weft(context, 'docker', 'build', '--push', '-t', f'{registry.host}/app:1', *flags, '.', **options)
+    return {'digest': registry.digests('app')['1'], 'layers': registry.config('app', '1')['rootfs']['diff_ids'],
+            'stamp': ImageReader([]).from_registry(registry, 'app', '1')['/stamp'].data.hex()}
+
+
+def assert_mounts_are_kept(world, context, registry, recorded, *flags, **options):
+    """Builds one more step on the stored ones. The stored RUN wrote its random bytes into both cache mounts."""
+    context.write({'busybox': busybox()})
+    with open(f'{context.folder}/Dockerfile', 'a') as file:
+        file.write(f'COPY --chmod=755 busybox /\nRUN {MOUNTS} ["/busybox", "cp", "-a", "/cache", "/named", "/data/"]\n')
+    found = pushed(world, context, registry, *flags, **options)
+    assert found['layers'][:-2] == recorded['layers'], found
+    image, stamp = ImageReader([]).from_registry(registry, 'app', '1'), bytes.fromhex(recorded['stamp'])
+    # Path → mode, owner, group and data.
+    wanted = {'cache': ('0o755', 0, 0, b''), 'cache/stamp': ('0o640', 0, 0, stamp), 'cache/link': ('0o777', 0, 0, b'stamp'),
+              'named': ('0o750', 7, 0, b''), 'named/stamp': ('0o640', 7, 8, stamp)}
+    files = {path: entry[1:] for path, entry in below(image, '/data').items() if path.startswith(('cache', 'named'))}
+    assert files == wanted, files

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from images import sha256
-from world import need
+from world import finish, need
 
 from support.image_contents import layer_entries
 
@@ -19,6 +19,8 @@ ENTRY, USED, LAYOUT_TAG = 'weft.cache.entry', 'weft.cache.used', 'weft.cache.tag
 UNREADABLE, UNWRITABLE, EMPTY = 'cannot read the cache', 'cannot write the cache', 'has no entry for this build'
 DAMAGED, UNFETCHED, IGNORED = 'has a damaged entry', 'cannot fetch', 'is ignored'
 DAY_SECONDS = 86400
+MOUNT = '--mount=type=cache,target=/kept'
+KIB = 1024
 
 
 def step(word, command='true', flags=''):
@@ -219,3 +221,27 @@ def damage_at_random(cache, random, share):
     for digest in [*records, *cache.layers()]:
         if random.random() < share and cache.blob_path(digest).exists():
             random.choice(list(BLOB_DAMAGES.values()))(cache.blob_path(digest))
+
+
+# /seen has the sources of all builds that the mount has been through.
+APPEND = 'COPY source /\n' + step('app', 'cat /source >> /kept/log && cp /kept/log /seen', MOUNT)
+
+
+def restored(run):
+    """The caches that the mount came from."""
+    return re.findall(r'weft: cache mount /kept: restored from (\S+) \(', run.all)
+
+
+def seen(builder, source, *flags, runs='app'):
+    return job(builder, builder.directory(APPEND, {'source': source}), *flags, runs=runs).image['/seen'].data.decode()
+
+
+def run_prune(world, *flags):
+    return finish(subprocess.Popen([world.program, 'cache', 'prune', *flags], cwd=world.folder, env=world.environment(),
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+
+
+def prune(world, cache, *flags):
+    run = run_prune(world, cache.place, '--json', *flags)
+    assert run.code == 0, run
+    return json.loads(run.output)

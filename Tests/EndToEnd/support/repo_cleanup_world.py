@@ -5,13 +5,16 @@ import re
 import subprocess
 import time
 
-from images import sha256
+from images import HandMade, entry, sha256, tar
 from world import image
+
+from support.artifacts import push_blob, push_document
 
 STAGE = re.compile(r'[0-9a-f]{56}(-\d{13})?')
 # Builds without a container: a new `version` gives a new stage.
 FILES = {'Dockerfile': 'FROM scratch\nCOPY version /version\n', 'version': '0'}
 NO_RECENT = '--keep-stages-built-within-last-n-hours=0'
+STAGED = 'FROM scratch AS builder\nCOPY base /base\nCOPY version /version\nFROM scratch\nCOPY --from=builder / /\nENV READY=yes\n'
 
 
 def config(*images, **meta):
@@ -35,8 +38,8 @@ def check_whole(registry, repository):
 
     def check(reference):
         manifest, _ = registry.manifest(repository, reference)
-        for entry in manifest.get('manifests', []):
-            check(entry['digest'])
+        for child in manifest.get('manifests', []):
+            check(child['digest'])
         for blob in [manifest['config'], *manifest['layers']] if 'config' in manifest else []:
             if blob['digest'] not in seen:
                 seen.add(blob['digest'])
@@ -117,3 +120,41 @@ class Shop:
             run = self.build(*arguments, store=self.world.path(f'store-{self.world.random.getrandbits(32)}'))
             assert not [name for name, built in run.report['Images'].items() if built['Rebuilt']], (reference, run)
             assert self.stages() == before, (reference, self.stages() ^ before)
+
+
+def last_of_each_branch(*images, **meta):
+    return config(*images, cleanup={'keepPolicies': [{'references': {'branch': '/.*/'}}]}, **meta)
+
+
+def abandoned(shop, *arguments, **commit):
+    """Builds a commit that origin never gets, and returns to main."""
+    tag = shop.release(*arguments, branch='abandoned', pushes=False, **commit)
+    shop.git('checkout', '-q', 'main')
+    return tag
+
+
+def alias(registry, tag, name, repository='shop'):
+    kind = registry.manifest(repository, tag)[0]['mediaType']
+    _, headers, body = registry.request('GET', f'/v2/{repository}/manifests/{tag}', Accept=kind)
+    registry.push_manifest(repository, name, body, headers['Content-Type'])
+
+
+def push_foreign(registry, tag, repository='shop'):
+    HandMade([tar([entry(tag)])]).push(registry, repository, tag)
+
+
+def push_hotfix(registry, repository, tag, text='1'):
+    """Pushes over the tag an image that is built on it, and so has its labels. Returns the digest."""
+    manifest, _ = registry.manifest(repository, tag)
+    if 'manifests' in manifest:
+        manifest, _ = registry.manifest(repository, manifest['manifests'][0]['digest'])
+    config = json.loads(registry.blob(repository, manifest['config']['digest']))
+    config['config']['Env'] = [f'FIX={text}']
+    manifest['config'] = push_blob(registry, repository, json.dumps(config).encode(), manifest['config']['mediaType'])
+    return push_document(registry, repository, manifest, tag)
+
+
+def keep_list(world, *tags):
+    with open(world.path('keep'), 'w') as file:
+        file.write('\n'.join(tags))
+    return f'--keep-list={world.path("keep")}'

@@ -3,6 +3,8 @@ import os
 import subprocess
 import types
 
+from world import need
+
 NAME, ID, FIRST_ID = 'builder', 4343, 500000
 # Arguments: the user's directory, the program, the mode of /dev/net/tun, and the command.
 ENTER = f'''
@@ -63,3 +65,13 @@ def as_namespace_root(world, count=65536):
         with open(f'/proc/{holder.pid}/{name}', 'w') as file:
             file.write(f'0 0 {count}\n')
     return ['nsenter', '--user', f'--target={holder.pid}']
+
+
+def become_user(world):
+    """From now on the world's runs are the user's. Projects are to be given to the user."""
+    need('newuidmap')
+    user = RootlessUser(world.folder, world.program, world.path('user'))
+    user.own(world.home, world.path('user'))
+    os.chown(world.folder, ID, ID)
+    world.prefix, world.program = [*world.prefix, *user.prefix], user.program
+    return user

@@ -4,9 +4,9 @@ import functools
 import json
 from pathlib import Path
 
-from buildx.buildx_mesh import NetworkServer
 from mesh_world import CLIENT, Mesh
 
+from support.buildx_mesh_world import NetworkServer
 from support.buildx_world import Buildx
 from support.docker_world import SERIALS, Builder
 from support.oidc_world import GitLab, accept_logins

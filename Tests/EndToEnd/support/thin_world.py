@@ -1,4 +1,5 @@
 """A client without privileges: user 65534, no capabilities, no unshare(2), no OCI runtime, an empty home and no flags."""
+import glob
 import os
 import shutil
 import subprocess
@@ -6,9 +7,10 @@ import sys
 from pathlib import Path
 from types import SimpleNamespace
 
-from hosts.old_kernels import FILTER
-from mesh_world import CLIENT
-from world import World, need
+from mesh_world import CLIENT, Mesh
+from world import SHELL, World, busybox, image, need, werf
+
+from support.kernel_probes import FILTER
 
 NOBODY = 65534
 UNSHARE = {'x86_64': 272, 'aarch64': 97}
@@ -64,3 +66,16 @@ class ThinClient(World):
         shutil.copytree(project.folder, folder, symlinks=True)
         give(folder)
         return SimpleNamespace(folder=folder, name=project.name)
+
+
+def thin(world, names='a', **settings):
+    mesh = Mesh(world, names, **settings)
+    return mesh, ThinClient(world, mesh).configure(mesh)
+
+
+def small(world, steps):
+    return world.project({'busybox': busybox(), 'Dockerfile': SHELL + steps, 'werf.yaml': werf(image('app'))})
+
+
+def assert_nothing_unpacked(client):
+    assert os.path.isdir(client.store + '/layers') and not glob.glob(client.store + '/layers/*/fs')

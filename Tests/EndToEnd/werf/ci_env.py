@@ -5,9 +5,9 @@ import shutil
 import time
 from pathlib import Path
 
-from registry_clients.registry_access import auths, small, write
-from registry_clients.registry_logins import execute, inspect, inspect_with_docker, install_helper, user_config
 from services import Registry
+from support.credential_helpers import execute, inspect, inspect_with_docker, install_helper, user_config
+from support.registry_auth import auths, small, write
 from tiers import quick
 from world import BUSYBOX, need
 

@@ -1,45 +1,16 @@
 """Includes: configuration from other repositories, their lock file, and `weft includes`."""
-import json
 import os
-import subprocess
 from pathlib import Path
 
 import images
-from caching.input_records import Shop, assert_reused, assert_variant
 from support.git_servers import Backend, Daemon, force_push, forget_clones, head, push, repository
+from support.included_projects import CONFIG, LOCK, includes, including, names, weft
+from support.input_record_world import Shop, assert_reused, assert_variant
 from tiers import quick
-from world import finish, image, werf
+from world import image, werf
 
-CONFIG, LOCK = 'werf-includes.yaml', 'werf-includes.lock'
 # The name of the one image is what the file `name` holds.
 NAMED = werf(image('{{ .Files.Get "name" }}'))
-
-
-def includes(*entries):
-    """One line for each include, from line 2 on."""
-    return 'includes:\n' + ''.join(f'- {json.dumps({"add": "/", "to": "/", **entry})}\n' for entry in entries)
-
-
-def weft(world, project, *arguments, fails=None, **variables):
-    """The output of a command that has no store."""
-    run = finish(subprocess.Popen(
-        [world.program, *arguments], cwd=project.folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE, env=world.environment(**variables), text=True))
-    assert run.code == (1 if fails else 0) and all(text in run.errors for text in fails or ()), f'{arguments}: {run}'
-    return run.all if fails else run.output
-
-
-def including(world, files, *entries, **variables):
-    """A project with these includes, locked and committed."""
-    project = world.project(files)
-    project.write({CONFIG: includes(*entries)})
-    weft(world, project, 'includes', 'update', **variables)
-    project.commit()
-    return project
-
-
-def names(world, project, *flags, **variables):
-    return weft(world, project, 'config', 'list', *flags, **variables).split()
 
 
 @quick

@@ -2,8 +2,7 @@
 import subprocess
 from pathlib import Path
 
-from hosts.rootless import become_user
-from support.rootless_user import ID
+from support.rootless_user import ID, become_user
 from world import SHELL, busybox, image, werf
 
 

@@ -4,9 +4,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from support.ssh_world import CALLER, OPTIONS, Server, remote_project
 from world import image, werf
-
-from werf.ssh import CALLER, OPTIONS, Server, remote_project
 
 
 def served_library(world):

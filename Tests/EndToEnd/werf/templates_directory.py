@@ -1,10 +1,9 @@
 """Which files of the templates directory giterminism requires to be committed."""
 import os
 
-from stapel.stapel_images import allowing
+from support.included_projects import names, weft
+from support.stapel_world import allowing
 from world import image, werf
-
-from werf.includes import names, weft
 
 
 def test_only_templates_and_files_that_are_read_must_be_committed(world):

@@ -2,16 +2,14 @@
 import tarfile
 
 import images
-from caching.input_records import Shop, assert_reused, assert_variant
 from images import HandMade, entry, folder, tar
 from mesh_world import Mesh
-from stapel.stapel_images import allowing, edit, rebuilt, sha, stapel, started, tag
-from stapel.stapel_mesh import NEVER, hosts
 from support.git_servers import repository
+from support.included_projects import including
+from support.input_record_world import Shop, assert_reused, assert_variant
+from support.stapel_world import NEVER, allowing, edit, hosts, rebuilt, sha, stapel, started, tag
 from tiers import quick
 from world import image, werf
-
-from werf.includes import including
 
 THREE = '--werf-version=3'
 COPY_ALL = 'FROM scratch\nCOPY . /\n'

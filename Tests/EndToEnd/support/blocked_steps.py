@@ -1,0 +1,24 @@
+"""Finds and releases the steps that sleep on a mesh's nodes."""
+import os
+import signal
+
+from services import wait_until
+
+
+def sleepers(mesh, seconds):
+    return [number for number, words in mesh.leftovers() if words.strip() == f'sleep {seconds}']
+
+
+def release(mesh, seconds):
+    (number,) = sleepers(mesh, seconds)
+    os.kill(number, signal.SIGKILL)
+
+
+def node_of(mesh, seconds):
+    """The node whose runtime is an ancestor of the blocked step."""
+    wait_until(lambda: sleepers(mesh, seconds), f'a step that sleeps {seconds} s')
+    nodes, (number,) = {node.process.pid: node for node in mesh.nodes.values()}, sleepers(mesh, seconds)
+    while number not in nodes:
+        with open(f'/proc/{number}/stat') as file:
+            number = int(file.read().rpartition(')')[2].split()[1])
+    return nodes[number]
