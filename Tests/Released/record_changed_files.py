@@ -4,7 +4,7 @@ import zlib
 from pathlib import Path
 
 from recording import pack, past_clock, program
-from support.changed_files_world import START_TIME, deltas, mirrors
+from support.changed_files_world import START_TIME, mirrors
 from support.docker_world import Directory
 from support.released_inputs import MOUNT, Download, recorded_boot
 from support.released_world import pushed
@@ -31,7 +31,8 @@ def set_times(context, seconds):
 
 
 def assert_formats(store, registry):
-    [delta], [mirror] = deltas(store), mirrors(store)
+    [delta] = [path for path in Path(store).glob('layers/*/delta') if not path.with_name('fs').exists()]
+    [mirror] = mirrors(store)
     assert sorted(os.listdir(f'{delta}/copied')) == ['added', 'edited', 'removed'], os.listdir(f'{delta}/copied')
     assert [path.read_text() for path in Path(mirror).rglob('edited')] == ['two\n'], mirror
     for pattern in ('contexts/*/summary', 'contexts/*/manifest', 'layers/*/chunks', 'layers/*/context-*', 'downloads/*/record'):
