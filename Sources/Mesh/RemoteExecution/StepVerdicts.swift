@@ -86,7 +86,7 @@ package final class StepVerdicts: StepWitness {
     private func revokedActor(of record: StepRecord) -> String? {
         guard !record.taint.actors.isEmpty else { return nil }
         let denied = denials()
-        return record.taint.actors.first { denied.isDenied(actor: $0) }
+        return record.taint.actors.first { $0 == StepTaint.otherActors ? denied.count > 0 : denied.isDenied(actor: $0) }
     }
 
     /// Why a result is not one of `digest` that its maker stands for; nil when it is. Counted, and logged once for a node.

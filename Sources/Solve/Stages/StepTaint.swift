@@ -16,8 +16,9 @@ package enum StepAudience: UInt8, Comparable, Sendable {
 package struct StepTaint: Hashable, Sendable {
     /// The taint of a step without inputs.
     package static let clean = StepTaint(audience: .buildClass)
-    /// Further actors are dropped, so their revocation does not reach the record.
     package static let actorsMax = 256
+    /// Stands for the actors that did not fit. Any revocation may be theirs, and so drops the record.
+    package static let otherActors = "*"
     package static let actorBytesMax = 128
 
     package var audience: StepAudience
@@ -36,9 +37,14 @@ package struct StepTaint: Hashable, Sendable {
 
     /// A text that would break the record's format is no actor, and is left out.
     package mutating func add(_ more: [String]) {
-        for name in more where actors.count < Self.actorsMax && !actors.contains(name) {
+        for name in more where !actors.contains(name) {
             let isPlain = name.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != UInt8(ascii: ",") }
-            if isPlain, (1...Self.actorBytesMax).contains(name.utf8.count) { actors.append(name) }
+            guard isPlain, (1...Self.actorBytesMax).contains(name.utf8.count) else { continue }
+            if actors.count < Self.actorsMax {
+                actors.append(name)
+            } else if !actors.contains(Self.otherActors) {
+                actors[Self.actorsMax - 1] = Self.otherActors
+            }
         }
     }
 }

@@ -127,6 +127,15 @@ import Testing
         #expect(!makers.verdicts(nil).acceptsCached(record, as: Self.digest, for: "ci"))
     }
 
+    @Test(arguments: [StepTaint.actorsMax - 1, StepTaint.actorsMax + 9])
+    func `drop a record when an actor is revoked that it had no room for`(_ number: Int) throws {
+        let record = try save(
+            StepTaint(actors: (0..<StepTaint.actorsMax + 10).map { "job\($0):41" }), for: "ci", in: steps)
+        #expect(steps.records([Self.digest], by: StepScope(partition: "ci"))[Self.digest] == record)
+        try makers.deny("name job\(number) gone")
+        #expect(steps.records([Self.digest], by: StepScope(partition: "ci")).isEmpty)
+    }
+
     private static let digests = (0..<12).map { BlobDigest(of: [$0]) }
 
     private func listFiles() throws -> [String] {
