@@ -1,6 +1,6 @@
+// The inputs that fuzzing kept, each through the check that it was found for.
 import Foundation
 import FuzzTargets
-// The inputs that fuzzing kept, each through the check that it was found for.
 import TestSupport
 import Testing
 

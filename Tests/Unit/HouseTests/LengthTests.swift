@@ -24,7 +24,7 @@ import Testing
         "RPC.LinkSession": 327,
         "Registry.RegistryClient": 1022,
         "RegistryServer.RegistryService": 569,
-        "RemoteExecution.NodeHost": 434,
+        "RemoteExecution.NodeHost": 433,
         "Sandbox.Runtime": 392,
         "Scheduling.Scheduler": 1017,
         "Solver.BuildMachine": 1755,

@@ -1,5 +1,5 @@
-import Foundation
 // The repository's own files, as tests about the code read them.
+import Foundation
 import TestSupport
 
 /// One file of Swift or C.

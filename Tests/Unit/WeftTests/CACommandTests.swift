@@ -1,3 +1,4 @@
+// `weft ca`, from the command line to files that nodes and clients start from.
 import ArgumentParser
 import Foundation
 import Logging
@@ -6,7 +7,6 @@ import PeerConnections
 import RPC
 import Settings
 import SystemPackage
-// `weft ca`, from the command line to files that nodes and clients start from.
 import TestSupport
 import Testing
 

@@ -1,3 +1,4 @@
+// A folder of Tests/Conformance: its Dockerfile lowered, and what BuildKit made of it.
 import Digests
 import DockerfileStages
 import Dockerfiles
@@ -5,7 +6,6 @@ import Foundation
 import Images
 import Projects
 import Stages
-// A folder of Tests/Conformance: its Dockerfile lowered, and what BuildKit made of it.
 import TestSupport
 
 /// Foundation is used for folders and JSON only.

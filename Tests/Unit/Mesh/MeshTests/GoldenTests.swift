@@ -1,9 +1,9 @@
+// The bytes of every message as they were when a version was released: they never change, and are always read.
 import Digests
 import Foundation
 import FuzzTargets
 import MeshProtocol
 import RPC
-// The bytes of every message as they were when a version was released: they never change, and are always read.
 import TestSupport
 import Testing
 

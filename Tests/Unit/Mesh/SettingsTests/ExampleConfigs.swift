@@ -1,6 +1,6 @@
+// The config files of `cluster-config`: their values; their comments come from the tables of keys.
 import Foundation
 import Settings
-// The config files of `cluster-config`: their values; their comments come from the tables of keys.
 import TestSupport
 import Testing
 
