@@ -92,6 +92,10 @@ def harm(store, place, damage):
 def check_rows(shop, client, store, rows):
     shop.build(client)
     for place, damage in rows:
+        # A listed layer that was restored from its pushed archive has no list any more.
+        if place in LISTED and not any(Path(store).glob(PLACES['list'])):
+            shop.edit()
+            shop.build(client)
         harm(store, place, damage)
         shop.build(client, says=f'{place}: {damage}')
     run = shop.build(client)
