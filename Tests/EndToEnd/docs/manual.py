@@ -6,13 +6,13 @@ from pathlib import Path
 
 from support.guide_runner import MANUAL, ROOT
 from support.manual_pages import anchors, broken_links, links, prose, resolves
-from tiers import quick
+from tiers import discover, quick
 
 GENERATED = '<!-- Generated from here on. -->\n'
 
 
 def pages():
-    others = ('README.md', 'cluster-config/README.md', 'benchmarks/RESULTS.md')
+    others = ('README.md', 'cluster-config/README.md', 'benchmarks/RESULTS.md', '.github/CONTRIBUTING.md', '.github/SECURITY.md')
     return sorted(MANUAL.glob('*.md')) + [ROOT / name for name in others]
 
 
@@ -68,6 +68,13 @@ def test_source_files_named_in_the_manual_exist(world):
     places = (ROOT, ROOT / 'Sources', *(ROOT / 'Sources').iterdir())
     missing = [f'{page.name}: {path}' for page, path in named if not any(any(place.glob(path)) for place in places)]
     assert not missing, missing
+
+
+@quick
+def test_guarantees_name_existing_tests(world):
+    section = prose(MANUAL / 'weft.md').partition('## Guarantees')[2].partition('\n## ')[0]
+    named = set(re.findall(r'`(\w+/\w+)`', section))
+    assert named and not named - set(discover()), named - set(discover())
 
 
 @quick
