@@ -271,7 +271,8 @@ def needing(buildx, kind, size):
     if kind == 'layer':
         return buildx.directory(f'RUN head -c {size // 2} /dev/urandom > /big\n{STAMP}')
     if kind == 'context':
-        return buildx.directory(COPY, {'data': bytes(size // 2)})
+        # The server has the file as it was sent, as a content of the listed layer, and in the mirror that the RUN sees.
+        return buildx.directory(COPY, {'data': bytes(size // 3)})
     source = git_servers.repository(buildx.world, f'source-{next(SERIALS)}.git', {'big': os.urandom(size), 'small/file': ''})
     return buildx.directory(f'ADD {git_servers.Daemon(buildx.world).url(source)}#main:small /git\n{STAMP}')
 
@@ -281,7 +282,7 @@ def check_large_builds(world, kind):
     wait_until(lambda: build_new(buildx) and shutil.disk_usage(server.store).free < size - DATA_BYTES, 'the cache grows')
     assert '/stamp' in buildx.image(needing(buildx, kind, size))
     # The first context fills the disk when it is copied, the second when it is received.
-    for size in 40 * MIB, *[80 * MIB] * (kind == 'context'):
+    for size in 40 * MIB, *[120 * MIB] * (kind == 'context'):
         run, image = buildx.attempt(needing(buildx, kind, size))
         build_new(buildx)
         assert not image and re.search('(?i)no space|disk.* full', last_error(run.errors)), run
