@@ -32,7 +32,7 @@ class RunningRelease(Release):
         self.values = {'image': f'{registry.host}/weft/node:test', 'config': {'capacity': {'reserve': '1MiB'}},
                        'voters': {**SMALL}, 'workers': {**SMALL, 'replicas': 0, 'drainSeconds': 15},
                        'buildx': {**SMALL, 'enabled': True, 'tlsSecret': 'buildx-tls', 'args': ['--insecure-registry']}}
-        self.values |= manual_yaml(world, 'Chart.md', '# values.yaml\nlogin:')
+        self.values |= manual_yaml(world, 'Chart.md', '# values.yaml\npolicy:')
         self.values['buildx']['authority'] = {'secret': 'buildx-tls', 'key': 'tls.crt'}
         relay = Relay(registry, address=HOST)
         world.services.append(relay)
@@ -146,7 +146,8 @@ def upgrade_during_builds(release, job, caller):
     bake.runs_until(lambda: len(gate.callers) == 2, 'both steps run')
     [busy] = (name for name, count in release.metric('buildx', 'weft_server_builds_running').items() if count)
     before = identities()
-    release.values['config'] |= {'administrators': ['client:ann'], 'classes': [{'name': 'default', 'publish': ['**']}]}
+    release.values['config'] |= {'administrators': ['client:ann']}
+    release.values['policy']['classes'].append({'name': 'review'})
     release.values['workers']['storage'] = {'size': '30Gi'}
     release.values['buildx']['storeBudget'] = '1GiB'
     release.apply()
@@ -158,6 +159,7 @@ def upgrade_during_builds(release, job, caller):
     bake.succeeds()
     release.settle()
     assert not before & identities() and len(gate.callers) >= 4, gate.callers
+    assert 'review' in release.on_voter('weft', 'mesh', 'policy', 'show')
 
 
 def lose_the_first_voters_volume(release, job):
