@@ -5,8 +5,6 @@ import PKI
 import Settings
 
 struct JobClaims {
-    /// These hide what started the first pipeline, which may be a merge request.
-    private static let gitlabDownstreamSources: Set = ["parent_pipeline", "pipeline"]
     /// For a token that does not tell how long its job may run.
     private static let defaultSeconds: Int64 = 2 * 3_600
     private static let secondsRange: ClosedRange<Int64> = 60...(6 * 3_600)
@@ -32,8 +30,9 @@ struct JobClaims {
     private var isTrustedPipeline: Bool {
         guard let source = claims["pipeline_source"], [nil, claims["project_id"]].contains(claims["job_project_id"])
         else { return false }
-        return IssuerClaims.of(.gitlab).trustedTriggers.contains(source)
-            || Self.gitlabDownstreamSources.contains(source) && claims["ref_protected"] == "true"
+        let known = IssuerClaims.of(.gitlab)
+        return known.trustedTriggers.contains(source)
+            || known.downstreamTriggers.contains(source) && claims["ref_protected"] == "true"
     }
 
     func name(prefix: String) throws(LoginRefusal) -> String {

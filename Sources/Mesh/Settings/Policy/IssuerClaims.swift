@@ -20,6 +20,8 @@ package struct IssuerClaims: Sendable {
     package let trigger: String?
     /// Its values that only users who may write to the repository cause.
     package let trustedTriggers: Set<String>
+    /// Its values that hide what started the first pipeline, which may be a merge request. Only a protected ref is trusted.
+    package let downstreamTriggers: Set<String>
     /// The claim with the job's whole ref.
     let fullRef: String?
     private let forms: [String: Form]
@@ -45,7 +47,7 @@ package struct IssuerClaims: Sendable {
         trigger: "event_name",
         trustedTriggers: Set(
             words("push create delete release schedule workflow_dispatch repository_dispatch merge_group deployment")),
-        fullRef: "ref",
+        downstreamTriggers: [], fullRef: "ref",
         forms: table([
             "repository_id repository_owner_id enterprise_id actor_id run_id run_number run_attempt check_run_id":
                 .number,
@@ -68,7 +70,8 @@ package struct IssuerClaims: Sendable {
         ]), families: ["repo_property_"])
 
     private static let gitlab = Self(
-        trigger: "pipeline_source", trustedTriggers: ["push", "web", "schedule", "api", "trigger"], fullRef: "ref_path",
+        trigger: "pipeline_source", trustedTriggers: ["push", "web", "schedule", "api", "trigger"],
+        downstreamTriggers: ["parent_pipeline", "pipeline"], fullRef: "ref_path",
         forms: table([
             "namespace_id project_id job_namespace_id job_project_id user_id pipeline_id job_id runner_id": .number,
             """
@@ -90,7 +93,8 @@ package struct IssuerClaims: Sendable {
         ]), families: ["user_identities.", "job_config."])
 
     private static let kubernetes = Self(
-        trigger: nil, trustedTriggers: [], fullRef: nil, forms: table(["namespace serviceaccount": .segment]),
+        trigger: nil, trustedTriggers: [], downstreamTriggers: [], fullRef: nil,
+        forms: table(["namespace serviceaccount": .segment]),
         families: ["kubernetes.io."])
 
     private static let visibility = Form.oneOf(["public", "internal", "private"])

@@ -98,8 +98,7 @@ struct RuleCheck {
         }
         return first.conditions.allSatisfy { condition in
             guard let listed = second.patterns(of: condition.claim) else {
-                // GitLab also trusts some pipelines that others start.
-                let implied = claims.trustedTriggers.union(kind == .gitlab ? ["pipeline", "parent_pipeline"] : [])
+                let implied = claims.trustedTriggers.union(claims.downstreamTriggers)
                 return condition.claim == claims.trigger
                     && implied.allSatisfy { value in condition.patterns.contains { $0.matches(value) } }
             }
