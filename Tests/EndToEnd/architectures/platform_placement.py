@@ -5,12 +5,12 @@ from images import files, sha256
 from mesh_world import Mesh, built_by
 from services import wait_until
 from support import released_world
+from support.docker_world import NEVER
 from support.multiarch import FOREIGN, HOST, MACHINE, index_entries
 from support.platform_projects import shop, started
 from tiers import long
 from world import finish
 
-NEVER = {'here': 'never'}
 BOTH = f'--platform={HOST},{FOREIGN}'
 
 

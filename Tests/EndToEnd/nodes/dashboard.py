@@ -14,7 +14,8 @@ from services import wait_until
 from support.blocked_steps import node_of, release, sleepers
 from support.browser import DOWN, END, ENTER, ESCAPE, HOME, TAB
 from support.dashboard_world import LOOPBACK, assert_only_text, browser, get, serve, token
-from support.recorded_builds import BLOCKED, BLOCKING, NEVER, builds, project, start_blocked
+from support.docker_world import NEVER
+from support.recorded_builds import BLOCKED, BLOCKING, builds, project, start_blocked
 from tiers import slow
 from world import SHELL, busybox, finish, image, need, werf
 

@@ -8,13 +8,16 @@ from mesh_nodes import METRICS, fetched, numbers
 from mesh_world import CLIENT, Mesh
 from services import wait_until
 from support.blocked_steps import release, sleepers
-from support.recorded_builds import BLOCKED, BLOCKING, NEVER, builds, project, start_blocked
+from support.docker_world import NEVER
+from support.guide_runner import MANUAL
+from support.programs import REPOSITORY
+from support.recorded_builds import BLOCKED, BLOCKING, builds, project, start_blocked
 from tiers import long, slow
 from world import SHELL, busybox, finish, need
 
 OPEN = {'listen': f'0.0.0.0:{METRICS}'}
 TESTS = pathlib.Path(__file__).resolve().parent
-RULES = TESTS.parents[2] / 'cluster-config/prometheus-rules.yaml'
+RULES = pathlib.Path(REPOSITORY, 'cluster-config/prometheus-rules.yaml')
 
 
 def holders(mesh, build):
@@ -148,6 +151,6 @@ def test_alert_rules_pass_promtool_and_use_existing_metrics(world):
     for words in (['check', 'rules', RULES], ['test', 'rules', TESTS / 'alerts.yaml']):
         done = subprocess.run([need('promtool'), *words], capture_output=True, text=True, check=False)
         assert done.returncode == 0, done.stdout + done.stderr
-    reference = (TESTS.parents[2] / 'Sources/weft/Documentation.docc/Metrics.md').read_text()
+    reference = (MANUAL / 'Metrics.md').read_text()
     used = {name.removesuffix('_bucket') for name in re.findall(r'weft_\w+', RULES.read_text())}
     assert used - set(re.findall(r'^\| `(weft_\w+)` \|', reference, re.MULTILINE)) == set()

@@ -10,7 +10,8 @@ from mesh_world import Mesh
 from run_limits import CGROUPS, cgroups_of
 from services import wait_until
 from support.blocked_steps import sleepers
-from support.capacity_world import BLOCKED, NEVER, OPEN, SECONDS_MAX, capacity, project, release_until_done, total, wait_blocked
+from support.capacity_world import BLOCKED, OPEN, SECONDS_MAX, capacity, project, release_until_done, total, wait_blocked
+from support.docker_world import NEVER
 from support.virtual_machine import VirtualMachine
 from tiers import long, slow
 from world import Skipped, finish

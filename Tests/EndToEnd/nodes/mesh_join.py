@@ -16,10 +16,11 @@ from pathlib import Path
 from mesh_world import built_by, within
 from services import wait_until
 from support.joined_hosts import CLASSES, GROWTH_SECONDS_MAX, Hosts, as_nobody, shop
+from support.programs import REPOSITORY
 from tiers import long, slow
 from world import finish
 
-UNIT = Path(__file__).resolve().parents[3] / 'cluster-config/weft-node.service'
+UNIT = Path(REPOSITORY, 'cluster-config/weft-node.service')
 
 
 def post_anonymously(address, path, body):

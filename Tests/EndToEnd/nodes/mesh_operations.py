@@ -11,12 +11,12 @@ from mesh_nodes import METRICS, numbers
 from mesh_world import Mesh, built_by
 from services import wait_until
 from support.blocked_steps import node_of, release, sleepers
+from support.docker_world import NEVER
 from support.released_world import answer, older_binary
 from support.upgrade_world import Upgrade
 from tiers import long, slow
 from world import SHELL, busybox, finish, image, werf
 
-NEVER = {'here': 'never'}
 # Seconds of a `sleep` that blocks a step until the test ends it.
 SHORT, LONG = 1001, 1002
 TWO_BRANCHES = SHELL.replace('FROM scratch', 'FROM scratch AS shell') + f'''FROM shell AS short

@@ -7,8 +7,8 @@ from images import push_shell
 from mesh_world import CLIENT, Mesh
 from support import buildx_mesh_world, docker_world
 from support.buildx_world import Buildx
-from support.docker_world import SERIALS, build_at_once
-from support.recorded_builds import NEVER, builds, causes
+from support.docker_world import NEVER, SERIALS, build_at_once
+from support.recorded_builds import builds, causes
 from support.released_world import older_binary, running
 from tiers import long, slow
 from world import busybox, image, need, werf

@@ -6,7 +6,8 @@ import time
 from mesh_world import CLIENT, Mesh
 from services import wait_until
 from support.dashboard_world import assert_only_text, browser, get, serve, token
-from support.recorded_builds import BLOCKING, NEVER, project, start_blocked
+from support.docker_world import NEVER
+from support.recorded_builds import BLOCKING, project, start_blocked
 from support.released_world import command_line, older_binary, running
 from support.scope_world import CART, FIX, SHOP, Tenants
 from tiers import long, slow

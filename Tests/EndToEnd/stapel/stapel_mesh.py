@@ -6,10 +6,10 @@ from images import diff_ids, files
 from mesh_world import Mesh
 from services import wait_until
 from support import released_world
+from support.docker_world import NEVER
 from support.stapel_world import (
     ALLOWED,
     KEPT,
-    NEVER,
     TEMPORARY,
     edit,
     hide_bash,

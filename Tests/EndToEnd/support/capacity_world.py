@@ -7,7 +7,6 @@ from world import SHELL, busybox, finish, image, werf
 
 from support.blocked_steps import sleepers
 
-NEVER = {'here': 'never'}
 # Seconds of a `sleep` that blocks a step until the test ends it.
 BLOCKED = 1003
 SECONDS_MAX = 120

@@ -16,7 +16,9 @@ from pathlib import Path
 from services import Deadline
 from world import RUN_SECONDS_MAX, busybox, need
 
-ROOT = Path(__file__).resolve().parents[3]
+from support.programs import REPOSITORY
+
+ROOT = Path(REPOSITORY).resolve()
 MANUAL = ROOT / 'Sources/weft/Documentation.docc'
 REGISTRY = 'localhost:5000'
 BLOCK = re.compile(r'^(?: *<!-- (not run: [^\n]+|fails) -->\n)?( *)```(\w*)\n(.*?)^ *```$', re.M | re.S)

@@ -5,7 +5,8 @@ import re
 from services import wait_until
 from world import SHELL, busybox, image, werf
 
-NEVER = {'here': 'never'}
+from support.docker_world import NEVER
+
 BLOCKED = 1007
 BLOCKING = f'RUN echo before-$((1+1)); {{ sleep {BLOCKED}; }} 2>/dev/null; echo after-$((2+2))\n'
 

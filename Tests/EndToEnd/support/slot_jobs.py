@@ -7,8 +7,7 @@ from services import wait_until
 from traces import processes
 from world import SHELL, busybox, finish, image, werf
 
-from support.capacity_world import NEVER
-from support.docker_world import SERIALS
+from support.docker_world import NEVER, SERIALS
 
 # Commands that block a step until the test ends them.
 GATE, SHARED_GATE = 'sleep 3001', 'sleep 3002'

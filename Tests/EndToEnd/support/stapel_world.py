@@ -14,7 +14,6 @@ from support.doctor_runs import cover
 
 # Every container has them, and they stay as after a Dockerfile's RUN.
 KERNEL_DIRECTORIES = {'dev', 'proc', 'sys'}
-NEVER = {'here': 'never'}
 TEMPORARY = {'from': 'tmp_dir', 'to': '/scratch'}
 KEPT = {'from': 'build_dir', 'to': '/kept'}
 BRANCHES = {'werf-giterminism.yaml': 'giterminismConfigVersion: 1\nconfig: {stapel: {git: {allowBranch: true}}}\n'}

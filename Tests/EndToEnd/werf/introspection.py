@@ -10,9 +10,9 @@ import termios
 
 from mesh_world import Mesh
 from services import Deadline, wait_until
+from support.docker_world import NEVER
 from world import SHELL, busybox, image, need, werf
 
-NEVER = {'here': 'never'}
 FAILING = 'WORKDIR /src\nENV COLOR=green\nRUN echo old > state\nRUN echo new > state; echo broke-$((6*7)); exit 3\n'
 PROMPT = r'/src [#$] '
 

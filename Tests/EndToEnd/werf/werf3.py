@@ -4,10 +4,11 @@ import tarfile
 import images
 from images import HandMade, entry, folder, tar
 from mesh_world import Mesh
+from support.docker_world import NEVER
 from support.git_servers import repository
 from support.included_projects import including
 from support.input_record_world import Shop, assert_reused, assert_variant
-from support.stapel_world import NEVER, allowing, edit, hosts, rebuilt, sha, stapel, started, tag
+from support.stapel_world import allowing, edit, hosts, rebuilt, sha, stapel, started, tag
 from tiers import quick
 from world import image, werf
 
