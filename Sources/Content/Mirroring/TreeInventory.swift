@@ -9,7 +9,8 @@ package struct TreeInventory: Equatable, Sendable {
         /// Nil while a running process may still be writing it: it can then change or vanish without counting.
         var content: UInt64?
         let addedIn: Int64
-        /// Of its inode and ctime when `content` was read; 0 when it must be read again.
+        /// Of its inode and ctime when `content` was read, and 0 if that is unknown. Its bits are inverted if the file could
+        /// still change within the same tick of the file system's clock: then it must be read again.
         var stamp: UInt64 = 0
     }
 
@@ -18,6 +19,8 @@ package struct TreeInventory: Equatable, Sendable {
         package var oldestOverwritten: Int64?
         /// The latest modification time of any entry; nil for an empty tree.
         package var newest: FileTime?
+        /// A file may have been written again with its old content. A process that read it meanwhile may have seen a part.
+        package var hasRewrites = false
 
         package init(oldestOverwritten: Int64?, newest: FileTime?) {
             (self.oldestOverwritten, self.newest) = (oldestOverwritten, newest)
@@ -31,6 +34,8 @@ package struct TreeInventory: Equatable, Sendable {
         journal-1 gc.properties resolver-status.properties
         """.split(separator: " ").map { Array($0.utf8) })
 
+    private static let hashDigitsMin = 32
+
     /// Counts the updates.
     package private(set) var number: Int64 = 0
     private var files: [UInt64: File] = [:]
@@ -41,32 +46,47 @@ package struct TreeInventory: Equatable, Sendable {
     package mutating func update(from root: Directory, as number: Int64, busySince: FileTime? = nil) throws -> Changes {
         let reader = ShortHash.Reader()
         var oldest: Int64?
+        var hasRewrites = false
         var old = files
         var new: [UInt64: File] = [:]
-        let newest = try Self.walk(root) { entry, path, stamp in
+        let newest = try Self.walk(root) { entry, path, stamp, isSettled in
             let known = old[path]
-            var file = File(content: known?.content, addedIn: known?.addedIn ?? number, stamp: stamp)
+            var file = File(
+                content: known?.content, addedIn: known?.addedIn ?? number, stamp: isSettled ? stamp : ~stamp)
             let isUnfinished = known?.content == nil && busySince.map { entry.status.changed >= $0 } == true
             if isUnfinished {
                 file.stamp = 0
-            } else if stamp == 0 || stamp != known?.stamp {
+            } else if !isSettled || stamp != known?.stamp {
                 file.content = try reader.of(entry)
+            }
+            if let known, known.content != nil, known.stamp != stamp, known.stamp != ~stamp, !Self.isUseRecord(entry) {
+                hasRewrites = true
             }
             if known?.content == nil || known?.content == file.content { old[path] = nil }
             new[path] = file
         }
         for file in old.values where file.content != nil { oldest = min(oldest ?? file.addedIn, file.addedIn) }
         (self.number, files) = (number, new)
-        return Changes(oldestOverwritten: oldest, newest: newest)
+        var changes = Changes(oldestOverwritten: oldest, newest: newest)
+        changes.hasRewrites = hasRewrites
+        return changes
+    }
+
+    /// Go and sccache name their entries by a hash, and set an entry's mtime to the present when they use it. A write
+    /// makes mtime and ctime equal; a time that the program supplies is only close to the ctime.
+    private static func isUseRecord(_ entry: TreeWalk.Entry) -> Bool {
+        let (modified, changed) = (entry.status.modified, entry.status.changed)
+        return modified != changed && (changed.seconds - 1...changed.seconds + 1).contains(modified.seconds)
+            && entry.name.prefix { Character(Unicode.Scalar($0)).isHexDigit }.count >= hashDigitsMin
     }
 
     /// For a tree that was just made equal to the one that this describes. No file is read.
     package mutating func adopt(_ root: Directory) throws {
-        _ = try Self.walk(root) { _, path, stamp in files[path]?.stamp = stamp }
+        _ = try Self.walk(root) { _, path, stamp, isSettled in files[path]?.stamp = isSettled ? stamp : ~stamp }
     }
 
     private static func walk(
-        _ root: Directory, visit: (TreeWalk.Entry, _ path: UInt64, _ stamp: UInt64) throws -> Void
+        _ root: Directory, visit: (TreeWalk.Entry, _ path: UInt64, _ stamp: UInt64, _ isSettled: Bool) throws -> Void
     ) throws -> FileTime? {
         let start = FileTime.present
         var newest: FileTime?
@@ -74,18 +94,20 @@ package struct TreeInventory: Equatable, Sendable {
             newest = max(newest ?? entry.status.modified, entry.status.modified)
             guard !bookkeeping.contains(entry.name) else { return false }
             guard entry.status.kind != .directory, entry.status.kind != .socket else { return true }
-            try visit(entry, ShortHash.of(entry.path), stamp(of: entry.status, readAfter: start))
+            try visit(entry, ShortHash.of(entry.path), stamp(of: entry.status), isSettled(entry.status, at: start))
             return true
         }
         return newest
     }
 
-    /// 0 for a file that may change again within the same tick of the file system's clock.
-    private static func stamp(of status: FileStatus, readAfter start: FileTime) -> UInt64 {
+    private static func stamp(of status: FileStatus) -> UInt64 {
+        UInt64(truncatingIfNeeded: status.changed.unixNanoseconds) ^ status.identity.inode &* 0x9e37_79b9_7f4a_7c15
+    }
+
+    /// False for a file that may change again within the same tick of the file system's clock.
+    private static func isSettled(_ status: FileStatus, at start: FileTime) -> Bool {
         let tick: Int64 = status.changed.nanoseconds == 0 ? 2_000_000_000 : 20_000_000
-        let changed = status.changed.unixNanoseconds
-        guard changed < start.unixNanoseconds - tick else { return 0 }
-        return UInt64(truncatingIfNeeded: changed) ^ status.identity.inode &* 0x9e37_79b9_7f4a_7c15
+        return status.changed.unixNanoseconds < start.unixNanoseconds - tick
     }
 }
 

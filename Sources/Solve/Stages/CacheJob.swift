@@ -66,7 +66,7 @@ package struct CopyUser: Hashable, Sendable {
         package static let needsWrites = Flags(rawValue: 2)
         /// It shares the copy with no other image.
         package static let runsAlone = Flags(rawValue: 4)
-        /// Its result counts only if nothing is overwritten while it runs.
+        /// Its result counts only if no file is overwritten or rewritten while it runs.
         package static let isChecked = Flags(rawValue: 16)
         /// That check has failed.
         package static let isSpoiled = Flags(rawValue: 32)

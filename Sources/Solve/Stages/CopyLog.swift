@@ -8,7 +8,7 @@ package struct CopyLog: Hashable, Sendable {
         package let hash: UInt64
         /// Of the sources and the recipe of its last run.
         package var version: UInt64
-        /// -1 after it overwrote a file. Each later run of another version that only added files raises it, up to 1.
+        /// -1 after it overwrote or rewrote a file. Each later run of another version that only added files raises it, up to 1.
         package var score: Int64
         /// Its first run needed no writes and overwrote files, so it has the output paths of another command.
         package var isRival = false
@@ -39,7 +39,9 @@ package struct CopyLog: Hashable, Sendable {
         case refused
         /// As in a clean build.
         case free
+        /// The steps run again if a file is overwritten or rewritten meanwhile.
         case checked
+        /// The same, and two writers may add different files under one name.
         case mixed
     }
 
@@ -84,9 +86,9 @@ package struct CopyLog: Hashable, Sendable {
         if agree, one.job.build == other.job.build { return .free }
         if one.job.build != other.job.build, both.contains(where: { $0.job.protection != .none }) { return .refused }
         let score = both.filter { $0.flags.contains(.writes) }.map(self.score).min() ?? 0
-        let hasReaders = both.contains { $0.job.hasReaders }
-        if agree, !hasReaders, !flags.contains(.needsWrites) { return score > 0 ? .free : .mixed }
-        return score > 0 || agree && !hasReaders && score == 0 ? .checked : .refused
+        if score > 0 { return .checked }
+        guard score == 0, agree, !both.contains(where: \.job.hasReaders) else { return .refused }
+        return flags.contains(.needsWrites) ? .checked : .mixed
     }
 
     private func score(of user: CopyUser) -> Int64 { commands.first { $0.hash == user.work.command }?.score ?? 0 }
@@ -99,7 +101,9 @@ package struct CopyLog: Hashable, Sendable {
             var flags: CopyUser.Flags = []
             switch overlap(user, users[index]) {
             case .checked, .refused: flags.insert(.isChecked)
-            case .mixed: if user.flags.intersection(users[index].flags).contains(.writes) { flags.insert(.isMixed) }
+            case .mixed:
+                flags.insert(.isChecked)
+                if user.flags.intersection(users[index].flags).contains(.writes) { flags.insert(.isMixed) }
             case .free: break
             }
             users[index].flags.formUnion(flags)
@@ -131,11 +135,30 @@ package struct CopyLog: Hashable, Sendable {
         users.filter { !ids.contains($0.id) && $0.flags.contains([.writes, .isChecked]) }.map(\.startedAt).min()
     }
 
-    /// - Parameter oldestOverwritten: the checkpoint that first saw a file which is now changed or gone.
-    package mutating func noteCheckpoint(oldestOverwritten: Int64?, newest: Int64?, of copy: inout CacheCopy) {
+    /// - Parameters:
+    ///   - oldestOverwritten: the checkpoint that first saw a file which is now changed or gone.
+    ///   - hasRewrites: a file was written again with its old content. No write is lost by that, but a step that ran
+    ///     meanwhile may have read a part of the file.
+    package mutating func noteCheckpoint(
+        oldestOverwritten: Int64?, hasRewrites: Bool = false, newest: Int64?, of copy: inout CacheCopy
+    ) {
         (checkpoint, self.newest) = (checkpoint + 1, newest)
-        guard let oldestOverwritten else { return }
+        guard oldestOverwritten != nil || hasRewrites else { return }
         let writers = users.filter { $0.flags.contains(.writes) }
+        if let oldestOverwritten { loseWrites(since: oldestOverwritten, to: writers, of: &copy) }
+        for index in users.indices where users[index].flags.contains(.isChecked) {
+            users[index].flags.insert(.isSpoiled)
+        }
+        for user in writers where writers.count == 1 || user.flags.contains(.isChecked) {
+            let isFirst = !commands.contains { $0.hash == user.work.command }
+            noteRun(of: user) { _ in -1 }
+            if isFirst, oldestOverwritten != nil, !user.flags.contains(.needsWrites) {
+                commands[commands.count - 1].isRival = true
+            }
+        }
+    }
+
+    private func loseWrites(since oldestOverwritten: Int64, to writers: [CopyUser], of copy: inout CacheCopy) {
         let needed = Set(dependencies)
         for (write, end) in ends where end >= oldestOverwritten {
             // Images that build on one writer change its files in a clean build too.
@@ -146,14 +169,6 @@ package struct CopyLog: Hashable, Sendable {
             copy.noteOverwritten(write, by: authors.count == 1 ? authors.first : nil)
         }
         if oldestOverwritten <= 1 { copy.untrackedUntil = nil }
-        for index in users.indices where users[index].flags.contains(.isChecked) {
-            users[index].flags.insert(.isSpoiled)
-        }
-        for user in writers where writers.count == 1 || user.flags.contains(.isChecked) {
-            let isFirst = !commands.contains { $0.hash == user.work.command }
-            noteRun(of: user) { _ in -1 }
-            if isFirst, !user.flags.contains(.needsWrites) { commands[commands.count - 1].isRival = true }
-        }
     }
 
     /// Called after the checkpoint. False when the step's result must not be used.

@@ -1,6 +1,8 @@
 """Writers run again before a reader could take a file that another build overwrote in a cache mount, and only then."""
+import concurrent.futures
 import functools
 import json
+import threading
 
 from images import push_shell
 from mesh_world import Mesh
@@ -128,6 +130,42 @@ def test_a_write_of_this_build_is_overwritten_before_its_reader(world):
     server = WebServer(world, {'page': page})
     run = check_commit(builder, 'ours', '--network=host', steps=f'{WRITE}RUN busybox wget -qO- {server.url}/page\n{READ}')
     assert OVERWROTE in run.errors, run
+
+
+def check_rewrite_during_a_read(world, builder):
+    """Both commands have only added files, so builds share the mount. Then one's reader copies the file while the other's
+    writer has truncated it, and the writer restores it before either step ends."""
+    reached = {name: threading.Event() for name in ('reading', 'truncated', 'read', 'restored')}
+
+    def meeting(own, awaited):
+        def page():
+            reached[own].set()
+            assert reached[awaited].wait(60), f'no step has reached {awaited}'
+            return b''
+        return page
+
+    pages = {'reading': 'truncated', 'truncated': 'read', 'read': 'restored', 'restored': 'restored'}
+    get = f'busybox wget -qO- {WebServer(world, {own: meeting(own, awaited) for own, awaited in pages.items()}).url}'
+    add, copy = '[ -e /kept/program ] || echo -n ours > /kept/program', 'cp -r /kept /found'
+
+    def check(write, read):
+        steps = f'COPY write /\n{RUN} . /write\nCOPY read /\n{RUN} . /read\n'
+        files = {'write': f'{write} # {next(SERIALS)}', 'read': read}
+        run, found = build(builder, builder.directory(steps, files), '--network=host')
+        assert program(found) == 'ours', f'the image has the program {program(found)!r}: {run}'
+        return run
+
+    for _ in range(2):
+        check(add, copy)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        reader = pool.submit(check, add, f'{get}/reading && {copy} && {get}/read')
+        wait_until(lambda: reached['reading'].is_set() or reader.done(), 'the reader runs')
+        check(f'{{ {get}/truncated >&2 && echo -n ours; }} > /kept/program && {get}/restored', copy)
+        assert 'running the step again, alone' in reader.result().all, reader.result()
+
+
+def test_a_reader_runs_again_if_its_file_was_rewritten_meanwhile(world):
+    check_rewrite_during_a_read(world, Builder(world))
 
 
 def check_clients_at_once(builder, client):

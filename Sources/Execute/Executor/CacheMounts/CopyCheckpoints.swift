@@ -54,8 +54,8 @@ struct CopyCheckpoints {
             if entry.log.checkpoint == 0 { entry.distrustEarlierWrites() }
             if let changes {
                 entry.log.noteCheckpoint(
-                    oldestOverwritten: changes.oldestOverwritten, newest: changes.newest?.unixNanoseconds,
-                    of: &entry.copy)
+                    oldestOverwritten: changes.oldestOverwritten, hasRewrites: changes.hasRewrites,
+                    newest: changes.newest?.unixNanoseconds, of: &entry.copy)
             }
             let isSpoiled = entry.log.users.contains { $0.flags.contains(.isSpoiled) }
             let results = ids.map {

@@ -17,9 +17,9 @@ import Testing
     }
 
     @discardableResult
-    private mutating func end(_ user: CopyUser, overwriting: Int64? = nil) -> Bool {
+    private mutating func end(_ user: CopyUser, overwriting: Int64? = nil, rewrites: Bool = false) -> Bool {
         copy.add([user.id])
-        log.noteCheckpoint(oldestOverwritten: overwriting, newest: nil, of: &copy)
+        log.noteCheckpoint(oldestOverwritten: overwriting, hasRewrites: rewrites, newest: nil, of: &copy)
         return log.end(user.id, hasSucceeded: true, of: &copy, now: 0)
     }
 
@@ -56,6 +56,30 @@ import Testing
         log.begin(Self.user("5/a/1", sources: 5))
         #expect(
             log.admits(Self.user("6/a/1", sources: 6)) == !overwrites && isIntact("4/a/1", for: "4/a/2") == !overwrites)
+    }
+
+    @Test(arguments: [(0, 3), (2, 3), (2, 4)] as [(Int, UInt64)])
+    mutating func `repeats the steps that shared it during a rewrite, and lets them share it no more`(
+        earlierRuns: Int, otherSources: UInt64
+    ) {
+        for number in 0..<earlierRuns { run(Self.user("\(number)/a/1", sources: UInt64(number))) }
+        let (one, other) = (Self.user("3/a/1", sources: 3), Self.user("4/a/1", sources: otherSources))
+        log.begin(one)
+        #expect(log.admits(other))
+        log.begin(other)
+        #expect([end(one, rewrites: true), end(other)] == [false, false])
+        log.begin(Self.user("5/a/1", sources: 5))
+        #expect(!log.admits(Self.user("6/a/1", sources: 5)) && isIntact("1/a/1", for: "4/a/2"))
+    }
+
+    @Test mutating func `does not take a command that rewrites a file for one that only adds files`() {
+        for number in 1...3 {
+            let user = Self.user("\(number)/a/1", sources: UInt64(number))
+            log.begin(user)
+            #expect([end(user, rewrites: number > 1)] == [true])
+        }
+        log.begin(Self.user("4/a/1", sources: 4))
+        #expect(!log.admits(Self.user("5/a/1", sources: 5)) && isIntact("1/a/1", for: "4/a/2"))
     }
 
     @Test mutating func `loses the writes that ended after a changed file was added`() {
