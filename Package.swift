@@ -182,8 +182,8 @@ let modules: [Target] = [
     module(
         "BuildRecords", in: .mesh,
         uses: [
-            "CommandSupport", "Digests", "Linux", "MeshProtocol", "NodeState", "RPC", "Reports", "Stages", "Tasks",
-            .system,
+            "CommandSupport", "Digests", "Linux", "MeshProtocol", "NodeState", "RPC", "Reports", "Scheduling", "Stages",
+            "Tasks", .system,
         ]),
     module(
         "RemoteExecution", in: .mesh,

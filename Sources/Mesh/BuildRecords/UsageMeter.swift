@@ -1,6 +1,7 @@
 // Measures a build's slot time and the bytes that it builds, from its events.
 import MeshProtocol
 import Reports
+import Scheduling
 import Stages
 
 /// Times are milliseconds since the start of the build.
@@ -33,7 +34,7 @@ struct UsageMeter {
         case .stageStarted(let title): start(title.description, at: now)
         case .stageStopped(let title): stopOneAttempt(of: title.description, at: now)
         case .stageRan(let title, _, let byteCount):
-            builtBytes.addSaturating(UInt64(clamping: byteCount ?? 0))
+            builtBytes = builtBytes.clampedSum(byteCount ?? 0)
             endAllAttempts(of: title.description, at: now)
         case .stepRemembered(let title), .stageFailed(let title, _): endAllAttempts(of: title.description, at: now)
         default: break

@@ -1,5 +1,6 @@
 // The sums of the counts of several builds.
 import MeshProtocol
+import Scheduling
 
 package struct UsageSums: Encodable, Sendable {
     package private(set) var builds = 0
@@ -19,7 +20,7 @@ package struct UsageSums: Encodable, Sendable {
         let counts = build.counts
         builds += 1
         if build.outcome == .failed { failedBuilds += 1 }
-        waitMilliseconds.addSaturating(counts.waitMilliseconds)
+        waitMilliseconds = Self.sum(waitMilliseconds, counts.waitMilliseconds)
         cached += counts.hits
         built += Int(counts.built)
         let steps = cached + built
@@ -33,8 +34,6 @@ package struct UsageSums: Encodable, Sendable {
     }
 
     private static func sum(_ before: Int64?, _ amount: UInt64) -> Int64 {
-        var sum = before ?? 0
-        sum.addSaturating(amount)
-        return sum
+        (before ?? 0).clampedSum(Int64(clamping: amount))
     }
 }

@@ -167,16 +167,3 @@ extension Scheduler.Progress {
         }
     }
 }
-
-extension Int64 {
-    /// Never negative, never beyond `max`: durations and sizes come from files and other nodes.
-    func clampedSum(_ other: Int64) -> Int64 {
-        let (sum, overflow) = Swift.max(self, 0).addingReportingOverflow(Swift.max(other, 0))
-        return overflow ? .max : sum
-    }
-
-    func clampedProduct(_ other: Int64) -> Int64 {
-        let (product, overflow) = Swift.max(self, 0).multipliedReportingOverflow(by: Swift.max(other, 0))
-        return overflow ? .max : product
-    }
-}

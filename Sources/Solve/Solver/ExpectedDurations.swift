@@ -123,7 +123,7 @@ extension BuildMachine {
         var after = [Int64](repeating: 0, count: images.count)
         for image in images.indices.reversed() {
             let own = durations.known(DurationKey.image(images[image].name)) ?? Self.unknownImage
-            let total = after[image].addingWithoutOverflow(own)
+            let total = after[image].clampedSum(own)
             for dependency in images[image].target.needs where dependency < image {
                 after[dependency] = max(after[dependency], total)
             }
@@ -138,20 +138,12 @@ extension BuildMachine {
         for number in after.indices.reversed() {
             let index = StageIndex(image: image, number: number)
             let (native, emulated) = expectedRun(index)
-            let own = (native > 0 ? native : emulated).addingWithoutOverflow(durations.expected(publishKey(index)))
-            let total = after[number].addingWithoutOverflow(own)
+            let own = (native > 0 ? native : emulated).clampedSum(durations.expected(publishKey(index)))
+            let total = after[number].clampedSum(own)
             for input in images[image].stages[number].inputs {
                 after[input.number] = max(after[input.number], total)
             }
         }
         images[image].expectedAfter = after
-    }
-}
-
-extension Int64 {
-    /// What was learned comes from a file.
-    func addingWithoutOverflow(_ other: Int64) -> Int64 {
-        let (sum, overflow) = addingReportingOverflow(other)
-        return overflow ? .max : sum
     }
 }

@@ -90,7 +90,7 @@ struct StageGround: Sendable {
     }
 
     mutating func add(_ other: StageGround) {
-        bytes = bytes.addingWithoutOverflow(other.bytes)
-        held.merge(other.held) { $0.addingWithoutOverflow($1) }
+        bytes = bytes.clampedSum(other.bytes)
+        held.merge(other.held) { $0.clampedSum($1) }
     }
 }
