@@ -72,47 +72,47 @@ extension NodeProcess {
             group.addTask { await bounds.room.run() }
             group.addTask { await cleaning.run() }
             group.addTask { await HeapTrimming.run(on: threads) }
-            group.addTask { await followFiles(reloads) }
+            group.addTask { await CertificateUpkeep(of: self).followFiles(reloads) }
             group.addTask { await DenialNews(trust.denied, links) { [view] in view.neighbors }.run() }
             group.addTask { await PolicyExchange(links).run(trust.policy) { [view] in view.neighbors } }
-            group.addTask { await dropIdleUploads() }
-            group.addTask { await keepCertificate() }
+            group.addTask { await transfers.dropIdleUploads() }
+            group.addTask { await CertificateUpkeep(of: self).renewWhenDue() }
             group.addTask { await runEnrollment() }
             for await _ in stopped {}
-            await end(listeners)
+            await NodeShutdown(of: self).run(closing: listeners)
             group.cancelAll()
         }
-        for client in [registry, bases] { try? await client.shutdown() }
-        await uploads.shutdown()
+        await transfers.shutdown()
         try? FileManager.default.removeItem(atPath: RuntimeState.root(of: store.work.path))
         bounds.memory?.remove()
         try? store.close()
         logger.notice("weft node \(settings.name) has stopped")
     }
 
-    private func listen() async throws -> Listeners {
+    private func listen() async throws -> NodeListeners {
         let relay = RelayService(own: PeerAddress(host: peers.advertise.host, port: peers.advertise.port), view, links)
         var service = PeerService(
-            system: links.system, blobs: blobs, uploads: uploads, relay: relay, caches: caches.answer, access: access,
-            registry: ownRegistry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
+            system: links.system, blobs: transfers.blobs, uploads: transfers.uploads, relay: relay,
+            caches: caches.answer, access: transfers.access,
+            registry: transfers.registry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
         service.policy = { [trust] in await PolicyExchange.answer($0, from: $1, trust.policy) }
         let peerListener = try await Listener.bind(
             address: peers.listen.host, port: peers.listen.port, tls: trust.server,
             service: try TokenServices.add(to: service, trust.policy, view, trust.denied, refusals, logger),
             limits: .peers, refusals: refusals, logger: logger)
-        let registryListener = try await ownRegistry.listen(settings.registry, logger: logger)
+        let registryListener = try await transfers.registry.listen(settings.registry, logger: logger)
         let lockListener = try await locks?.listen(logger)
-        var listeners = Listeners(peers: peerListener, registry: registryListener, locks: lockListener)
+        var listeners = NodeListeners(peers: peerListener, registry: registryListener, locks: lockListener)
         // The dashboard's default port yields to a configured one.
         let isTaken = settings.dashboard.map { !$0.isRequired && $0.listen.port == settings.metrics?.port } ?? false
         if !isTaken { listeners.dashboard = try await dashboard?.listen() }
         guard let metrics = settings.metrics else { return listeners }
         let sources = NodeMetrics.Sources(
-            host: host, given: blobs.given, store: store,
+            host: host, given: transfers.blobs.given, store: store,
             rows: { [view] in view.rows }, member: gossip.member,
             availability: gossip.availability, calls: links.system.counts, claims: claims, verdicts: trust.verdicts,
-            layers: layers, uploads: uploads, relay: relay,
-            registry: ownRegistry.service,
+            layers: transfers.layers, uploads: transfers.uploads, relay: relay,
+            registry: transfers.registry.service,
             listeners: [("peers", peerListener), ("registry", registryListener)]
                 + (lockListener.map { [("locks", $0)] } ?? [])
                 + (listeners.dashboard.map { [("dashboard", $0)] } ?? []), distrust: trust.distrust,
@@ -122,12 +122,5 @@ extension NodeProcess {
             address: metrics.host, port: metrics.port, tls: nil, service: NodeMetrics(sources: sources),
             limits: .pages, logger: logger)
         return listeners
-    }
-
-    /// Between two looks at uploads to the registry that nobody goes on with.
-    private static let uploadsInterval = Duration.seconds(60)
-
-    private func dropIdleUploads() async {
-        while (try? await Task.sleep(for: Self.uploadsInterval)) != nil { ownRegistry.service.dropIdleUploads() }
     }
 }

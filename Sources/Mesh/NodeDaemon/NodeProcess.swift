@@ -17,8 +17,6 @@ import NodeState
 import PKI
 import PeerConnections
 import RPC
-import Registry
-import RegistryServer
 import RemoteCaching
 import RemoteExecution
 import Reports
@@ -35,20 +33,12 @@ package struct NodeProcess {
     let logger: Logger
     let trust: NodeTrust
     let store: Store
-    /// For upstreams, with this host's credentials.
-    let registry: RegistryClient
-    /// For bases, without any: an order may name every repo. What asks for credentials comes from the order's client.
-    let bases: RegistryClient
     let threads: BlockingThreads
     let links: PeerLinks
     let view: MeshView
     let gossip: NodeGossip
     let claims: ClaimKeeper
-    let layers: PeerLayers
-    let blobs: BlobService
-    let access: ScopeAccess
-    let uploads: UploadService
-    let ownRegistry: NodeRegistry
+    let transfers: NodeTransfers
     let cleaning: StoreEvictor
     let bounds: StepBounds
     let ledger: NodeLedger
@@ -80,8 +70,6 @@ package struct NodeProcess {
         try RuntimeState.reapDead(of: store) { event in
             if case .warning(let text) = event { logger.warning("\(text)") }
         }
-        let configuration = try RegistryConfiguration.ofNode(settings)
-        (registry, bases) = (RegistryClient(configuration), RegistryClient(configuration.withoutCredentials))
 
         let refusals = Refusals(at: "peers", logger: logger)
         self.refusals = refusals
@@ -96,42 +84,31 @@ package struct NodeProcess {
         gossip = try NodeGossip(settings, Self.card(settings, peers, trust.leaf), trust, links, view, logger)
         claims = Self.claims(gossip.name, links, view)
 
-        let beliefs = GossipBeliefs(gossip.availability)
-        layers = PeerLayers(
-            store: store, links: links, threads: threads, nodes: { view.nearest }, beliefs: beliefs,
-            distrust: trust.distrust, atOnce: settings.capacity.transfers, logger: logger)
-        blobs = BlobService(store: store, threads: threads, arriving: layers.arriving)
-        let policy = trust.policy
-        access = ScopeAccess(in: store, links: links, threads: threads, nodes: { view.nearest }, scope: policy.scope)
-        uploads = UploadService(
-            UploadPolicy(settings, buildClass: policy.buildClass), store: store, registries: configuration,
-            refusals: refusals, logger: logger)
-        ownRegistry = try NodeRegistry(
-            settings.registry, authority: tls.authority, refusal: { trust.denied.refusal(of: $0) },
-            members: { view.rows.map(\.card.registryAddress) }, store: store, threads: threads,
-            missing: SourcesInOrder(
-                peers: PeerRegistries(links, beliefs: beliefs, distrust: trust.distrust) { view.nearest },
-                upstreams: UpstreamRegistries(settings.registry.upstreams, registry, distrust: trust.distrust),
-                distrust: trust.distrust, isOwn: { settings.registry.isOwn($0.text) }), logger: logger)
+        transfers = try NodeTransfers(
+            settings, authority: tls.authority, beliefs: GossipBeliefs(gossip.availability),
+            in: .init(
+                store: store, threads: threads, links: links, view: view, trust: trust, refusals: refusals,
+                logger: logger))
 
         cleaning = StoreEvictor.ofNode(store, settings, logger)
-        bounds = try StepBounds(policy, store, threads, cleaning, logger)
+        bounds = try StepBounds(trust.policy, store, threads, cleaning, logger)
         let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
         let fetcher = CacheFetcher(links: links, logger: logger) { view.nearest }
-        var runner = Self.runner(store, bases, threads, layers, fetcher, trust.verdicts, logger)
+        var runner = Self.runner(store, transfers.bases, threads, transfers.layers, fetcher, trust.verdicts, logger)
         var surroundings = Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store)
         surroundings.viewer = { try await trust.viewer($0) }
         surroundings.classSlots = { [bounds] in bounds.classSlots }
-        surroundings.given = blobs.given
-        surroundings.remoteCache = NodeCache(settings.cache, runner, store, threads, registry, trust.verdicts, logger)
+        surroundings.given = transfers.blobs.given
+        surroundings.remoteCache = NodeCache(
+            settings.cache, runner, store, threads, transfers.upstreams, trust.verdicts, logger)
         surroundings.connect(&runner)
         host = NodeHost(
-            facts, store: store, runner: runner, layers: layers,
-            contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), access: access,
+            facts, store: store, runner: runner, layers: transfers.layers,
+            contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), access: transfers.access,
             threads: threads,
-            health: NodeHealth.of(runner, bounds, logger), records: Self.records(policy, store),
+            health: NodeHealth.of(runner, bounds, logger), records: Self.records(trust.policy, store),
             surroundings: surroundings, logger: logger)
         host.restoreDrain()
         caches = CacheExchange(host, links: links) { view.nearest }

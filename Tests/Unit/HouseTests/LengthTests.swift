@@ -17,7 +17,6 @@ import Testing
         "HTTP2.HTTP2Session": 349,
         "Layers.Unpacker": 327,
         "Linux.Kernel": 367,
-        "NodeDaemon.NodeProcess": 362,
         "Publishing.Agreement": 465,
         "Publishing.RegistryRepo": 372,
         "RPC.FieldReader": 325,

@@ -9,27 +9,45 @@ import RemoteExecution
 import Settings
 import Transport
 
-extension NodeProcess {
-    /// Between two looks at whether there is still something to wait for.
+struct NodeListeners {
+    let peers: Listener
+    let registry: Listener
+    let locks: Listener?
+    var metrics: Listener?
+    var dashboard: Listener?
+
+    var all: [Listener] { [peers, registry] + [locks, metrics, dashboard].compactMap(\.self) }
+}
+
+struct NodeShutdown {
+    /// The time between two checks for running stages and downloads.
     private static let endInterval = Duration.milliseconds(100)
-    /// Nobody took anything for so long: who fetches a chain of layers unpacks one before it asks for the next.
+    /// Downloads count as over after this pause: a peer that fetches a chain unpacks one layer before it requests the next.
     private static let quietTime = Duration.seconds(2)
-    /// Some rounds of gossip spread that the node leaves.
+    /// The time for a few rounds of gossip to announce that the node leaves.
     private static let goodbyeTime = Duration.seconds(1)
-    /// What is left to answers that are under way.
+    /// The time that responses in progress get to finish.
     private static let answerTime = Duration.seconds(2)
 
-    /// For the last results, however little is left of `drainTimeout`.
+    /// The last results get this time to reach a peer, however little is left of `drainTimeout`.
     private static let handoverTimeMin = Duration.seconds(10)
 
-    struct Listeners {
-        let peers: Listener
-        let registry: Listener
-        let locks: Listener?
-        var metrics: Listener?
-        var dashboard: Listener?
+    private let host: NodeHost
+    private let links: PeerLinks
+    private let view: MeshView
+    private let gossip: NodeGossip
+    private let blobs: BlobService
+    private let caches: CacheExchange
+    private let drainTimeout: Duration
 
-        var all: [Listener] { [peers, registry] + [locks, metrics, dashboard].compactMap(\.self) }
+    init(of node: NodeProcess) {
+        host = node.host
+        links = node.links
+        view = node.view
+        gossip = node.gossip
+        blobs = node.transfers.blobs
+        caches = node.caches
+        drainTimeout = node.settings.drainTimeout
     }
 
     private var isNeeded: Bool { host.card().running > 0 || !blobs.given.isQuiet(for: Self.quietTime) }
@@ -46,10 +64,10 @@ extension NodeProcess {
         await handover.announce(successor: successor.name)
     }
 
-    /// At most `drainTimeout`, and 20 s for the handover and goodbyes.
-    func end(_ listeners: Listeners) async {
+    /// The shutdown takes at most `drainTimeout`, plus 20 s for the handover and for leaving the mesh.
+    func run(closing listeners: NodeListeners) async {
         host.end("it is shutting down")
-        let deadline = ContinuousClock.now.advanced(by: settings.drainTimeout)
+        let deadline = ContinuousClock.now.advanced(by: drainTimeout)
         await finishAndHandOver(until: deadline)
         let left = max(ContinuousClock.now.duration(to: deadline), Self.answerTime)
         async let mounts: Void = caches.handOver(within: left)
@@ -59,7 +77,7 @@ extension NodeProcess {
         gossip.member.tell(.leave)
         try? await Task.sleep(for: Self.goodbyeTime)
         links.system.leave("it is shutting down")
-        // Who pulls an image has the rest of the time.
+        // Image pulls get the remaining time.
         let rest = max(ContinuousClock.now.duration(to: deadline), Self.answerTime)
         async let pulls: Void = listeners.registry.drain(within: rest)
         await listeners.peers.drain(within: Self.answerTime)

@@ -1,18 +1,37 @@
-// The files that say who a node is and whom it believes: renewed in time, and read again when they change.
+// Renews a node's certificate before it expires, and reloads its TLS files when they change.
 import CommandSupport
 import Gossip
 import Logging
 import MeshAccess
 import NodeState
 import PKI
+import PeerConnections
 
-extension NodeProcess {
-    /// Between two looks at whether the certificate is to be renewed.
+struct CertificateUpkeep {
+    /// The time between two checks of whether the certificate is due for renewal.
     private static let renewalInterval = Duration.seconds(60)
-    /// Until the first, and twice as long until each next one: whoever has the authority's key is met meanwhile.
+    /// The wait before the first check. It doubles with each check, while the node finds the peer that has the CA key.
     private static let renewalStart = Duration.seconds(3)
 
-    func keepCertificate() async {
+    private let trust: NodeTrust
+    private let links: PeerLinks
+    private let view: MeshView
+    private let gossip: NodeGossip
+    private let ownRegistry: NodeRegistry
+    private let dashboard: NodeDashboard?
+    private let logger: Logger
+
+    init(of node: NodeProcess) {
+        trust = node.trust
+        links = node.links
+        view = node.view
+        gossip = node.gossip
+        ownRegistry = node.transfers.registry
+        dashboard = node.dashboard
+        logger = node.logger
+    }
+
+    func renewWhenDue() async {
         let ask = CertificateRenewal.asking(over: links)
         var pause = Self.renewalStart
         while (try? await Task.sleep(for: pause)) != nil {

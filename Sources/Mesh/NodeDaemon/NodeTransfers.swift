@@ -1,0 +1,74 @@
+// The parts of a node that move layers and blobs: from and to peers, to registries, and through the node's own registry.
+import BlobExchange
+import BlobStore
+import Executor
+import Gossip
+import Images
+import Linux
+import Logging
+import MeshPolicy
+import NodeState
+import PeerConnections
+import Registry
+import RegistryServer
+import RemoteExecution
+import Settings
+import Transport
+
+struct NodeTransfers {
+    /// The parts of the node that the transfers are built on.
+    struct World {
+        let store: Store
+        let threads: BlockingThreads
+        let links: PeerLinks
+        let view: MeshView
+        let trust: NodeTrust
+        let refusals: Refusals
+        let logger: Logger
+    }
+
+    let layers: PeerLayers
+    let blobs: BlobService
+    let access: ScopeAccess
+    let uploads: UploadService
+    let registry: NodeRegistry
+    /// The client for upstreams and the remote cache. It has this host's credentials.
+    let upstreams: RegistryClient
+    /// The client for bases. It has no credentials, since an order may name any repository: a private base comes from the
+    /// order's client.
+    let bases: RegistryClient
+
+    init(_ settings: NodeSettings, authority: String, beliefs: GossipBeliefs, in world: World) throws {
+        let (store, threads, links, logger) = (world.store, world.threads, world.links, world.logger)
+        let (view, trust) = (world.view, world.trust)
+        let configuration = try RegistryConfiguration.ofNode(settings)
+        upstreams = RegistryClient(configuration)
+        bases = RegistryClient(configuration.withoutCredentials)
+        layers = PeerLayers(
+            store: store, links: links, threads: threads, nodes: { view.nearest }, beliefs: beliefs,
+            distrust: trust.distrust, atOnce: settings.capacity.transfers, logger: logger)
+        blobs = BlobService(store: store, threads: threads, arriving: layers.arriving)
+        access = ScopeAccess(
+            in: store, links: links, threads: threads, nodes: { view.nearest }, scope: trust.policy.scope)
+        uploads = UploadService(
+            UploadPolicy(settings, buildClass: trust.policy.buildClass), store: store, registries: configuration,
+            refusals: world.refusals, logger: logger)
+        registry = try NodeRegistry(
+            settings.registry, authority: authority, refusal: { trust.denied.refusal(of: $0) },
+            members: { view.rows.map(\.card.registryAddress) }, store: store, threads: threads,
+            missing: SourcesInOrder(
+                peers: PeerRegistries(links, beliefs: beliefs, distrust: trust.distrust) { view.nearest },
+                upstreams: UpstreamRegistries(settings.registry.upstreams, upstreams, distrust: trust.distrust),
+                distrust: trust.distrust, isOwn: { settings.registry.isOwn($0.text) }), logger: logger)
+    }
+
+    /// Runs until it is cancelled.
+    func dropIdleUploads() async {
+        while (try? await Task.sleep(for: .seconds(60))) != nil { registry.service.dropIdleUploads() }
+    }
+
+    func shutdown() async {
+        for client in [upstreams, bases] { try? await client.shutdown() }
+        await uploads.shutdown()
+    }
+}
