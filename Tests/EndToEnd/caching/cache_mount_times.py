@@ -5,6 +5,7 @@ import os
 
 from images import entry, folder, hard_link, link, tar
 from mesh_world import Mesh
+from services import wait_until
 from support.cache_mount_world import RUN, SERIALS, build, only, states
 from support.docker_world import Builder, build_at_once, on_nodes
 from support.image_contents import layer_entries
@@ -268,10 +269,15 @@ def test_jobs_at_once_get_their_own_programs_on_a_mesh(world):
 @long
 def test_times_move_with_a_mount_from_node_to_node(world):
     mesh, builder = two_nodes(world)
-    pipeline, names = Pipeline(builder, pause='sleep 1'), iter('ababa')
+    pipeline, names = Pipeline(builder, pause='sleep 1'), enumerate('ababa')
+
+    def handovers():
+        return sum(node.log.count('cache mounts were handed over') for node in mesh.nodes.values())
 
     def job(text, file_time):
-        only(mesh, next(names))
+        number, name = next(names)
+        only(mesh, name)
+        wait_until(lambda: handovers() >= number, 'the drained node has handed its mount over')
         return pipeline.job(text, file_time=file_time)
 
     check_edit_and_revert(job)

@@ -32,8 +32,8 @@ def build(builder, directory, *flags):
 
 
 def only(mesh, names):
-    """Drains the other nodes."""
-    for node in mesh.nodes.values():
+    """Drains the other nodes, after these are back in service: a drained node declines the handover of cache mounts."""
+    for node in sorted(mesh.nodes.values(), key=lambda node: node.name not in names):
         if node.is_running:
             assert mesh.weft('mesh', 'drain', node.name, *['--undo'] * (node.name in names)).code == 0
 
