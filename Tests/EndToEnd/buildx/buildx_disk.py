@@ -119,7 +119,7 @@ def release_after_cleanup(world, client, reports):
     before = len(reports)
     wait_until(lambda: len(reports) > before + 1, 'a cleanup runs')
     assert reports[-1]['kept']['pinned'] >= DATA_BYTES, reports[-1]
-    os.kill(int(sleeper.split()[0]), signal.SIGKILL)
+    os.kill(sleeper, signal.SIGKILL)
     run = client.finish()
     assert run.code == 0 and RETRY not in run.errors, run
 

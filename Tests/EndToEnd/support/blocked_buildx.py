@@ -3,16 +3,17 @@ import os
 from pathlib import Path
 
 from services import wait_until
-from traces import areas, processes
+from traces import areas
 from world import RUN_SECONDS_MAX
 
+from support.blocked_steps import running
 from support.docker_world import STAMP
 
 BLOCKING = 'RUN echo before-$((6 * 7)); sleep 4747\n'
 
 
 def sleepers(world):
-    return [line for line in processes(world.folder) if line.split()[1:] == ['sleep', '4747']]
+    return running(world, 'sleep 4747')
 
 
 def start_blocked(buildx, directory, *flags, **options):

@@ -1,12 +1,26 @@
-"""Finds and releases the steps that sleep on a mesh's nodes."""
+"""Finds and releases the steps that sleep until a test ends them."""
+import contextlib
 import os
 import signal
 
 from services import wait_until
+from traces import processes
 
 
 def sleepers(mesh, seconds):
     return [number for number, words in mesh.leftovers() if words.strip() == f'sleep {seconds}']
+
+
+def running(world, command):
+    """The process IDs of a step's command, with or without a mesh."""
+    return {int(words[0]) for words in map(str.split, processes(world.folder)) if words[1:] == command.split()}
+
+
+def release_all(numbers):
+    """Some of the steps may have ended already."""
+    for number in numbers:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(number, signal.SIGKILL)
 
 
 def release(mesh, seconds):

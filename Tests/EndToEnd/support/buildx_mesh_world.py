@@ -1,13 +1,11 @@
 """`weft docker serve` in front of a mesh."""
-import contextlib
 import os
-import signal
 import subprocess
 
 from services import wait_until
 from world import RUN_SECONDS_MAX, need
 
-from support.blocked_steps import sleepers
+from support.blocked_steps import release_all, sleepers
 from support.buildx_world import CREATE, Buildx, Server
 from support.docker_world import NEVER
 
@@ -44,9 +42,7 @@ class NetworkServer(Server):
 def finish_releasing(mesh, bake):
     def has_ended():
         for seconds in BLOCKED.values():
-            for number in sleepers(mesh, seconds):
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(number, signal.SIGKILL)
+            release_all(sleepers(mesh, seconds))
         return bake.process.poll() is not None
 
     wait_until(has_ended, 'bake ends', RUN_SECONDS_MAX, pause=0.2)

@@ -1,11 +1,10 @@
 """Meshes with few slots, and steps that occupy them."""
-import subprocess
 
 from mesh_nodes import METRICS, numbers
 from services import wait_until
 from world import SHELL, busybox, finish, image, werf
 
-from support.blocked_steps import sleepers
+from support.blocked_steps import release_all, sleepers
 
 # Seconds of a `sleep` that blocks a step until the test ends it.
 BLOCKED = 1003
@@ -26,8 +25,7 @@ def project(world, name, steps, count=1, salt=''):
 
 def release_until_done(mesh, process):
     def is_done():
-        for number in sleepers(mesh, BLOCKED):
-            subprocess.run(['sh', '-c', f'kill -9 {number}'], check=False, capture_output=True)
+        release_all(sleepers(mesh, BLOCKED))
         return process.poll() is not None
     wait_until(is_done, 'the end of the build', SECONDS_MAX)
     run = finish(process)

@@ -1,12 +1,9 @@
 """Many Docker builds at once, whose steps wait until the test releases them."""
-import contextlib
-import os
-import signal
 
 from services import wait_until
-from traces import processes
 from world import SHELL, busybox, finish, image, werf
 
+from support.blocked_steps import release_all, running
 from support.docker_world import NEVER, SERIALS
 
 # Commands that block a step until the test ends them.
@@ -15,13 +12,11 @@ SECONDS_MAX = 60
 
 
 def blocked(world, gate=GATE):
-    return {int(words[0]) for words in map(str.split, processes(world.folder)) if words[1:] == gate.split()}
+    return running(world, gate)
 
 
 def release(world, gate=GATE):
-    for number in blocked(world, gate):
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(number, signal.SIGKILL)
+    release_all(running(world, gate))
 
 
 def release_until_ended(world, *clients):
