@@ -36,7 +36,7 @@ struct BuildFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Like --no-cache, for this Dockerfile stage and what is built on it; may be repeated, or a "
+            "Like --no-cache, for this Dockerfile or Stapel stage and what is built on it; may be repeated, or a "
                 + "comma-separated list.", valueName: "stage"))
     var noCacheFilter: [String] = []
 
