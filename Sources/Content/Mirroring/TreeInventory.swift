@@ -9,7 +9,7 @@ package struct TreeInventory: Equatable, Sendable {
         /// Nil while a running process may still be writing it: it can then change or vanish without counting.
         var content: UInt64?
         let addedIn: Int64
-        /// Of its inode and ctime when `content` was read, and 0 if that is unknown. Its bits are inverted if the file could
+        /// Of its inode, size and ctime when `content` was read, and 0 if that is unknown. Its bits are inverted if the file could
         /// still change within the same tick of the file system's clock: then it must be read again.
         var stamp: UInt64 = 0
     }
@@ -19,8 +19,9 @@ package struct TreeInventory: Equatable, Sendable {
         package var oldestOverwritten: Int64?
         /// The latest modification time of any entry; nil for an empty tree.
         package var newest: FileTime?
-        /// A file may have been written again with its old content. A process that read it meanwhile may have seen a part.
-        package var hasRewrites = false
+        /// The latest time at which a file may have been written again with its old content. A process that read it
+        /// meanwhile may have seen a part.
+        package var rewrittenAt: FileTime?
 
         package init(oldestOverwritten: Int64?, newest: FileTime?) {
             (self.oldestOverwritten, self.newest) = (oldestOverwritten, newest)
@@ -46,7 +47,7 @@ package struct TreeInventory: Equatable, Sendable {
     package mutating func update(from root: Directory, as number: Int64, busySince: FileTime? = nil) throws -> Changes {
         let reader = ShortHash.Reader()
         var oldest: Int64?
-        var hasRewrites = false
+        var rewrittenAt: FileTime?
         var old = files
         var new: [UInt64: File] = [:]
         let newest = try Self.walk(root) { entry, path, stamp, isSettled in
@@ -60,7 +61,8 @@ package struct TreeInventory: Equatable, Sendable {
                 file.content = try reader.of(entry)
             }
             if let known, known.content != nil, known.stamp != stamp, known.stamp != ~stamp, !Self.isUseRecord(entry) {
-                hasRewrites = true
+                let latest = Self.endOfTick(entry.status.changed)
+                rewrittenAt = max(rewrittenAt ?? latest, latest)
             }
             if known?.content == nil || known?.content == file.content { old[path] = nil }
             new[path] = file
@@ -68,7 +70,7 @@ package struct TreeInventory: Equatable, Sendable {
         for file in old.values where file.content != nil { oldest = min(oldest ?? file.addedIn, file.addedIn) }
         (self.number, files) = (number, new)
         var changes = Changes(oldestOverwritten: oldest, newest: newest)
-        changes.hasRewrites = hasRewrites
+        changes.rewrittenAt = rewrittenAt
         return changes
     }
 
@@ -94,20 +96,21 @@ package struct TreeInventory: Equatable, Sendable {
             newest = max(newest ?? entry.status.modified, entry.status.modified)
             guard !bookkeeping.contains(entry.name) else { return false }
             guard entry.status.kind != .directory, entry.status.kind != .socket else { return true }
-            try visit(entry, ShortHash.of(entry.path), stamp(of: entry.status), isSettled(entry.status, at: start))
+            try visit(entry, ShortHash.of(entry.path), stamp(of: entry.status), endOfTick(entry.status.changed) < start)
             return true
         }
         return newest
     }
 
+    /// A truncation can show its new size before its new ctime.
     private static func stamp(of status: FileStatus) -> UInt64 {
-        UInt64(truncatingIfNeeded: status.changed.unixNanoseconds) ^ status.identity.inode &* 0x9e37_79b9_7f4a_7c15
+        let identity = status.identity.inode &* 0x9e37_79b9_7f4a_7c15 ^ UInt64(status.size) &* 0xc2b2_ae3d_27d4_eb4f
+        return UInt64(truncatingIfNeeded: status.changed.unixNanoseconds) ^ identity
     }
 
-    /// False for a file that may change again within the same tick of the file system's clock.
-    private static func isSettled(_ status: FileStatus, at start: FileTime) -> Bool {
-        let tick: Int64 = status.changed.nanoseconds == 0 ? 2_000_000_000 : 20_000_000
-        return status.changed.unixNanoseconds < start.unixNanoseconds - tick
+    /// A file system's clock advances in ticks, so a change until this time may still get the ctime `changed`.
+    private static func endOfTick(_ changed: FileTime) -> FileTime {
+        FileTime(unixNanoseconds: changed.unixNanoseconds + (changed.nanoseconds == 0 ? 2_000_000_000 : 20_000_000))
     }
 }
 

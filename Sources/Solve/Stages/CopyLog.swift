@@ -137,12 +137,14 @@ package struct CopyLog: Hashable, Sendable {
 
     /// - Parameters:
     ///   - oldestOverwritten: the checkpoint that first saw a file which is now changed or gone.
-    ///   - hasRewrites: a file was written again with its old content. No write is lost by that, but a step that ran
+    ///   - rewrittenAt: when a file was last written again with its old content. No write is lost by that, but a step that ran
     ///     meanwhile may have read a part of the file.
     package mutating func noteCheckpoint(
-        oldestOverwritten: Int64?, hasRewrites: Bool = false, newest: Int64?, of copy: inout CacheCopy
+        oldestOverwritten: Int64?, rewrittenAt: Int64? = nil, newest: Int64?, of copy: inout CacheCopy
     ) {
         (checkpoint, self.newest) = (checkpoint + 1, newest)
+        // No step has caused an earlier ctime: the store may have been copied, for example.
+        let hasRewrites = rewrittenAt.map { time in users.contains { $0.startedAt <= time } } ?? false
         guard oldestOverwritten != nil || hasRewrites else { return }
         let writers = users.filter { $0.flags.contains(.writes) }
         if let oldestOverwritten { loseWrites(since: oldestOverwritten, to: writers, of: &copy) }
@@ -151,8 +153,10 @@ package struct CopyLog: Hashable, Sendable {
         }
         for user in writers where writers.count == 1 || user.flags.contains(.isChecked) {
             let isFirst = !commands.contains { $0.hash == user.work.command }
+            // Its first run must stay unrecorded until it ends or overwrites a file, which would make it a rival.
+            if isFirst, oldestOverwritten == nil { continue }
             noteRun(of: user) { _ in -1 }
-            if isFirst, oldestOverwritten != nil, !user.flags.contains(.needsWrites) {
+            if isFirst, !user.flags.contains(.needsWrites) {
                 commands[commands.count - 1].isRival = true
             }
         }

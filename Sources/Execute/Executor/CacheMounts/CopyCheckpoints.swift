@@ -54,7 +54,8 @@ struct CopyCheckpoints {
             if entry.log.checkpoint == 0 { entry.distrustEarlierWrites() }
             if let changes {
                 entry.log.noteCheckpoint(
-                    oldestOverwritten: changes.oldestOverwritten, hasRewrites: changes.hasRewrites,
+                    oldestOverwritten: changes.oldestOverwritten,
+                    rewrittenAt: changes.rewrittenAt.map { $0.unixNanoseconds / 1_000_000 },
                     newest: changes.newest?.unixNanoseconds, of: &entry.copy)
             }
             let isSpoiled = entry.log.users.contains { $0.flags.contains(.isSpoiled) }

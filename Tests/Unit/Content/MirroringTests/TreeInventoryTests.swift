@@ -38,7 +38,8 @@ import Testing
     private mutating func hasRewrites(of name: String, _ change: (URL) throws -> Void) async throws -> Bool {
         try await Task.sleep(for: .milliseconds(25))
         try change(URL(filePath: "\(scratch.path)/\(name)"))
-        return try inventory.update(from: Directory(FilePath(scratch.path)), as: inventory.number + 1).hasRewrites
+        return try inventory.update(from: Directory(FilePath(scratch.path)), as: inventory.number + 1).rewrittenAt
+            != nil
     }
 
     @Test mutating func `notices once that a file was written again with its old content`() async throws {

@@ -17,9 +17,9 @@ import Testing
     }
 
     @discardableResult
-    private mutating func end(_ user: CopyUser, overwriting: Int64? = nil, rewrites: Bool = false) -> Bool {
+    private mutating func end(_ user: CopyUser, overwriting: Int64? = nil, rewrittenAt: Int64? = nil) -> Bool {
         copy.add([user.id])
-        log.noteCheckpoint(oldestOverwritten: overwriting, hasRewrites: rewrites, newest: nil, of: &copy)
+        log.noteCheckpoint(oldestOverwritten: overwriting, rewrittenAt: rewrittenAt, newest: nil, of: &copy)
         return log.end(user.id, hasSucceeded: true, of: &copy, now: 0)
     }
 
@@ -58,7 +58,7 @@ import Testing
             log.admits(Self.user("6/a/1", sources: 6)) == !overwrites && isIntact("4/a/1", for: "4/a/2") == !overwrites)
     }
 
-    @Test(arguments: [(0, 3), (2, 3), (2, 4)] as [(Int, UInt64)])
+    @Test(arguments: [(1, 3), (2, 3), (2, 4)] as [(Int, UInt64)])
     mutating func `repeats the steps that shared it during a rewrite, and lets them share it no more`(
         earlierRuns: Int, otherSources: UInt64
     ) {
@@ -67,19 +67,21 @@ import Testing
         log.begin(one)
         #expect(log.admits(other))
         log.begin(other)
-        #expect([end(one, rewrites: true), end(other)] == [false, false])
+        #expect([end(one, rewrittenAt: 0), end(other)] == [false, false])
         log.begin(Self.user("5/a/1", sources: 5))
         #expect(!log.admits(Self.user("6/a/1", sources: 5)) && isIntact("1/a/1", for: "4/a/2"))
     }
 
-    @Test mutating func `does not take a command that rewrites a file for one that only adds files`() {
+    /// Steps start at 0.
+    @Test(arguments: [-1, 0] as [Int64])
+    mutating func `lets a command share it only if no file was rewritten since its start`(time: Int64) {
         for number in 1...3 {
             let user = Self.user("\(number)/a/1", sources: UInt64(number))
             log.begin(user)
-            #expect([end(user, rewrites: number > 1)] == [true])
+            #expect([end(user, rewrittenAt: time)] == [true])
         }
         log.begin(Self.user("4/a/1", sources: 4))
-        #expect(!log.admits(Self.user("5/a/1", sources: 5)) && isIntact("1/a/1", for: "4/a/2"))
+        #expect(log.admits(Self.user("5/a/1", sources: 5)) == (time < 0) && isIntact("1/a/1", for: "4/a/2"))
     }
 
     @Test mutating func `loses the writes that ended after a changed file was added`() {
