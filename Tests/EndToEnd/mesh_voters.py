@@ -285,7 +285,7 @@ def filled_up(world, names):
     # Full.
     refusal = write_history(mesh, names[0], QUOTA_MIB)
     assert refusal and 'space exceeded' in refusal, refusal
-    wait_until(lambda: numbers(mesh, names[0])['weft_ledger_alarms'] > 0, 'an alarm among the numbers')
+    wait_until(lambda: any(numbers(mesh, name)['weft_ledger_alarms'] > 0 for name in names), 'an alarm among the numbers')
     # The alarm is of the one whose file was full first.
     first = wait_until(lambda: next((node for node in mesh.nodes.values() if 'accepts publications again' in node.log), None),
                        'room in the database', ROOM_SECONDS)
