@@ -23,8 +23,10 @@ package struct TreeInventory: Equatable, Sendable {
         /// meanwhile may have seen a part.
         package var rewrittenAt: FileTime?
 
-        package init(oldestOverwritten: Int64?, newest: FileTime?) {
-            (self.oldestOverwritten, self.newest) = (oldestOverwritten, newest)
+        package init(oldestOverwritten: Int64?, newest: FileTime?, rewrittenAt: FileTime? = nil) {
+            self.oldestOverwritten = oldestOverwritten
+            self.newest = newest
+            self.rewrittenAt = rewrittenAt
         }
     }
 
@@ -69,9 +71,7 @@ package struct TreeInventory: Equatable, Sendable {
         }
         for file in old.values where file.content != nil { oldest = min(oldest ?? file.addedIn, file.addedIn) }
         (self.number, files) = (number, new)
-        var changes = Changes(oldestOverwritten: oldest, newest: newest)
-        changes.rewrittenAt = rewrittenAt
-        return changes
+        return Changes(oldestOverwritten: oldest, newest: newest, rewrittenAt: rewrittenAt)
     }
 
     /// Go and sccache name their entries by a hash, and set an entry's mtime to the present when they use it. A write

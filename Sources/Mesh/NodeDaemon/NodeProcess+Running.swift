@@ -37,6 +37,7 @@ extension NodeProcess {
         let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
         signals.call { stop.finish() }
+        let certificates = CertificateUpkeep(of: self)
         await withDiscardingTaskGroup { group in
             group.addTask { await bounds.keepNetworks() }
             // Before the first request, so that a broken host is never reported as healthy.
@@ -72,11 +73,11 @@ extension NodeProcess {
             group.addTask { await bounds.room.run() }
             group.addTask { await cleaning.run() }
             group.addTask { await HeapTrimming.run(on: threads) }
-            group.addTask { await CertificateUpkeep(of: self).followFiles(reloads) }
+            group.addTask { await certificates.followFiles(reloads) }
             group.addTask { await DenialNews(trust.denied, links) { [view] in view.neighbors }.run() }
             group.addTask { await PolicyExchange(links).run(trust.policy) { [view] in view.neighbors } }
             group.addTask { await transfers.dropIdleUploads() }
-            group.addTask { await CertificateUpkeep(of: self).renewWhenDue() }
+            group.addTask { await certificates.renewWhenDue() }
             group.addTask { await runEnrollment() }
             for await _ in stopped {}
             await NodeShutdown(of: self).run(closing: listeners)

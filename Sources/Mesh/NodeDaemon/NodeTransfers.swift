@@ -13,6 +13,7 @@ import Registry
 import RegistryServer
 import RemoteExecution
 import Settings
+import Tasks
 import Transport
 
 struct NodeTransfers {
@@ -26,6 +27,9 @@ struct NodeTransfers {
         let refusals: Refusals
         let logger: Logger
     }
+
+    /// The time between two checks for abandoned uploads to the registry.
+    private static let uploadsInterval = Duration.seconds(60)
 
     let layers: PeerLayers
     let blobs: BlobService
@@ -64,7 +68,7 @@ struct NodeTransfers {
 
     /// Runs until it is cancelled.
     func dropIdleUploads() async {
-        while (try? await Task.sleep(for: .seconds(60))) != nil { registry.service.dropIdleUploads() }
+        while await Ticks.next(Self.uploadsInterval) { registry.service.dropIdleUploads() }
     }
 
     func shutdown() async {
