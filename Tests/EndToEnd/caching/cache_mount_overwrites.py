@@ -5,7 +5,7 @@ import json
 import threading
 
 from images import push_shell
-from mesh_world import Mesh
+from mesh_world import NET, Mesh, within
 from services import wait_until
 from support.buildx_world import Buildx, Server, served
 from support.cache_mount_world import RUN, SERIALS, build, commit_and_build, evict, only, states, werf_project
@@ -132,7 +132,7 @@ def test_a_write_of_this_build_is_overwritten_before_its_reader(world):
     assert OVERWROTE in run.errors, run
 
 
-def check_rewrite_during_a_read(world, builder):
+def check_rewrite_during_a_read(builder, serve, *flags):
     """Both commands have only added files, so builds share the mount. Then one's reader copies the file while the other's
     writer has truncated it, and the writer restores it before either step ends."""
     reached = {name: threading.Event() for name in ('reading', 'truncated', 'read', 'restored')}
@@ -145,13 +145,13 @@ def check_rewrite_during_a_read(world, builder):
         return page
 
     pages = {'reading': 'truncated', 'truncated': 'read', 'read': 'restored', 'restored': 'restored'}
-    get = f'busybox wget -qO- {WebServer(world, {own: meeting(own, awaited) for own, awaited in pages.items()}).url}'
+    get = f'busybox wget -qO- {serve({own: meeting(own, awaited) for own, awaited in pages.items()}).url}'
     add, copy = '[ -e /kept/program ] || echo -n ours > /kept/program', 'cp -r /kept /found'
 
     def check(write, read):
         steps = f'COPY write /\n{RUN} . /write\nCOPY read /\n{RUN} . /read\n'
         files = {'write': f'{write} # {next(SERIALS)}', 'read': read}
-        run, found = build(builder, builder.directory(steps, files), '--network=host')
+        run, found = build(builder, builder.directory(steps, files), *flags)
         assert program(found) == 'ours', f'the image has the program {program(found)!r}: {run}'
         return run
 
@@ -165,7 +165,14 @@ def check_rewrite_during_a_read(world, builder):
 
 
 def test_a_reader_runs_again_if_its_file_was_rewritten_meanwhile(world):
-    check_rewrite_during_a_read(world, Builder(world))
+    check_rewrite_during_a_read(Builder(world), functools.partial(WebServer, world), '--network=host')
+
+
+@slow
+def test_a_reader_runs_again_if_its_file_was_rewritten_meanwhile_on_a_node(world):
+    mesh = Mesh(world, 'a')
+    check_rewrite_during_a_read(on_nodes(world, mesh, mesh.registry()),
+                                lambda pages: within(mesh.hub, lambda: WebServer(world, pages, f'{NET}.1')))
 
 
 def check_clients_at_once(builder, client):
