@@ -38,6 +38,8 @@ package struct TreeInventory: Equatable, Sendable {
         """.split(separator: " ").map { Array($0.utf8) })
 
     private static let hashDigitsMin = 32
+    /// The most by which the kernel's file times lag behind the system's clock.
+    package static let tickNanoseconds: Int64 = 20_000_000
 
     /// Counts the updates.
     package private(set) var number: Int64 = 0
@@ -110,7 +112,8 @@ package struct TreeInventory: Equatable, Sendable {
 
     /// A file system's clock advances in ticks, so a change until this time may still get the ctime `changed`.
     private static func endOfTick(_ changed: FileTime) -> FileTime {
-        FileTime(unixNanoseconds: changed.unixNanoseconds + (changed.nanoseconds == 0 ? 2_000_000_000 : 20_000_000))
+        FileTime(
+            unixNanoseconds: changed.unixNanoseconds + (changed.nanoseconds == 0 ? 2_000_000_000 : tickNanoseconds))
     }
 }
 

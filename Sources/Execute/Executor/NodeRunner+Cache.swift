@@ -53,5 +53,5 @@ extension NodeRunner {
         await withTaskExecutorPreference(threads) { await cache.result() }
     }
 
-    static var unixMilliseconds: Int64 { FileTime.present.unixNanoseconds / 1_000_000 }
+    static var unixMilliseconds: Int64 { FileTime.present.unixMilliseconds }
 }

@@ -30,6 +30,8 @@ package struct FileTime: Hashable, Comparable, Sendable {
         min(max(seconds, -9_000_000_000), 9_000_000_000) * 1_000_000_000 + nanoseconds
     }
 
+    package var unixMilliseconds: Int64 { unixNanoseconds / 1_000_000 }
+
     package static func < (left: FileTime, right: FileTime) -> Bool {
         (left.seconds, left.nanoseconds) < (right.seconds, right.nanoseconds)
     }

@@ -55,7 +55,7 @@ struct CopyCheckpoints {
             if let changes {
                 entry.log.noteCheckpoint(
                     oldestOverwritten: changes.oldestOverwritten,
-                    rewrittenAt: changes.rewrittenAt.map { $0.unixNanoseconds / 1_000_000 },
+                    rewrittenAt: changes.rewrittenAt?.unixMilliseconds,
                     newest: changes.newest?.unixNanoseconds, of: &entry.copy)
             }
             let isSpoiled = entry.log.users.contains { $0.flags.contains(.isSpoiled) }
@@ -77,8 +77,11 @@ struct CopyCheckpoints {
             log.checkpoint == 0 ? nil : folder.read(.inventory, of: name).flatMap { try? TreeInventory(encoded: $0) }
         var inventory = stored ?? TreeInventory()
         let isKnown = log.checkpoint == 0 || log.ends.isEmpty || inventory.number == log.checkpoint
-        // A file system's clock is a tick behind.
-        let busySince = log.busySince(without: ids).map { FileTime(unixNanoseconds: ($0 - 20) * 1_000_000) }
+        // The short tick counts even where times have whole seconds: a finished file that passes for an unfinished one
+        // could be overwritten unnoticed, while the opposite mistake only runs a step again.
+        let busySince = log.busySince(without: ids).map {
+            FileTime(unixNanoseconds: $0 * 1_000_000 - TreeInventory.tickNanoseconds)
+        }
         do {
             var changes = try inventory.update(
                 from: Directory(copies.path(place)), as: log.checkpoint + 1, busySince: busySince)
