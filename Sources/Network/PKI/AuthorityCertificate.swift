@@ -83,12 +83,12 @@ enum PEMCertificates {
 
     static func read(_ text: String, what: String) throws(AuthorityError) -> [Certificate] {
         do {
-            let documents = try PEMDocument.all(in: text)
+            let all = try PEMDocument.all(in: text)
+            // As in OpenSSL, a file may hold a key beside its certificates.
+            let documents = all.filter { $0.label == Certificate.pemLabel }
             guard documents.count <= countMax else { throw Problem.many }
-            return try documents.map { document in
-                guard document.label == Certificate.pemLabel else { throw Problem.kind }
-                return try Certificate(der: document.der)
-            }
+            guard all.isEmpty || !documents.isEmpty else { throw Problem.kind }
+            return try documents.map { try Certificate(der: $0.der) }
         } catch {
             throw .unreadable(what: what, why: "it contains something other than PEM certificates")
         }

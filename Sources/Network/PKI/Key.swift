@@ -102,7 +102,8 @@ import Digests
     /// The one unencrypted private key of `pem`.
     static func privateKey(pem: String) throws -> Key {
         defer { LibCrypto.clearErrors() }
-        let documents = try PEMDocument.all(in: pem)
+        // `openssl ecparam -genkey` writes the curve before the key, and a file may hold the certificate, too.
+        let documents = try PEMDocument.all(in: pem).filter { $0.label.hasSuffix(pkcs8Label) }
         guard let document = documents.first, documents.count == 1, let start = starts[document.label],
             DER.content(of: document.der)?.starts(with: start) == true
         else { throw CryptoFailure("it is not one private key") }

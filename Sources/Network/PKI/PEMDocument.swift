@@ -1,11 +1,10 @@
-// PEM in the strict form of RFC 7468, section 3: libcrypto's reader also accepts headers and lines of any length.
+// PEM documents: written in the strict form of RFC 7468, section 3, and read in any form that OpenSSL takes.
 import COpenSSL
 
 struct PEMDocument {
     private static let lineBytes = 64
-    private static let dashes = Array("-----".utf8)
-    private static let begin = Array("-----BEGIN ".utf8)
-    private static let newline = UInt8(ascii: "\n")
+    /// `ERR_REASON_MASK`, which Swift does not import.
+    private static let reasonMask: UInt = 0x7f_ffff
 
     let label: String
     let der: [UInt8]
@@ -22,34 +21,33 @@ struct PEMDocument {
         return stride(from: 0, to: count, by: Self.lineBytes).map { base64[$0..<min($0 + Self.lineBytes, count)] }
     }
 
-    /// Text before, between and after the documents is ignored.
-    static func all(in text: String) throws -> [PEMDocument] {
-        var rest = Array(text.utf8)[...]
+    /// Reads as libcrypto does. Text before, between and after the documents is ignored.
+    static func all(in text: String) throws -> [PEMDocument] { try read(text, countMax: .max) }
+
+    static func first(in text: String) -> PEMDocument? { try? read(text, countMax: 1).first }
+
+    private static func read(_ text: String, countMax: Int) throws -> [PEMDocument] {
+        defer { LibCrypto.clearErrors() }
+        let input = try unsafe LibCrypto.require(BIO_new(BIO_s_mem()))
+        defer { unsafe BIO_free(input) }
+        guard unsafe BIO_write(input, text, Int32(clamping: text.utf8.count)) > 0 else { return [] }
         var documents: [PEMDocument] = []
-        while let start = rest.firstRange(of: begin), let labelEnd = rest[start.upperBound...].firstRange(of: dashes) {
-            let label = String(decoding: rest[start.upperBound..<labelEnd.lowerBound], as: UTF8.self)
-            rest = rest[labelEnd.upperBound...]
-            guard rest.first == newline || rest.starts(with: "\r\n".utf8) else { break }
-            guard let end = rest.firstRange(of: Array("-----END \(label)-----".utf8)) else {
-                throw CryptoFailure("a PEM document has no end")
-            }
-            documents.append(try decode(rest[..<end.lowerBound], label: label))
-            rest = rest[end.upperBound...]
-        }
+        while documents.count < countMax, let document = try unsafe next(from: input) { documents.append(document) }
         return documents
     }
 
-    /// The first document as libcrypto reads it, for files that other programs have written.
-    static func first(in text: String) -> PEMDocument? {
-        defer { LibCrypto.clearErrors() }
-        guard let input = unsafe BIO_new(BIO_s_mem()) else { return nil }
-        defer { unsafe BIO_free(input) }
-        var (label, headers): (UnsafeMutablePointer<CChar>?, UnsafeMutablePointer<CChar>?) = (nil, nil)
+    /// Nil at the end of the text.
+    private static func next(from input: OpaquePointer) throws -> PEMDocument? {
+        var label: UnsafeMutablePointer<CChar>?
+        var headers: UnsafeMutablePointer<CChar>?
         var der: UnsafeMutablePointer<UInt8>?
         var count = 0
-        guard unsafe BIO_write(input, text, Int32(clamping: text.utf8.count)) > 0,
-            unsafe PEM_read_bio(input, &label, &headers, &der, &count) == 1, let label = unsafe label
-        else { return nil }
+        guard unsafe PEM_read_bio(input, &label, &headers, &der, &count) == 1, let label = unsafe label else {
+            guard ERR_peek_last_error() & reasonMask == PEM_R_NO_START_LINE else {
+                throw CryptoFailure("a PEM document is damaged or has no end")
+            }
+            return nil
+        }
         defer {
             unsafe CRYPTO_free(label, nil, 0)
             unsafe CRYPTO_free(headers, nil, 0)
@@ -57,21 +55,5 @@ struct PEMDocument {
         }
         return unsafe PEMDocument(
             label: String(cString: label), der: Array(UnsafeBufferPointer(start: der, count: count)))
-    }
-
-    /// - Parameter body: from the line break after the first marker up to the second marker.
-    private static func decode(_ body: ArraySlice<UInt8>, label: String) throws -> PEMDocument {
-        let lines = body.split(separator: newline, omittingEmptySubsequences: false).dropFirst().dropLast()
-            .map { $0.last == UInt8(ascii: "\r") ? $0.dropLast() : $0 }
-        let base64 = Array(lines.joined())
-        var bytes = [UInt8](repeating: 0, count: base64.count)
-        // The count includes a zero byte for each `=`.
-        let count = Int(unsafe EVP_DecodeBlock(&bytes, base64, Int32(clamping: base64.count)))
-        let padding = base64.suffix(2).count { $0 == UInt8(ascii: "=") }
-        let document = PEMDocument(label: label, der: Array(bytes.prefix(max(count - padding, 0))))
-        guard body.last == newline, !document.der.isEmpty, document.lines == lines else {
-            throw CryptoFailure("a PEM document is not base64 in lines of \(lineBytes) characters")
-        }
-        return document
     }
 }

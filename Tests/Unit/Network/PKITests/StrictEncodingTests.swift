@@ -1,4 +1,4 @@
-// What libcrypto's parsers would accept and a mesh does not: BER, repeated extensions, loose PEM.
+// What libcrypto's parsers would accept and a mesh does not: BER and repeated extensions. PEM is read as libcrypto reads it.
 import COpenSSL
 import Testing
 
@@ -116,18 +116,21 @@ private struct Malformed: CustomTestStringConvertible, Sendable {
         }
     }
 
-    @Test func `accepts PEM with CRLF and comments, and no other line length`() throws {
+    @Test func `accepts PEM in the forms that OpenSSL takes`() throws {
         let ca = try MeshAuthority.create(name: "m", now: testDay).certificate
         let lines = ca.pem.split(separator: "\n").map(String.init)
-        for text in ["a comment\n" + ca.pem + "another", lines.joined(separator: "\r\n")] {
-            #expect(try AuthorityCertificate(pem: text).pem == ca.pem)
-        }
-        let long = [lines[0], lines[1] + lines[2]] + lines[3...]
-        let header = [lines[0], "Comment: a", ""] + lines[1...]
+        let key = try NodeKey().pem()
+        let texts = [
+            "a comment\n" + ca.pem + "another", lines.joined(separator: "\r\n"), lines.joined(separator: " \t\n"),
+            "\u{FEFF}" + ca.pem, key + ca.pem,
+            [lines[0], lines.dropFirst().dropLast().joined(), lines[lines.count - 1]].joined(separator: "\n"),
+        ]
+        for text in texts { #expect(try AuthorityCertificate(pem: text).pem == ca.pem) }
+        #expect(try NodeKey(pem: ca.pem + key.replacing("\n", with: " \n")).pem() == key)
         let notBase64 = [lines[0], "!" + lines[1].dropFirst()] + lines[2...]
         let empty = [lines[0], lines[lines.count - 1]]
         let expected = AuthorityError.unreadable(what: "x", why: "it contains something other than PEM certificates")
-        for bad in [long, header, notBase64, empty, Array(lines.dropLast())] {
+        for bad in [notBase64, empty, Array(lines.dropLast()), [key]] {
             #expect(throws: expected) { try AuthorityCertificate(pem: bad.joined(separator: "\n"), what: "x") }
         }
     }
