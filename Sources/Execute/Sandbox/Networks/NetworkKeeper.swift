@@ -60,6 +60,7 @@ struct NetworkKeeper {
     /// False when the stop signal came.
     private mutating func make(_ number: Int) throws -> Bool {
         do {
+            rules.nameServers = try NameServers.ofHost()
             let made = try maker.make(rules)
             live[number] = made
             relay.perform { [pool] in pool.add(number, made) }

@@ -41,9 +41,9 @@ struct NetworkMaker {
             throw SandboxError.host("cannot create the network namespace for a step")
         }
         let v6 = try inside(namespace) {
-            allowPing()
+            allowPingAndLowPorts()
             try load(rules)
-            return !rules.routes6.isEmpty && refuseAdvertisements()
+            return rules.needsV6 && refuseAdvertisements()
         }
         let made = Made(nat: try startNAT(of: holder, v6: v6), namespace: namespace)
         guard v6 else { return made }
@@ -58,13 +58,7 @@ struct NetworkMaker {
 
     /// The NAT would tell of a route to everywhere. False on a host whose new networks have no IPv6.
     private func refuseAdvertisements() -> Bool {
-        for (name, value) in [("accept_ra", "0"), ("disable_ipv6", "0")] {
-            guard let path = try? FileName("/proc/sys/net/ipv6/conf/default/\(name)"),
-                let file = try? Kernel.open(path, flags: O_WRONLY),
-                (try? Kernel.writeAll(Array(value.utf8), to: file)) != nil
-            else { return false }
-        }
-        return true
+        ["accept_ra", "disable_ipv6"].allSatisfy { set("ipv6/conf/default/" + $0, to: "0") }
     }
 
     private func configureV6(_ routes: [NetworkRules.Route6]) throws {
@@ -145,9 +139,19 @@ struct NetworkMaker {
         }
     }
 
-    /// ping without CAP_NET_RAW (icmp(7)); a host without this setting only lacks ping.
-    private func allowPing() {
-        guard let file = try? Kernel.open("/proc/sys/net/ipv4/ping_group_range", flags: O_WRONLY) else { return }
-        try? Kernel.writeAll(Array("0 2147483647".utf8), to: file)
+    /// Docker sets both. A step on a node has no capability over its network, which another user namespace owns: without
+    /// them it could neither ping (icmp(7)) nor listen below port 1024. A kernel that lacks a setting only lacks that.
+    private func allowPingAndLowPorts() {
+        _ = set("ipv4/ping_group_range", to: "0 2147483647")
+        _ = set("ipv4/ip_unprivileged_port_start", to: "0")
+    }
+
+    /// Changes a setting of the calling thread's network.
+    private func set(_ name: String, to value: String) -> Bool {
+        guard let path = try? FileName("/proc/sys/net/" + name), let file = try? Kernel.open(path, flags: O_WRONLY)
+        else {
+            return false
+        }
+        return (try? Kernel.writeAll(Array(value.utf8), to: file)) != nil
     }
 }

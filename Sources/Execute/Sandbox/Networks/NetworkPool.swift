@@ -64,7 +64,6 @@ package final class NetworkPool: Sendable {
         if let wrong = configuration.refused.first(where: { !NetworkRules.isNetwork($0) }) {
             throw SandboxError.request("\"\(wrong)\" is not an IP address or CIDR range such as 10.1.0.0/16")
         }
-        if configuration.trustsSteps { try PooledNetwork.checkNameServers() }
         self.configuration = configuration
         self.warn = warn
         programs = try NetworkPrograms(

@@ -5,9 +5,6 @@
 struct NetworkRules {
     /// The network between step and NAT: a part of the range for tests of devices (RFC 2544), which hides no host.
     static let between = "198.19.255.0/24"
-    /// Where the NAT takes questions for names. It passes them to the host's own server, which may listen on the host's
-    /// loopback, and follows its changes.
-    static let resolver = "198.19.255.3"
 
     /// This network, link-local with the clouds' metadata services, multicast, broadcast, the NAT itself, and the
     /// metadata services that have other addresses: Alibaba, Oracle, Azure.
@@ -37,6 +34,8 @@ struct NetworkRules {
 
         static let global = Route6(prefix: "2000::", length: 3)
         static let uniqueLocal = Route6(prefix: "fc00::", length: 7)
+        /// The prefix by which a network without IPv4 reaches IPv4 servers (RFC 6052).
+        static let translated = Route6(prefix: "64:ff9b::", length: 96)
     }
 
     /// The node's own addresses.
@@ -45,11 +44,30 @@ struct NetworkRules {
     var refused: [String] = []
     /// As `NetworkPool.Configuration.trustsSteps`.
     var trustsSteps = false
+    /// Port 53 of these is open, whatever else their addresses are.
+    var nameServers = NameServers()
 
-    /// Ways to such addresses as the node has itself, so that getaddrinfo(3) tries no others first.
+    var needsV6: Bool { !routes6.isEmpty || !nameServers.v6.isEmpty }
+
+    /// Routes to such addresses as the node has itself, so that getaddrinfo(3) tries no others first, and to name servers.
     var routes6: [Route6] {
-        (node.hasGlobalV6 ? [Route6.global] : [])
-            + (trustsSteps && node.hasUniqueLocalV6 ? [Route6.uniqueLocal] : [])
+        let wide =
+            isTrustedWithoutV4
+            ? [Route6.global, .uniqueLocal, .translated]
+            : (node.hasGlobalV6 ? [Route6.global] : [])
+                + (trustsSteps && node.hasUniqueLocalV6 ? [Route6.uniqueLocal] : [])
+        return wide + nameServers.v6.filter { $0 != NameServers.relay6 }.map { Route6(prefix: $0, length: 128) }
+    }
+
+    /// A host with only IPv6 name servers may have no other way out than IPv6.
+    private var isTrustedWithoutV4: Bool { trustsSteps && nameServers.v4.isEmpty }
+
+    /// The relay for IPv4 is always open: the host may get such a server after the network was made.
+    private var exceptions: String {
+        let servers = Set(nameServers.addresses + [NameServers.relay4]).sorted().map {
+            "\($0.contains(":") ? "ip6" : "ip") daddr \($0) meta l4proto { tcp, udp } th dport 53 accept"
+        }
+        return (servers + (isTrustedWithoutV4 ? ["ip6 daddr 64:ff9b::/96 accept"] : [])).joined(separator: "; ")
     }
 
     /// Programs are told at once: a connecting TCP socket takes a reset, but learns of an ICMP answer to its first packet
@@ -72,7 +90,7 @@ struct NetworkRules {
                 chain output {
                     type filter hook output priority 0; policy accept
                     oifname "lo" accept
-                    ip daddr \(Self.resolver) meta l4proto { tcp, udp } th dport 53 accept
+                    \(exceptions)
                     ip daddr @refused4 meta l4proto tcp reject with tcp reset
                     ip daddr @refused4 reject with icmp type admin-prohibited
                     ip6 daddr { fe80::/10, ff02::/16 } meta l4proto icmpv6 accept

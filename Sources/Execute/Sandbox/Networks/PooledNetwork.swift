@@ -98,29 +98,4 @@ package final class PooledNetwork: Sendable {
         guard first else { throw .request("an isolated network serves only one step: take another from the pool") }
         guard isAlive else { throw .host("the network's NAT process exited before the step started") }
     }
-
-    /// Throws when the NAT can't ask this host's name servers: it knows those with IPv4 addresses only.
-    static func checkNameServers() throws {
-        let host = try RootDirectory(path: "/").read("/etc/resolv.conf", limit: StepFiles.resolverBytesMax) ?? []
-        guard !hasOnlyV6Servers(host) else {
-            throw SandboxError.host(
-                "cannot create an isolated network for a step: this host has only IPv6 name servers, which the NAT "
-                    + "can't query")
-        }
-    }
-
-    static func hasOnlyV6Servers(_ host: [UInt8]) -> Bool {
-        let servers = host.split(separator: UInt8(ascii: "\n")).filter { $0.starts(with: "nameserver".utf8) }
-        return !servers.isEmpty && servers.allSatisfy { $0.contains(UInt8(ascii: ":")) }
-    }
-
-    /// The step's resolv.conf: the NAT's own address for questions, the rest as in the host's.
-    static func resolver(host: [UInt8]) -> [UInt8] {
-        let kept = host.split(separator: UInt8(ascii: "\n")).filter { line in
-            ["search", "domain", "options"].contains { word in
-                line.starts(with: word.utf8) && [9, 32].contains(line.dropFirst(word.utf8.count).first)
-            }
-        }
-        return Array("nameserver \(NetworkRules.resolver)\n".utf8) + kept.flatMap { $0 + [UInt8(ascii: "\n")] }
-    }
 }

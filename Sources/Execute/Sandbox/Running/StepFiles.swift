@@ -7,9 +7,6 @@ import Linux
 
 /// A private folder of one run. `discard` leaves nothing of it.
 struct StepFiles {
-    /// Bytes of the host's resolv.conf that are passed on.
-    static let resolverBytesMax = 64 << 10
-
     let folder: String
     private let users: StepUsers?
     private var mounted: [String] = []
@@ -104,11 +101,10 @@ struct StepFiles {
         return path
     }
 
-    /// What the step gets as /etc/resolv.conf: the host's, with the NAT's name server in a network of its own.
+    /// The step's /etc/resolv.conf: the host's, with other addresses of the name servers in a network of its own.
     func writeResolver(_ network: RunRequest.Network) throws -> String {
-        let host = try RootDirectory(path: "/").read("/etc/resolv.conf", limit: Self.resolverBytesMax) ?? []
-        if case .nat = network { return try write("resolv.conf", PooledNetwork.resolver(host: host)) }
-        return try write("resolv.conf", host)
+        if case .nat = network { return try write("resolv.conf", NameServers.ofHost().file) }
+        return try write("resolv.conf", NameServers.hostFile())
     }
 
     /// What the step gets as /etc/hosts: BuildKit's lines, the same on every node, and not the host's file.

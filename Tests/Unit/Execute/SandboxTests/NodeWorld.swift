@@ -98,7 +98,7 @@ final class NodeWorld: Sendable {
 
     /// IPv4 servers of the host's resolv.conf.
     private static var nameServers: [String] {
-        let file = try? RootDirectory(path: "/").read("/etc/resolv.conf", limit: StepFiles.resolverBytesMax)
+        let file = try? RootDirectory(path: "/").read("/etc/resolv.conf", limit: NameServers.fileBytesMax)
         let text = String(decoding: file ?? [], as: UTF8.self)
         let lines = text.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }
         let servers = lines.filter { $0.count > 1 && $0[0] == "nameserver" }.map { String($0[1]) }

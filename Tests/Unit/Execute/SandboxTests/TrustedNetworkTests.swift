@@ -90,10 +90,24 @@ extension `A network of its own` {
         #expect(routes("fd7a:115c::1", trustsSteps: false) == [] && routes("fd::1", trustsSteps: true) == [])
     }
 
-    @Test func `needs a name server that its NAT can ask`() {
-        func refuses(_ text: String) -> Bool { PooledNetwork.hasOnlyV6Servers(Array(text.utf8)) }
-        #expect(!refuses("") && !refuses("search a\nnameserver 127.0.0.53\n"))
-        #expect(!refuses("nameserver fd00::1\nnameserver 10.0.0.1\n"))
-        #expect(refuses("nameserver fe80::1%eth0\nnameserver fd00::1\n"))
+    @Test(arguments: [
+        ("", "198.19.255.3"), ("nameserver 127.0.0.53\r\nnameserver\t10.0.0.2 # b\n", "198.19.255.3 10.0.0.2"),
+        ("nameserver 10.0.0.1\nnameserver 127.0.0.1\nnameserver a;b\n nameserver 10.0.0.3\n", "198.19.255.3"),
+        (
+            "nameserver fe80::1%eth0\nnameserver 10.0.0.1\nnameserver ::1\nnameserver fd12::1\n",
+            "fd00::3 198.19.255.3 fd12::1"
+        ),
+    ])
+    func `asks each name server that it can reach`(file: String, addresses: String) {
+        #expect(NameServers(resolvConf: Array(file.utf8)).addresses.joined(separator: " ") == addresses)
+    }
+
+    @Test func `of a stranger gets only port 53 of a name server`() {
+        var rules = NetworkRules(node: NodeAddresses(v6: ["fd12::7"]))
+        rules.nameServers = NameServers(resolvConf: Array("nameserver fd12::1\nnameserver fd12::2\n".utf8))
+        #expect(rules.routes6 == [.init(prefix: "fd12::2", length: 128)] && !rules.text.contains("64:ff9b"))
+        #expect(rules.text.contains("ip6 daddr fd12::2 meta l4proto { tcp, udp } th dport 53 accept"))
+        rules.trustsSteps = true
+        #expect(rules.routes6.starts(with: [.global, .uniqueLocal, .translated]))
     }
 }
