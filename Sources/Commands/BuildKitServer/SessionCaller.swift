@@ -118,8 +118,13 @@ final class SessionCaller: BuildCaller, OutputClient {
     }
 
     private func files(_ names: [String], in directory: String) async throws -> [String: [UInt8]] {
-        try await session(of: directory).files(names, in: directory) { [progress] name in
-            if name.hasSuffix(Self.ignoreName) { progress.note(.warning(IgnorePatterns.warning(ofDeadLink: name))) }
+        try await session(of: directory).files(names, in: directory) { [progress] name, leaves in
+            guard name.hasSuffix(Self.ignoreName) else { return }
+            // Its target may well exist, and the build would copy the files that it lists.
+            if leaves {
+                throw UsageError("\(name) is a link that is absolute or leaves its directory. Replace it by a copy")
+            }
+            progress.note(.warning(IgnorePatterns.warning(ofDeadLink: name)))
         }
     }
 

@@ -69,7 +69,7 @@ package final class ClientSession: Sendable {
     ///
     /// - Parameter onDeadLink: gets each name that is a link to nothing in the directory.
     package func files(
-        _ names: [String], in directory: String, onDeadLink: @escaping @Sendable (String) -> Void = { _ in }
+        _ names: [String], in directory: String, onDeadLink: @escaping DeadLink = { _, _ in }
     ) async throws -> [String: [UInt8]] {
         try await onThreads("read the client's directory \"\(directory)\"") {
             try await NamedFiles.read(names, in: directory, over: self.channel, onDeadLink: onDeadLink)

@@ -3,12 +3,16 @@ import FileTrees
 import GRPC
 import GoCompat
 
+/// Gets the name of a link whose target was not sent, and whether that target lies outside the directory.
+package typealias DeadLink = @Sendable (_ name: String, _ leaves: Bool) throws -> Void
+
 enum NamedFiles {
+    private static let linksMax = 40
     static let fileBytesMax = 64 << 20
 
     static func read(
         _ names: [String], in directory: String, over channel: any GRPCChannel,
-        onDeadLink: @escaping @Sendable (String) -> Void
+        onDeadLink: @escaping DeadLink
     ) async throws
         -> [String: [UInt8]]
     {
@@ -25,8 +29,19 @@ enum NamedFiles {
         }
     }
 
+    /// Whether the chain of links that begins at `name` has one that is absolute or leads above the directory.
+    private static func leaves(_ name: String, in list: ListedTree) -> Bool {
+        var path = name
+        for _ in 0..<linksMax {
+            guard let target = list.linkTarget(at: PathBytes(path.utf8)).map({ GoPath.text($0) }) else { return false }
+            path = GoPath.clean(path + "/../" + target)
+            if target.hasPrefix("/") || (path + "/").hasPrefix("../") { return true }
+        }
+        return false
+    }
+
     private static func read(
-        _ names: [String], of list: ListedTree, _ receiver: FileReceiver, _ onDeadLink: (String) -> Void
+        _ names: [String], of list: ListedTree, _ receiver: FileReceiver, _ onDeadLink: DeadLink
     ) async throws
         -> [String: [UInt8]]
     {
@@ -36,7 +51,7 @@ enum NamedFiles {
                 throw SessionError("\(name) leads through too many symbolic links. Check them for a loop.")
             }
             guard let node = list.node(at: path) else {
-                if list.linkTarget(at: PathBytes(name.utf8)) != nil { onDeadLink(name) }
+                if list.linkTarget(at: PathBytes(name.utf8)) != nil { try onDeadLink(name, leaves(name, in: list)) }
                 continue
             }
             guard case .file(let id) = node.kind else { throw SessionError("\(name) is not a regular file.") }

@@ -88,7 +88,10 @@ def test_nothing_is_skipped_in_silence(world):
             assert f'{name} is not applied' in builder.build(directory).errors
     directory = buildx.directory('FROM scratch\nCOPY . /\n', {'../common.ignore': '.env\n'})
     os.symlink('../common.ignore', directory.path('.dockerignore'))
-    assert 'WARNING: .dockerignore is not applied' in buildx.build(directory).errors
+    with_returns = buildx.directory('FROM scratch\nCOPY . /\n', {'.env': '', '.dockerignore': '# Local\r.env\r*.log\r'})
+    for builder in buildx, command:
+        builder.fails(directory, says=['.dockerignore is a link', 'absolute or leaves'])
+        assert '/.env' not in builder.image(with_returns)
 
     strict = Buildx(world, Server(world, '--require-entitlements').create, buildx.registry)
     strict.build(host, '--allow=network.host')

@@ -8,7 +8,7 @@ extension IgnorePatterns {
 
     /// Reads the bytes of an ignore file; `name` is only used in messages.
     package static func parse(_ bytes: [UInt8], name: String) throws(DockerfileError) -> IgnorePatterns {
-        let source = try SourceText(bytes, file: name)
+        let source = try SourceText(withLineFeeds(bytes), file: name)
         var patterns = IgnorePatterns()
         for index in 0..<source.lineCount {
             let line = content(of: source.line(index), isFirst: index == 0)
@@ -25,6 +25,22 @@ extension IgnorePatterns {
             }
         }
         return patterns
+    }
+
+    /// A CR alone ends a line, too: read as one pattern, such a file would exclude nothing. `Icon[CR]` and `Icon[CRCR]`, the
+    /// usual patterns for the folder icons of macOS, stay whole.
+    private static func withLineFeeds(_ bytes: [UInt8]) -> [UInt8] {
+        let (carriageReturn, lineFeed) = (UInt8(ascii: "\r"), UInt8(ascii: "\n"))
+        var result = bytes
+        var following = lineFeed
+        for index in bytes.indices.reversed() {
+            guard bytes[index] == carriageReturn else {
+                following = bytes[index]
+                continue
+            }
+            if following != lineFeed, following != UInt8(ascii: "]") { result[index] = lineFeed }
+        }
+        return result
     }
 
     /// A line without white space around it; empty for comments, whose `#` is the first character of the line.

@@ -18,6 +18,8 @@ private func ignore(_ lines: String...) throws -> IgnorePatterns {
 
     @Test func `hold any bytes in comments, and only there`() throws {
         #expect(try IgnorePatterns.parse(latin1("a\n# é\nb"), name: "I").texts == ["a", "b"])
+        let returns = "# c\ra\r\rb\r\nIcon[\r\r]\nc\r"
+        #expect(try IgnorePatterns.parse(Array(returns.utf8), name: "I").texts == ["a", "b", "Icon[\r\r]", "c"])
         // No comment: the line begins with a blank.
         let error = #expect(throws: DockerfileError.self) { try IgnorePatterns.parse(latin1("a\n # é"), name: "I") }
         #expect(error?.description == "I:2:4: the text is not UTF-8 (save the file as UTF-8)")
