@@ -63,7 +63,7 @@ extension BuildSession {
         for (request, solved) in zip(requests, outcome.images) where solved.stages.isEmpty {
             do {
                 for mapping in request.image.stapel?.git ?? [] { _ = try await reading.sources.mappings.open(mapping) }
-            } catch { throw UsageError("image \(request.target.displayName): \(error)") }
+            } catch { throw UsageError(request.target.error("\(error)")) }
         }
         return try zip(requests, outcome.images).map { request, solved in
             let missing = request.target.needs.filter { outcome.images[$0].published == nil }

@@ -62,7 +62,7 @@ extension BuildSession {
             guard let program = solved.stages.isEmpty ? suspect : built.first(where: { lacksHost($0.platform) })
             else { continue }
             let problem =
-                "\(program.place): image \(reading.images[number].target.displayName) runs a program for "
+                "\(program.place): \(reading.images[number].target.subject) runs a program for "
                 + "\(program.platform), but \(Self.advice(for: program.platform, backend))"
             guard let wait = backend.nodes.workerWait else { throw UsageError(problem) }
             return environment.report(.warning("\(wait): \(problem)"))

@@ -40,7 +40,7 @@ extension BuildMachine {
     /// The frontend could not expand the image.
     mutating func imageFailed(_ image: Int, _ message: String) -> [Effect] {
         images[image].pending -= 1
-        let text = "image \(images[image].target.displayName): \(message)"
+        let text = images[image].target.error(message)
         guard request.keepsGoing else { return fail(text) }
         if failure == nil { failure = text }
         images[image].hasFailed = true

@@ -129,4 +129,14 @@ package struct BuildTarget: Sendable {
     }
 
     package var displayName: String { label.isEmpty ? "~" : label }
+
+    /// An error of this image. The one image of a Docker build has no name that its user gave it.
+    package func error(_ message: String) -> String {
+        isPublished ? "image \(displayName): \(message)" : showsPlatform ? "\(platform): \(message)" : message
+    }
+
+    /// For the middle of a sentence.
+    package var subject: String {
+        isPublished ? "image \(displayName)" : showsPlatform ? "the image for \(platform)" : "the image"
+    }
 }

@@ -56,7 +56,7 @@ struct CacheWriters {
         let stages = rerun.stages.map {
             self[$0].stage.linkedImage == nil ? self[$0].stage.title.description : "a linked target"
         }
-        return (rerun.images.sorted().map { "image \(images[$0].target.displayName)" } + stages).joined(separator: ", ")
+        return (rerun.images.sorted().map { images[$0].target.subject } + stages).joined(separator: ", ")
     }
 
     /// Without `hasReaders` and `protection`.
