@@ -47,7 +47,8 @@ let modules: [Target] = [
     module(
         "Registry", in: .network,
         uses: [
-            "Digests", "GoCompat", "HTTPClient", "HTTPMessages", "Images", "Linux", "TLS", "Tasks", .httpTypes,
+            "Digests", "GoCompat", "HTTPClient", "HTTPMessages", "Images", "Layers", "Linux", "TLS", "Tasks",
+            .httpTypes,
             .logging, .system,
         ]),
     module("HTTP2", in: .network, uses: ["CNghttp2", .httpTypes]),
@@ -243,7 +244,8 @@ let modules: [Target] = [
         "NodeDaemon", in: .mesh,
         uses: [
             "BlobExchange", "BlobStore", "BuildRecords", "Claims", "CommandSupport", "Dashboard", "Digests",
-            "Enrollment", "Etcd", "Executor", "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers",
+            "Enrollment", "Etcd", "Executor", "Fetching", "Gossip", "HTTPClient", "HTTPMessages", "Images", "LedgerRPC",
+            "Ledgers",
             "Linux", "LockServer", "MeshAccess", "MeshPolicy", "MeshProtocol", "NodeState", "PKI", "PeerConnections",
             "Publishing",
             "RPC", "Registry", "RegistryServer", "RemoteCaching", "RemoteExecution", "Reports", "Sandbox", "Settings",
@@ -295,7 +297,8 @@ let modules: [Target] = [
             "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "CommandSupport", "Digests", "DockerFlags",
             "DockerOutputs", "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Executor", "Fetching",
             "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images", "Includes", "Kubernetes",
-            "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState", "PKI",
+            "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "Mirroring", "NodeState",
+            "PKI",
             "PeerConnections", "Projects", "Publishing", "RPC", "Registry", "RegistryCleanup", "RemoteCaching",
             "RemoteExecution", "Reports", "SSH", "Sandbox", "Scheduling", "Settings", "Solver", "Stages",
             "StapelFrontend", "StapelStages", "TLS", "Tasks", "TemplateRuntime", .logging, .system,
@@ -303,7 +306,8 @@ let modules: [Target] = [
     module(
         "BuildKitServer", in: .commands,
         uses: [
-            "BlobStore", "BuildDriver", "BuildInputs", "BuildKitSession", "CommandSupport", "Digests", "DockerFlags",
+            "BlobStore", "BuildDriver", "BuildInputs", "BuildKitSession", "BuildRecords", "CommandSupport", "Digests",
+            "DockerFlags",
             "DockerOutputs", "DockerfileStages", "Dockerfiles", "GRPC", "Git", "GoCompat", "HTTPMessages", "Images",
             "Linux", "MeshAccess", "MeshProtocol", "NodeDaemon", "PKI", "PeerConnections", "Publishing", "RPC",
             "Registry", "RemoteCaching", "Reports", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport",
@@ -315,7 +319,8 @@ let modules: [Target] = [
         "HostChecks", in: .commands,
         uses: [
             "BlobStore", "BuildDriver", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux",
-            "MeshAccess", "NodeDaemon", "Registry", "Reports", "Sandbox", "Settings", "Stages", .system,
+            "MeshAccess", "MeshProtocol", "NodeDaemon", "NodeState", "PeerConnections", "RPC", "Registry", "Reports",
+            "Sandbox", "Settings", "Stages", "Tasks", .system,
         ]),
 
     // The command line, and the one place that joins the parts.

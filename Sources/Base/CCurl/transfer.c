@@ -2,6 +2,7 @@
 #include "internal.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,9 +11,17 @@ static const long buffer_bytes = 256 << 10;
 /// CURLOPT_QUICK_EXIT of 7.87: without it, ending a transfer blocks the thread until its name lookup returns.
 static const CURLoption quick_exit_option = CURLOPTTYPE_LONG + 322;
 
+static bool may_connect(weft_transfer *transfer, const struct curl_sockaddr *address) {
+    char host[128], port[8];
+    int flags = NI_NUMERICHOST | NI_NUMERICSERV;
+    if (getnameinfo(&address->addr, address->addrlen, host, sizeof host, port, sizeof port, flags) != 0) return false;
+    host[strcspn(host, "%")] = 0;
+    return transfer->pool->callbacks.may_connect(transfer->context, host, atoi(port));
+}
+
 static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address) {
     weft_transfer *transfer = context;
-    if (transfer->is_sent) return CURL_SOCKET_BAD;
+    if (transfer->is_sent || !may_connect(transfer, address)) return CURL_SOCKET_BAD;
     transfer->handshakes = 0;
     return weft_pool_open_socket(transfer->pool, transfer->easy, address);
 }

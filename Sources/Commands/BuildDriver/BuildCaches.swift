@@ -58,6 +58,7 @@ struct BuildCaches: Sendable {
             (cache.hasAllSteps, cache.hasMounts) = (address.hasAllSteps, address.hasMounts)
             return cache
         }
+        for registry in flags.caches.insecureRegistries { environment.client.allowInsecure(registry) }
         for case .registry(let repository, _) in flags.caches.exports.map(\.place) {
             environment.client.expectPush(to: repository)
         }

@@ -29,6 +29,8 @@ package struct BuildEnvironment: Sendable {
     /// The variables with which git and ssh run.
     let toolVariables: [String: String]
     let remotes: RemoteFiles
+    /// What steps get from the `proxies` of Docker's config. A server's callers send theirs as build arguments.
+    let stepProxies: [String: String]
     /// Why this build runs no step on this host; nil when it may.
     let obstacle: String?
     /// Nil where each image's own network counts.
@@ -62,6 +64,9 @@ package struct BuildEnvironment: Sendable {
         self.compression = try compression.setting()
         let lockPlace = try LockPlace(flags, variables)
         backendNetwork = BackendNetwork(network, variables)
+        stepProxies = DockerProxies.read(
+            from: DockerConfigDirectory(flags.dockerConfig, environment: variables), environment: variables
+        ) { report(.warning($0)) }
         signals = StopSignals()
         siblings = nil
         attribution = nil
@@ -72,12 +77,6 @@ package struct BuildEnvironment: Sendable {
         obstacle = host.obstacle
         // What may throw comes first: a client must be closed.
         var configuration = Self.registries(flags) { report(.warning($0)) }
-        for mirror in flags.containerRegistryMirror where mirror.hasPrefix("http://") {
-            report(
-                .warning(
-                    "--container-registry-mirror=\(mirror) is not used: the flag takes HTTPS mirrors only. Put it into "
-                        + "`registry-mirrors` of /etc/docker/daemon.json"))
-        }
         // Cache repos report their errors themselves.
         let warn = exchange(&configuration.warn, with: { _ in })
         let others = try OtherRepos(flags, configuration, report: report)
@@ -100,6 +99,7 @@ package struct BuildEnvironment: Sendable {
         self.report = report
         compression = nil
         backendNetwork = nil
+        stepProxies = [:]
         signals = caller.stop
         siblings = server.shared
         attribution = caller.attribution
@@ -109,6 +109,7 @@ package struct BuildEnvironment: Sendable {
         obstacle = caller.isConfined ? "steps of callers over tcp:// run on nodes only" : host.obstacle
         var configuration = Self.registries(flags) { report(.warning($0)) }
         configuration.credentials = caller.credentials
+        if caller.isConfined { configuration.certificateHosts = server.certificateHosts }
         repos = BuildRepos(
             flags: flags, others: try OtherRepos(flags, configuration, report: report),
             lockPlace: try LockPlace(flags, variables),
@@ -128,7 +129,8 @@ package struct BuildEnvironment: Sendable {
         var configuration = RegistryConfiguration.ofCommand(
             dockerConfig: flags.dockerConfig, allowsPlainHTTP: flags.insecureRegistry,
             skipsTLSVerification: flags.skipTlsVerifyRegistry, warn: warn)
-        (configuration.dockerHubMirrors, configuration.warn) = (flags.containerRegistryMirror, warn)
+        configuration.hosts.add(flags: flags.containerRegistryMirror, warn: warn)
+        configuration.warn = warn
         return configuration
     }
 

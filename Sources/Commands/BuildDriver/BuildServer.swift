@@ -67,11 +67,16 @@ package struct BuildServer: Sendable {
 
     package let host: BuildHost
     let shared: Shared
+    let certificateHosts: Set<String>
     private let ownFlags: RepoOptions
     private let ownVariables: [String: String]
 
-    /// - Parameter own: the environment of the server's command.
-    package init(_ own: BuildEnvironment) {
+    /// - Parameters:
+    ///   - own: the environment of the server's command.
+    ///   - certificateHosts: the registries that see this host's client certificate in the builds of confined callers.
+    package init(_ own: BuildEnvironment, certificateHosts: [String] = []) {
+        self.certificateHosts = Set(
+            certificateHosts.map { ($0.hasSuffix(":443") ? $0.dropLast(4) : $0[...]).lowercased() })
         host = own.host
         shared = Shared(baseProofs: BaseProofs(in: own.store))
         ownFlags = own.flags

@@ -148,8 +148,7 @@ extension RegistryConfiguration {
             dockerConfig: flags.dockerConfig, allowsPlainHTTP: flags.insecureRegistry,
             skipsTLSVerification: flags.skipTlsVerifyRegistry
         ) { Failure.note("Warning: " + $0) }
-        // A mirror may have what a tag held earlier.
-        configuration.mirrors = RegistryMirrors()
+        configuration.hosts = configuration.hosts.withoutMirrors
         configuration.warn = { Failure.note("Warning: " + $0) }
         configuration.rateLimitWaits = RateLimitWaits(
             timeout: vendor.rateLimitTimeout, deadline: configuration.now() + CleanupID.deletionTimeMax)

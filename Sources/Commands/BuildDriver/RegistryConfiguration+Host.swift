@@ -7,17 +7,16 @@ import SystemPackage
 import TLS
 
 extension RegistryConfiguration {
-    /// With all of the user's credentials, and the host's mirrors.
+    /// With all of the user's credentials.
     ///
     /// - Parameter dockerConfig: the directory of Docker's config; nil: that of the user's home.
     package static func ofCommand(
         dockerConfig: String?, allowsPlainHTTP: Bool, skipsTLSVerification: Bool,
         warn: @escaping @Sendable (String) -> Void
     ) -> RegistryConfiguration {
-        var configuration = standard
+        var configuration = ofHost(warn: warn)
         let environment = ProcessInfo.processInfo.environment
         configuration.credentials = DockerCredentials(directory: dockerConfig, environment: environment, warn: warn)
-        configuration.mirrors = RegistryMirrors(environment: environment, warn: warn)
         configuration.allowsPlainHTTP = allowsPlainHTTP
         configuration.skipsTLSVerification = skipsTLSVerification
         return configuration
@@ -36,5 +35,4 @@ extension RegistryConfiguration {
             hosts: mesh.join.map(\.host))
         return configuration
     }
-
 }

@@ -68,6 +68,8 @@ package struct CacheOptions: Sendable, Equatable {
     package private(set) var imports: [CacheAddress] = []
     package private(set) var exports: [CacheAddress] = []
     package private(set) var warnings: [String] = []
+    /// Those of the caches with `registry.insecure=true`.
+    package private(set) var insecureRegistries: [String] = []
 
     package init(from imports: [String] = [], to exports: [String] = []) {
         for attributes in imports.flatMap(Self.entries) { add(attributes, isExport: false) }
@@ -108,6 +110,11 @@ package struct CacheOptions: Sendable, Equatable {
         do {
             let address = try CacheAddress(attributes, isExport: isExport)
             if !self[keyPath: list].contains(address) { self[keyPath: list].append(address) }
+            if case .registry(let repository, _) = address.place,
+                attributes["registry.insecure"].flatMap(goBool) == true
+            {
+                insecureRegistries.append(repository.registry)
+            }
         } catch { ignore(isExport: isExport, "\(error)") }
     }
 

@@ -17,6 +17,8 @@ package struct CheckResult: Encodable, Equatable, Sendable {
     package let detail: String
     /// What to do, as an imperative in lower case; only for warnings and failures.
     package let fix: String?
+    /// The part of the path to a registry that failed.
+    package var step: String?
 
     static func ok(_ name: String, _ detail: String) -> CheckResult {
         CheckResult(name: name, status: .ok, detail: detail, fix: nil)
@@ -50,9 +52,14 @@ package struct HostReport: Encodable, Sendable {
     package let build: [CheckResult]
     /// What a node needs besides.
     package let node: [CheckResult]
+    /// For each registry that was named, this host first and then each node.
+    package let registries: [RegistryPath]
 
-    init(build: [CheckResult], node: [CheckResult]) {
-        ok = !(build + node).contains { $0.status == .failed }
+    package var results: [CheckResult] { build + node + registries.flatMap(\.checks) }
+
+    init(build: [CheckResult], node: [CheckResult], registries: [RegistryPath] = []) {
+        ok = !(build + node + registries.flatMap(\.checks)).contains { $0.status == .failed }
+        self.registries = registries
         (self.build, self.node) = (build, node)
     }
 }

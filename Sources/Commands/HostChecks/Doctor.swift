@@ -8,10 +8,15 @@ package struct Doctor: Sendable {
     private let store: String
     private let settings: NodeSettings?
     private let repo: RepoCheck?
+    private let registries: RegistryCheck?
     private let environment: [String: String]
 
     /// With `settings`, what that node needs is required, and its store is checked in place of `store`.
-    package init(store: String, node settings: NodeSettings?, repo: RepoCheck?, environment: [String: String]) {
+    package init(
+        store: String, node settings: NodeSettings?, repo: RepoCheck?, registries: RegistryCheck? = nil,
+        environment: [String: String]
+    ) {
+        self.registries = registries
         self.store = settings?.store ?? store
         (self.settings, self.repo, self.environment) = (settings, repo, environment)
     }
@@ -37,7 +42,9 @@ package struct Doctor: Sendable {
         if runsSteps { build.append(ProgramChecks.ansible()) }
         build.append(ProgramChecks.https(environment: environment))
         build += await repo?.run() ?? []
-        return HostReport(build: build, node: await node.run(trial: Rootless.isActive ? nil : trial))
+        return HostReport(
+            build: build, node: await node.run(trial: Rootless.isActive ? nil : trial),
+            registries: await registries?.run() ?? [])
     }
 
     /// Throws why a node with these settings would be unhealthy here.

@@ -13,7 +13,7 @@ import Tasks
 
 package struct NodeRunner: StageRunner {
     let store: Store
-    package let fetcher: LayerFetcher
+    package private(set) var fetcher: LayerFetcher
     let runtimes: RuntimeChoice
     private(set) var inputs: any StageInputs
     private(set) var policy: StepPolicy
@@ -67,8 +67,11 @@ package struct NodeRunner: StageRunner {
     }
 
     /// The same node for stages of somebody else's build.
-    package func taking(_ inputs: any StageInputs, under policy: StepPolicy, scope: StepScope) -> NodeRunner {
+    package func taking(
+        _ inputs: any StageInputs, under policy: StepPolicy, scope: StepScope, blobs: BlobDownloader? = nil
+    ) -> NodeRunner {
         var runner = self
+        runner.fetcher.blobs = blobs ?? fetcher.blobs
         runner.inputs = inputs
         runner.policy = policy
         runner.scope = scope

@@ -1,4 +1,7 @@
 // What the steps of a build may on this host: which network they get, who they are, and how much of the host they take.
+package import Fetching
+package import Images
+import Registry
 package import Sandbox
 import Stages
 
@@ -48,6 +51,17 @@ package struct StepPolicy: Sendable {
 }
 
 extension StepPolicy {
+    /// A node contacts its client's mirrors only where the client's steps could.
+    package func downloader(_ own: BlobDownloader, for mirrors: ClientMirrors) -> BlobDownloader {
+        let access: MirrorOffer.Access =
+            switch network {
+            case .none: .none
+            case .own, .ownOrHost: .confined
+            case .host: .any
+            }
+        return mirrors.isEmpty ? own : own.using(MirrorOffer(mirrors, access: access))
+    }
+
     /// A node's own hard limits bound its clients: locked memory and real-time priority would affect other steps.
     func limits(of work: RunWork) throws -> StepLimits {
         let isLocal = if case .ownOrHost = network { true } else { false }

@@ -35,6 +35,10 @@ package distributed actor NodeDesk {
 
     package distributed func usage(_ query: UsageQuery) async -> NodeUsage { await services.usage(query) }
 
+    package distributed func probe(_ query: RegistryQuery) async throws -> RegistryAnswer {
+        try await services.probe(query, from: try caller())
+    }
+
     package distributed func members() async -> MemberRows { await services.members() }
 
     package distributed func gossip(_ packet: GossipPacket) async throws -> GossipPacket {
@@ -218,6 +222,7 @@ extension NodeDesk {
             "node.fingerprints/1", "C12fingerprintsyAA17FingerprintAnswerVAA0F5QueryVYaKFTE", [.node, .client],
             .seconds(10)),
         target("node.usage/1", "C5usageyAA0C5UsageVAA0F5QueryVYaKFTE", [.node, .client], .seconds(10)),
+        target("node.probe/1", "C5probeyAA14RegistryAnswerVAA0F5QueryVYaKFTE", [.node, .client], .seconds(60)),
         target("node.takeOver/1", "C8takeOveryAA7LackingVAA15HandoverRequestVYaKFTE", [.node], layersTime),
         target("node.drain/1", "C5drainyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),
         target("node.resume/1", "C6resumeyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),

@@ -14,6 +14,7 @@ extension ShippedOrder {
             build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
             partition: partition, groups: groups)
         replaced.caller = caller
+        replaced.mirrors = mirrors
         return replaced
     }
 

@@ -38,16 +38,16 @@ struct NodeTransfers {
     let registry: NodeRegistry
     /// The client for upstreams and the remote cache. It has this host's credentials.
     let upstreams: RegistryClient
-    /// The client for bases. It has no credentials, since an order may name any repository: a private base comes from the
-    /// order's client.
+    /// The client for bases. It has no credentials: a private base comes from the order's client.
     let bases: RegistryClient
 
     init(_ settings: NodeSettings, authority: String, beliefs: GossipBeliefs, in world: World) throws {
         let (store, threads, links, logger) = (world.store, world.threads, world.links, world.logger)
         let (view, trust) = (world.view, world.trust)
-        let configuration = try RegistryConfiguration.ofNode(settings)
+        let ofNode = try RegistryConfiguration.ofNode(settings, logger)
+        let configuration = ofNode.forConfiguredRegistries
         upstreams = RegistryClient(configuration)
-        bases = RegistryClient(configuration.withoutCredentials)
+        bases = RegistryClient(ofNode.forBases(settings, logger))
         layers = PeerLayers(
             store: store, links: links, threads: threads, nodes: { view.nearest }, beliefs: beliefs,
             distrust: trust.distrust, atOnce: settings.capacity.transfers, logger: logger)

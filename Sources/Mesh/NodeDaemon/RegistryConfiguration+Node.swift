@@ -1,24 +1,53 @@
 // How a node reaches registries.
 import BlobExchange
 import FoundationEssentials
+import HTTPClient
 import Images
+import Logging
 import MeshAccess
 import Registry
+import Sandbox
 import Settings
 import SystemPackage
 
 extension RegistryConfiguration {
-    /// A node may speak plain HTTP with the upstreams that its config names so.
+    /// The host's settings. A node may also speak plain HTTP with the upstreams that its config names so.
     ///
-    /// It serves what it fetches to all its clients, so it gets no credentials of a user who started it with sudo. It gets
-    /// no mirrors of its host either: they may be the node itself.
-    static func ofNode(_ settings: NodeSettings) throws -> RegistryConfiguration {
-        var configuration = standard
+    /// It serves what it fetches to all its clients, so it gets no credentials of a user who started it with sudo.
+    static func ofNode(_ settings: NodeSettings, _ logger: Logger) throws -> RegistryConfiguration {
+        var configuration = ofHost { logger.warning("\($0)") }
         let home = ProcessInfo.processInfo.environment["HOME"] ?? "/root"
         configuration.credentials = DockerCredentials(directory: FilePath(home + "/.docker"))
         configuration.plainHTTPHosts = try UpstreamRegistries.plainHTTPHosts(of: settings.registry.upstreams)
         if let cache = settings.cache, cache.allowsPlainHTTP {
             configuration.plainHTTPHosts.insert(cache.repository.registry)
+        }
+        return configuration
+    }
+
+    /// For upstreams, uploads and the remote cache, whose addresses the node's config gives. A mirror of an upstream may
+    /// be another node that has this one as its mirror.
+    var forConfiguredRegistries: RegistryConfiguration {
+        var configuration = self
+        configuration.hosts = hosts.withoutMirrors
+        return configuration
+    }
+
+    /// For bases. A request may name any repository, so only the host's mirrors see a client certificate, and nothing
+    /// sees a login. The client sends what the node can't pull, so the node gives up early.
+    func forBases(_ settings: NodeSettings, _ logger: Logger) -> RegistryConfiguration {
+        var configuration = withoutCredentials
+        configuration.certificateHosts = []
+        configuration.timeouts.connect = .seconds(5)
+        configuration.bounds.attemptsMax = 2
+        configuration.warn = { logger.warning("\($0)") }
+        configuration.mirrorFilter = { [ownPort = settings.registry.listen.port] address, port, isConfined in
+            // The node's own registry would wait for the download that is waiting for it.
+            guard isConfined || port == ownPort else { return true }
+            guard let networks = try? isConfined ? BlockedNetworks.ofSteps() : BlockedNetworks.ofThisHost() else {
+                return false
+            }
+            return !networks.contains { IPNetwork($0)?.contains(address) ?? true }
         }
         return configuration
     }

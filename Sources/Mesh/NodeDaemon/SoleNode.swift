@@ -32,7 +32,7 @@ package struct SoleNode {
         try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)
         store = try Store(root: FilePath(settings.store)) { logger.info("\($0)") }
         cleaning = StoreEvictor.ofNode(store, settings, logger)
-        client = RegistryClient(try RegistryConfiguration.ofNode(settings))
+        client = RegistryClient(try RegistryConfiguration.ofNode(settings, logger).forConfiguredRegistries)
         distrust = Distrust(logger: logger)
         registry = try NodeRegistry(
             settings.registry, authority: nil, refusal: { _ in "this node is not part of a mesh" }, store: store,

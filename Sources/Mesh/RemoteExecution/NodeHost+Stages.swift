@@ -4,6 +4,7 @@ import BlobStore
 import Claims
 import Digests
 import Executor
+import Fetching
 import Images
 import Linux
 import Logging
@@ -68,20 +69,24 @@ extension NodeHost {
             return .failed(message: "\(facts.name) rejected \(order.order.title): \(problem)", isRetryable: false)
         }
         if let refusal = facts.refusal(of: order.order, logger) { return refusal }
+        let blobs = policy.downloader(runner.fetcher.blobs, for: order.mirrors)
         if let reader = gate.access.reader(for: call.peer),
-            let input = await store.pins.serving(call, { await self.gate.unreadableInput(of: order, for: reader) })
+            let input = await store.pins.serving(
+                call, { await self.gate.unreadableInput(of: order, for: reader, blobs) })
         {
             return .unsupplied(message: "\(facts.name) has no \(input) that this job's scope may read")
         }
         temporaries.renew(for: order, by: call)
         noteUse(of: order)
         return await lasting.perform(order, for: call, events) { voice in
-            await self.store.pins.serving(order, of: call) { await self.perform(order, policy, voice) }
+            await self.store.pins.serving(order, of: call) { await self.perform(order, policy, blobs, voice) }
         }
     }
 
     /// What is not going on already.
-    private func perform(_ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageVoice) async -> StageOutcome {
+    private func perform(_ order: ShippedOrder, _ policy: StepPolicy, _ blobs: BlobDownloader, _ voice: StageVoice)
+        async -> StageOutcome
+    {
         // A stage that says more than its watcher hears waits for it; it reports on a thread of its own.
         let report: @Sendable (BuildEvent) -> Void = { event in
             if case .stageOutput = event { while voice.isFull, !Task.isCancelled { BlockingThreads.pause() } }
@@ -96,7 +101,7 @@ extension NodeHost {
         if let fault = health.history.fault { return .refused(reason: "\(facts.name) is unhealthy: \(fault)") }
         let runner = runner.taking(
             ShippedInputs(order, store: store, gitIDs: gitIDs, voice: voice), under: policy,
-            scope: surroundings.scope(order.partition))
+            scope: surroundings.scope(order.partition), blobs: blobs)
         let cache = await runner.cache(for: order.order)
         let peers = surroundings.claims.map { PeerSteps(host: self, claims: $0, shipped: order, voice: voice) }
         cache.add(peers, order.order.skipsRemoteCache ? nil : surroundings.remoteCache?.source())

@@ -173,7 +173,7 @@ package final class NodeHost: NodeServices {
         inputs = NodeInputs(
             in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
             logger: logger)
-        gate = ScopeGate(access, downloader: runner.fetcher.blobs)
+        gate = ScopeGate(access)
         temporaries = TemporaryLeases(runner.temporaries)
         self.threads = threads
         self.health = health
@@ -224,6 +224,14 @@ package final class NodeHost: NodeServices {
         NodeUsage(
             diskBytes: store.diskBytes, freeBytes: store.freeBytes,
             servedBytes: surroundings.given?.byteCounts(query) ?? [])
+    }
+
+    @concurrent package func probe(_ query: RegistryQuery, from peer: PeerIdentity) async throws -> RegistryAnswer {
+        guard peer.classes.contains(query.buildClass), let policy = surroundings.policy(query.buildClass) else {
+            throw CallError.refused(
+                peer: facts.name, reason: "this client may not build as class `\(query.buildClass)`")
+        }
+        return try await RegistryAnswer(policy.downloader(runner.fetcher.blobs, for: query.mirrors).probe(query.target))
     }
 
     package func members() async -> MemberRows { MemberRows(rows: await surroundings.rows()) }

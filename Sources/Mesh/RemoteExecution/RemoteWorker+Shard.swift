@@ -1,7 +1,9 @@
 // How a remote worker gets a shard made: as many of its stages as can go together in one order, then the next ones.
 import BuildInputs
 import Distributed
+import Fetching
 import HTTPMessages
+import Images
 import MeshProtocol
 import NodeState
 import PeerConnections
@@ -121,6 +123,7 @@ extension RemoteWorker {
             build: build.name, order: rooted, contexts: shipment.contexts, layers: layers, secrets: shipment.secrets,
             watcher: watcher, partition: build.partition, groups: build.groups)
         shipped.caller = build.caller
+        shipped.mirrors = build.fetcher.blobs.mirrorsInUse(for: rooted.bases.map(\.reference.repository))
         return (shipped.findable, shipment)
     }
 

@@ -15,14 +15,9 @@ struct ScopeGate: Sendable {
     private static let emptyFile = BlobDigest(of: [])
 
     let access: ScopeAccess
-    /// It has no credentials.
-    private let downloader: BlobDownloader
     private let proofs = KeyedFlights<BlobDigest>()
 
-    init(_ access: ScopeAccess, downloader: BlobDownloader) {
-        self.access = access
-        self.downloader = downloader
-    }
+    init(_ access: ScopeAccess) { self.access = access }
 
     func lacking(_ query: NeedsQuery, for peer: PeerIdentity?, _ answer: (NeedsQuery) async -> Lacking) async -> Lacking
     {
@@ -58,15 +53,19 @@ struct ScopeGate: Sendable {
     }
 
     /// The first input of a step that the scope may not read. It is checked before any lookup: a cache hit reveals it, too.
-    func unreadableInput(of shipped: ShippedOrder, for reader: ScopeAccess.Reader) async -> BlobDigest? {
+    ///
+    /// - Parameter downloader: has no credentials.
+    func unreadableInput(of shipped: ShippedOrder, for reader: ScopeAccess.Reader, _ downloader: BlobDownloader) async
+        -> BlobDigest?
+    {
         let contents = [shipped.order.parent] + shipped.order.sources.values
-        let bases = contents.compactMap { if case .base(let image) = $0.root { image } else { nil } }
+        let bases = shipped.order.bases
         let layers =
             shipped.layers.map(\.diffID) + contents.flatMap { $0.layers.map(\.diffID) }
             + bases.flatMap(\.config.diffIDs)
         var closed = await reader.unreadable(layers, hints: shipped.layers.flatMap(\.holders))
         for base in bases where !closed.isEmpty {
-            closed.subtract(await publicLayers(of: base, among: closed, for: reader))
+            closed.subtract(await publicLayers(of: base, among: closed, for: reader, downloader))
         }
         if let layer = closed.min() { return layer }
         for context in shipped.contexts {
@@ -82,7 +81,9 @@ struct ScopeGate: Sendable {
     }
 
     /// Those of the base's layers that its registry gives to anybody.
-    private func publicLayers(of base: BaseImage, among wanted: Set<BlobDigest>, for reader: ScopeAccess.Reader) async
+    private func publicLayers(
+        of base: BaseImage, among wanted: Set<BlobDigest>, for reader: ScopeAccess.Reader, _ downloader: BlobDownloader
+    ) async
         -> [BlobDigest]
     {
         let layers = zip(base.manifest.layers, base.config.diffIDs).filter { wanted.contains($0.1) }
@@ -95,5 +96,12 @@ struct ScopeGate: Sendable {
             return diffID
         }
         return proved ?? []
+    }
+}
+
+extension StageOrder {
+    /// The images of registries that the step is built on or reads.
+    var bases: [BaseImage] {
+        ([parent] + sources.values).compactMap { if case .base(let image) = $0.root { image } else { nil } }
     }
 }

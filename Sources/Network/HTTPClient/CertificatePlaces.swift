@@ -1,15 +1,13 @@
 // Which CAs this host trusts for registries, lock servers, clusters and proxies (Registries.md#tls-and-proxies).
 import Linux
 package import Logging
-package import SystemPackage
+import SystemPackage
 package import TLS
 
 /// As in Go, SSL_CERT_FILE replaces the system's bundle but not its folders, and both variables together replace all.
 package struct CertificatePlaces: Sendable {
     private let file: FilePath?
     private let folders: [FilePath]
-    /// Has a folder for each registry, `HOST` or `HOST:PORT`.
-    package var dockerFolder = FilePath("/etc/docker/certs.d")
 
     /// Where Go's crypto/x509 looks on Linux, then the portable archive's own. The first that can be read counts.
     package static let systemBundles: [String] = [
@@ -20,8 +18,8 @@ package struct CertificatePlaces: Sendable {
     private static let systemFolders: [FilePath] = ["/etc/ssl/certs", "/etc/pki/tls/certs"]
 
     /// Largest file read, in bytes, and most names of one folder.
-    static let bytesMax = 16 << 20
-    static let namesMax = 10_000
+    package static let bytesMax = 16 << 20
+    package static let namesMax = 10_000
 
     package init(_ environment: [String: String] = [:]) {
         file = environment["SSL_CERT_FILE"].flatMap { $0.isEmpty ? nil : FilePath($0) }
@@ -69,18 +67,6 @@ package struct CertificatePlaces: Sendable {
 
     private static func contents(_ path: FilePath) -> [UInt8]? {
         try? BoundedFile.read(path, bytesMax: bytesMax, options: .nonBlocking)
-    }
-
-    /// Docker's for the registry at `address`.
-    package func ofDocker(_ address: WebAddress, _ logger: Logger) -> [ParsedCertificate] {
-        var found: [ParsedCertificate] = []
-        for place in Set([address.hostAndPort, "\(address.host):\(address.port)"]) {
-            let folder = dockerFolder.appending(place)
-            for name in FileSystemCall.names(in: folder, countMax: Self.namesMax) where name.hasSuffix(".crt") {
-                found += Self.read(folder.appending(name), logger)
-            }
-        }
-        return found
     }
 
     private static func read(_ path: FilePath, _ logger: Logger?) -> [ParsedCertificate] {

@@ -8,6 +8,8 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
     case noResources
     case unknownHost
     case refused
+    /// By `ClientRequest.addressFilter`.
+    case blocked(address: String)
     case notConnected(String)
     case connectTimeout
     case proxyTimeout
@@ -17,7 +19,9 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
     case handshakeTimeout
     case notTLS
     case handshakeFailed(String)
-    case untrusted
+    case untrusted(String)
+    /// The server wants a client certificate, or another one.
+    case clientCertificate(alert: String)
 
     // The server may have executed the request.
     case shutDown
@@ -27,6 +31,15 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
     case lost(String)
     case badResponse(String)
 
+    /// libcurl gives the server's alert only as text. In TLS 1.3 the alert comes after the request was sent.
+    static func ofAlert(in detail: String) -> ClientFailure? {
+        let alerts = [
+            "certificate required", "bad certificate", "unknown ca", "certificate expired", "certificate revoked",
+            "certificate unknown", "unsupported certificate",
+        ]
+        return alerts.first { detail.contains("alert " + $0) }.map(ClientFailure.clientCertificate)
+    }
+
     package var description: String {
         switch self {
         case .noLibrary(let reason): "libcurl can't be loaded (\(reason)): install the package libcurl4"
@@ -34,6 +47,7 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
         case .noResources: "this process has no memory, thread or file descriptor left for a request"
         case .unknownHost: "host not found"
         case .refused: "connection refused"
+        case .blocked(let address): "its address \(address) is blocked"
         case .notConnected(let reason): "connection failed: \(reason)"
         case .connectTimeout: "connection timed out"
         case .proxyTimeout: "the connection through the proxy timed out"
@@ -43,7 +57,9 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
         case .handshakeTimeout: "the TLS handshake timed out"
         case .notTLS: "it doesn't use TLS"
         case .handshakeFailed(let reason): "the TLS handshake failed: \(reason)"
-        case .untrusted: "its certificate isn't trusted"
+        case .untrusted(let reason):
+            "its certificate isn't trusted (\(reason.trimmingPrefix("SSL certificate problem: ").trimmingPrefix("SSL: ")))"
+        case .clientCertificate(let alert): "it demands a valid client certificate (TLS alert: \(alert))"
         case .shutDown: "this client was shut down"
         case .readTimeout: "timed out waiting for a response"
         case .writeTimeout: "timed out sending the request"

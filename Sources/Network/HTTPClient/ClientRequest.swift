@@ -3,6 +3,8 @@ package import HTTPTypes
 package import TLS
 
 package struct ClientRequest: Sendable {
+    package typealias AddressFilter = @Sendable (_ address: String, _ port: Int) -> Bool
+
     package enum Content: Sendable {
         case none
         case bytes([UInt8])
@@ -27,6 +29,9 @@ package struct ClientRequest: Sendable {
     package var headers = HTTPFields()
     package var content = Content.none
     package var proxy: Proxy?
+    /// Decides on each address that the name of the server or the proxy resolves to. Pooled connections are not asked
+    /// about again, so all requests of one pool need the same filter.
+    package var addressFilter: AddressFilter?
     /// Replaces the URL's host in SNI and in the check of the certificate, and nowhere else.
     package var serverName: String?
     /// From the start to the end of the response's head.

@@ -16,6 +16,7 @@ struct CurlRequest: Sendable {
     let proxyHeaders: String
     let proxyTLS: ClientTLS?
     let connectTo: String
+    let addressFilter: ClientRequest.AddressFilter?
 
     init(_ request: ClientRequest) throws(ClientFailure) {
         guard let scheme = ["http://", "https://"].first(where: request.url.hasPrefix),
@@ -27,6 +28,7 @@ struct CurlRequest: Sendable {
         let rest = url[authority.endIndex...]
         let path = (rest.hasPrefix("/") ? "" : "/") + rest
         method = request.method.rawValue
+        addressFilter = request.addressFilter
         origin = scheme + authority
         isTLS = scheme == "https://"
         var host = ""

@@ -8,6 +8,11 @@ package enum FileSystemCall {
         try Kernel.remove(FileName(path.string), at: Kernel.workingDirectory)
     }
 
+    /// Follows links.
+    package static func isRegularFile(_ path: FilePath) -> Bool {
+        (try? Kernel.status(FileName(Kernel.realPath(path).string), at: Kernel.workingDirectory))?.kind == .regular
+    }
+
     package static func exists(_ path: FilePath) -> Bool {
         (try? Kernel.status(FileName(path.string), at: Kernel.workingDirectory)) != nil
     }

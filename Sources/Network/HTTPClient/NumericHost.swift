@@ -15,16 +15,6 @@ enum NumericHost {
         return left + [UInt8](repeating: 0, count: 16 - left.count - right.count) + right
     }
 
-    /// True when both have the same length and the same first `bits` bits.
-    static func agree(_ left: [UInt8], _ right: [UInt8], bits: Int) -> Bool {
-        guard left.count == right.count else { return false }
-        for bit in 0..<min(bits, left.count * 8) {
-            let mask: UInt8 = 0x80 >> UInt8(bit % 8)
-            guard left[bit / 8] & mask == right[bit / 8] & mask else { return false }
-        }
-        return true
-    }
-
     private static func fourBytes(_ text: Substring) -> [UInt8]? {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
         let bytes = parts.compactMap { part in part.allSatisfy(\.isNumber) ? UInt8(part) : nil }

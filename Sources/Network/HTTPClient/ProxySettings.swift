@@ -75,6 +75,9 @@ package struct ProxySettings: Sendable {
         forced.map { "through the proxy \($0)" } ?? "through a proxy; NO_PROXY lists hosts that bypass it"
     }
 
+    /// The proxy for `address` without its password; nil without one.
+    package func name(for address: WebAddress) -> String? { proxy(for: address)?.description }
+
     /// Nil: without one.
     func proxy(for address: WebAddress) -> Proxy? {
         if let forced { return forced }
@@ -111,7 +114,7 @@ package struct InvalidProxy: Error {
 private struct ProxyException: Sendable {
     private enum Place {
         case everywhere
-        case network([UInt8], bits: Int)
+        case network(IPNetwork)
         /// `suffix` begins with a dot.
         case domain(suffix: String, withItself: Bool)
     }
@@ -122,11 +125,9 @@ private struct ProxyException: Sendable {
 
     init?(_ word: Substring) {
         let word = word.trimming { $0.isWhitespace }.lowercased()
-        if let slash = word.firstIndex(of: "/") {
-            guard let network = NumericHost.bytes(String(word[..<slash])),
-                let bits = Int(word[word.index(after: slash)...]), (0...network.count * 8).contains(bits)
-            else { return nil }
-            place = .network(network, bits: bits)
+        if word.contains("/") {
+            guard let network = IPNetwork(word) else { return nil }
+            place = .network(network)
             self.port = nil
             return
         }
@@ -135,8 +136,8 @@ private struct ProxyException: Sendable {
         self.port = port
         if host == "*" {
             place = .everywhere
-        } else if let address = NumericHost.bytes(host) {
-            place = .network(address, bits: address.count * 8)
+        } else if let address = IPNetwork(host) {
+            place = .network(address)
         } else {
             let name = host.hasPrefix("*.") ? String(host.dropFirst()) : host
             let isSuffix = name.hasPrefix(".")
@@ -156,9 +157,7 @@ private struct ProxyException: Sendable {
         guard port == nil || port == address.port else { return false }
         switch place {
         case .everywhere: return true
-        case .network(let network, let bits):
-            guard let own = NumericHost.bytes(address.host) else { return false }
-            return NumericHost.agree(own, network, bits: bits)
+        case .network(let network): return network.contains(address.host)
         case .domain(let suffix, let withItself):
             return address.host.hasSuffix(suffix) || (withItself && "." + address.host == suffix)
         }

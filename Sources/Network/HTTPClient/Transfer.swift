@@ -58,6 +58,7 @@ import TLS
     /// Since the last `deliver`.
     private var hasReceived = false
     private var isPaused = false
+    private var blockedAddress: String?
 
     init(
         _ request: CurlRequest, tls: ClientTLS?, timeouts: Timeouts, upload: Body,
@@ -103,16 +104,17 @@ import TLS
             case .complete: head.isComplete ? nil : .closed
             case .unknown_host: .unknownHost
             case .refused: .refused
-            case .not_connected: .notConnected(detail)
+            case .not_connected: blockedAddress.map(ClientFailure.blocked) ?? .notConnected(detail)
             case .connect_timeout: connectTimeout
             case .proxy_authentication: .proxyAuthentication
             case .proxy_refused: .proxyRefused
             case .not_tls: isAtProxy ? .proxyHandshakeFailed("it doesn't use TLS; write it as http://") : .notTLS
-            case .handshake_failed: isAtProxy ? .proxyHandshakeFailed(detail) : .handshakeFailed(detail)
-            case .untrusted: isAtProxy ? .proxyHandshakeFailed(detail) : .untrusted
+            case .handshake_failed:
+                isAtProxy ? .proxyHandshakeFailed(detail) : .ofAlert(in: detail) ?? .handshakeFailed(detail)
+            case .untrusted: isAtProxy ? .proxyHandshakeFailed(detail) : .untrusted(detail)
             case .bad_url: .badURL
             case .closed: .closed
-            case .lost: .lost(detail)
+            case .lost: .ofAlert(in: detail) ?? .lost(detail)
             }
         return found
     }
@@ -204,11 +206,18 @@ import TLS
 
     static func callbacks() -> weft_callbacks {
         unsafe weft_callbacks(
+            may_connect: { unsafe Transfer.of($0).mayConnect(to: String(cString: $1), port: Int($2)) },
             handshake: { unsafe Transfer.of($0).handshake(OpaquePointer($1), isFirst: $2) },
             connected: { unsafe Transfer.of($0).connected() },
             header: { unsafe Transfer.of($0).header(Array(UnsafeBufferPointer(start: $1, count: $2))) },
             download: { unsafe Transfer.of($0).receive(UnsafeBufferPointer(start: $1, count: $2)) },
             upload: { unsafe Transfer.of($0).send(into: UnsafeMutableRawBufferPointer(start: $1, count: $2)) })
+    }
+
+    private func mayConnect(to address: String, port: Int) -> Bool {
+        guard request.addressFilter?(address, port) == false else { return true }
+        blockedAddress = address
+        return false
     }
 
     private func handshake(_ context: OpaquePointer, isFirst: Bool) -> Bool {

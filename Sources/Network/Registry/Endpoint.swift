@@ -2,6 +2,7 @@
 import HTTPClient
 import HTTPTypes
 import Images
+import Synchronization
 import Tasks
 
 struct Endpoint: Hashable, Sendable {
@@ -9,9 +10,7 @@ struct Endpoint: Hashable, Sendable {
     let name: String
     /// Its target ends with a slash, and is more than that only for some mirrors.
     let address: WebAddress
-    /// Another is asked next: this one isn't waited for.
-    var isMirror = false
-    var verifiesTLS = true
+    var route = Route()
     /// A mirror may have a repository under another path.
     private var mirroredPath: String?
 
@@ -27,6 +26,9 @@ struct Endpoint: Hashable, Sendable {
 
     init(name: String, address: WebAddress) { (self.name, self.address) = (name, address) }
 
+    /// Another is asked next: this one isn't waited for.
+    var isMirror: Bool { route.role != .registry }
+
     /// The address below `/v2/`; `path` is made of checked names.
     func api(_ path: String) -> WebAddress { address.with(target: address.target + "v2/" + path) }
 
@@ -34,7 +36,8 @@ struct Endpoint: Hashable, Sendable {
 
     func serving(_ mirror: RegistryMirror) -> Endpoint {
         var endpoint = Endpoint(name: name, address: address.with(target: mirror.basePath + "/"))
-        (endpoint.isMirror, endpoint.verifiesTLS, endpoint.mirroredPath) = (true, verifiesTLS, mirror.repository)
+        endpoint.route = route
+        endpoint.mirroredPath = mirror.repository
         return endpoint
     }
 }
@@ -48,11 +51,15 @@ actor EndpointFinder {
     private struct Key: Hashable {
         let name: String
         let security: RegistryMirror.Security
+        let role: Route.Role
     }
 
     private let exchange: HTTPExchange
     private let allowsPlainHTTP: Bool
     private let plainHTTPHosts: Set<String>
+    private let hosts: RegistryHosts
+    /// Those that an output or a cache of this build calls insecure.
+    private let insecureHosts = Mutex<Set<String>>([])
     private let identity: RegistryIdentity?
     private let credentials: any CredentialSource
     private var found: [Key: Endpoint] = [:]
@@ -62,27 +69,38 @@ actor EndpointFinder {
         self.exchange = exchange
         allowsPlainHTTP = configuration.allowsPlainHTTP
         plainHTTPHosts = configuration.plainHTTPHosts
+        hosts = configuration.hosts
         (identity, credentials) = (configuration.identity, configuration.credentials)
     }
 
-    func endpoint(_ name: String, _ security: RegistryMirror.Security, _ asked: Asked) async throws -> Endpoint {
-        let key = Key(name: name, security: security)
+    nonisolated func allowInsecure(_ name: String) { insecureHosts.withLock { _ = $0.insert(name) } }
+
+    func endpoint(
+        _ name: String, _ security: RegistryMirror.Security, as role: Route.Role, _ asked: Asked
+    ) async throws -> Endpoint {
+        // A server's caller must not lower the security of the server's mirrors.
+        let isAllowed = role == .registry && insecureHosts.withLock { $0.contains(name) }
+        let isInsecure = security == .standard && (isAllowed || hosts.isInsecure(name))
+        let key = Key(name: name, security: isInsecure ? .insecure : security, role: role)
         if let endpoint = found[key] { return endpoint }
         return try await gate.run(key) {
             if let endpoint = found[key] { return endpoint }
-            let endpoint = try await probe(name, security, asked)
+            let endpoint = try await probe(name, key.security, role, asked)
             found[key] = endpoint
             return endpoint
         }
     }
 
-    private func probe(_ name: String, _ security: RegistryMirror.Security, _ asked: Asked) async throws -> Endpoint {
-        guard var safe = Endpoint(name: name, scheme: .https), let plain = Endpoint(name: name, scheme: .http) else {
+    private func probe(_ name: String, _ security: RegistryMirror.Security, _ role: Route.Role, _ asked: Asked)
+        async throws -> Endpoint
+    {
+        guard var safe = Endpoint(name: name, scheme: .https), var plain = Endpoint(name: name, scheme: .http) else {
             throw RegistryError(.unusable, asked, reason: "\(PrintableText.quoted(name)) isn't a host")
         }
+        plain.route.role = role
         if security == .plainHTTP { return plain }
         await identity?.prepare(for: safe, credentials: credentials)
-        safe.verifiesTLS = security == .standard
+        safe.route = Route(role: role, verifiesTLS: security == .standard)
         guard name != RepositoryName.dockerHub,
             security == .insecure || allowsPlainHTTP || plainHTTPHosts.contains(name) || safe.address.isLoopback
         else { return safe }
@@ -100,7 +118,7 @@ actor EndpointFinder {
     /// True for any answer of a registry; servers for TLS answer 400 to plain HTTP.
     private func answers(_ endpoint: Endpoint, _ asked: Asked) async throws -> Bool {
         var request = Request(.get, endpoint.api(""))
-        request.verifiesTLS = endpoint.verifiesTLS
+        request.route = endpoint.route
         let answer = try await exchange.send(request, asked)
         await exchange.discard(answer)
         return answer.status != 400

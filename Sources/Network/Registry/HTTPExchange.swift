@@ -13,8 +13,7 @@ struct Request: Sendable {
     var body = RequestBody.none
     /// Only for bytes whose digest is checked afterwards.
     var mayLeaveTLS = false
-    /// False for a mirror that its configuration calls insecure.
-    var verifiesTLS = true
+    var route = Route()
     /// False where the body is a secret: a redirect would hand it to whoever is named there.
     var followsRedirects = true
     /// The registry may be busy for long before it answers: it stores or puts together what was uploaded.
@@ -66,10 +65,7 @@ final class HTTPExchange: Sendable {
         logger = configuration.logger
     }
 
-    func shutdown() async {
-        await routes.pool.shutdown()
-        await routes.unverifiedPool.shutdown()
-    }
+    func shutdown() async { await routes.shutdown() }
 
     /// The answer, whatever its status. Throws `LinkFailure`, `RegistryError` and `CancellationError`.
     func send(_ request: Request, _ asked: Asked) async throws -> Answer {
@@ -101,23 +97,15 @@ final class HTTPExchange: Sendable {
         prepared.headers = request.headers
         prepared.headers[.userAgent] = userAgent
         prepared.content = request.body.content
-        prepared.proxy = try routes.proxy(for: request.address, asked)
         logger.debug(
             "registry request",
             metadata: ["method": "\(request.method)", "address": "\(request.address)"])
-        do {
-            let sent = now()
-            let response = try await (request.verifiesTLS ? routes.pool : routes.unverifiedPool).send(prepared)
-            clocks[request.address] = ClockReading(sent: sent, received: now(), response.headers)
-            let status = response.status
-            logger.debug(
-                "registry response", metadata: ["address": "\(request.address)", "status": "\(status)"])
-            return Answer(status: status, headers: response.headers, body: response.body, address: request.address)
-        } catch let failure as ClientFailure where failure.isPermanent {
-            throw RegistryError(.unusable, asked, reason: "\(failure)")
-        } catch {
-            throw try LinkFailure.from(error)
-        }
+        let sent = now()
+        let response = try await routes.send(prepared, to: request.address, by: request.route, asked)
+        clocks[request.address] = ClockReading(sent: sent, received: now(), response.headers)
+        let status = response.status
+        logger.debug("registry response", metadata: ["address": "\(request.address)", "status": "\(status)"])
+        return Answer(status: status, headers: response.headers, body: response.body, address: request.address)
     }
 
     /// The whole body, at most `bytesMax` and within the time for documents.

@@ -1,61 +1,105 @@
-// How a request reaches its server: by which proxy, and trusting which CAs.
+// How a request reaches its server: by which proxy, trusting which CAs, and with which client certificate.
 import HTTPClient
+import Images
 import Synchronization
 import TLS
 
-struct HTTPRoutes: Sendable {
-    let pool: ConnectionPool
-    /// Apart, so that no other request gets a connection whose certificate was not checked.
-    let unverifiedPool: ConnectionPool
-    private let proxies: ProxySettings
-
-    init(_ configuration: RegistryConfiguration) {
-        proxies = configuration.proxies
-        pool = Self.pool(configuration)
-        var unverified = configuration
-        unverified.skipsTLSVerification = true
-        unverifiedPool = Self.pool(unverified)
+/// Requests with different routes never share a connection.
+struct Route: Hashable, Sendable {
+    /// Who has named the server.
+    enum Role: Hashable, Sendable, CaseIterable {
+        /// An image name or a URL.
+        case registry
+        /// This host's settings.
+        case mirror
+        /// On a node, a client whose steps have the host's network.
+        case clientMirror
+        /// On a node, a client whose steps are kept from some addresses. So is this request.
+        case confinedMirror
     }
 
-    private static func pool(_ configuration: RegistryConfiguration) -> ConnectionPool {
-        let tls = OriginTLS(configuration)
-        return ConnectionPool(
-            connectTimeout: configuration.timeouts.connect, connectionsPerHostMax: configuration.bounds.connectionsMax
-        ) { tls.of($0) }
-    }
-
-    /// Nil without one.
-    func proxy(for address: WebAddress, _ asked: Asked) throws(RegistryError) -> ClientRequest.Proxy? {
-        do {
-            return try proxies.route(to: address)
-        } catch {
-            throw RegistryError(.unusable, asked, reason: error.reason, advice: InvalidProxy.advice)
-        }
-    }
+    var role = Role.registry
+    var verifiesTLS = true
 }
 
-/// Origins share one set of CAs, but for nodes of the mesh and those that have more in Docker's certs.d.
-private final class OriginTLS: Sendable {
-    private struct Known {
-        var shared: ClientTLS?
-        var origins: [String: ClientTLS] = [:]
+final class HTTPRoutes: Sendable {
+    private struct Pool {
+        let connections: ConnectionPool
+        let tls: OriginTLS
+    }
+
+    private struct State {
+        var pools: [Route: Pool] = [:]
+        var isShutDown = false
     }
 
     private let configuration: RegistryConfiguration
-    private let known = Mutex(Known())
+    private let state = Mutex(State())
 
     init(_ configuration: RegistryConfiguration) { self.configuration = configuration }
 
-    func of(_ origin: String) -> ClientTLS {
-        known.withLock { known in
-            if let tls = known.origins[origin] { return tls }
-            let address = WebAddress(origin)
-            let own = address.map { configuration.certificates.ofDocker($0, configuration.logger) } ?? []
-            let isShared = own.isEmpty && configuration.identity?.names(address) != true
-            let tls = (isShared ? known.shared : nil) ?? configuration.tls(at: address, adding: own)
-            if isShared { known.shared = tls }
-            known.origins[origin] = tls
-            return tls
+    /// Throws `LinkFailure`, `RegistryError`, `CancellationError` and the errors of the request's content.
+    func send(_ request: ClientRequest, to address: WebAddress, by route: Route, _ asked: Asked) async throws
+        -> ClientResponse
+    {
+        var request = request
+        request.proxy = try proxy(for: address, by: route, asked)
+        if route.role != .registry, let filter = configuration.mirrorFilter {
+            request.addressFilter = { filter($0, $1, route.role == .confinedMirror) }
+        }
+        guard let pool = pool(for: route) else {
+            throw RegistryError(.unusable, asked, reason: "\(ClientFailure.shutDown)")
+        }
+        do {
+            return try await pool.connections.send(request)
+        } catch let failure as ClientFailure where failure.isPermanent {
+            throw RegistryError(.unusable, asked, reason: "\(failure)")
+        } catch let failure as ClientFailure where !Task.isCancelled {
+            throw LinkFailure(
+                failure, at: address, for: asked, proxy: configuration.proxies.name(for: address),
+                certificates: pool.tls.known(at: address))
+        } catch {
+            throw try LinkFailure.from(error)
+        }
+    }
+
+    func shutdown() async {
+        let pools = state.withLock { state in
+            state.isShutDown = true
+            return state.pools.values
+        }
+        for pool in pools { await pool.connections.shutdown() }
+    }
+
+    private func pool(for route: Route) -> Pool? {
+        state.withLock { state in
+            if state.isShutDown { return nil }
+            if let pool = state.pools[route] { return pool }
+            let tls = OriginTLS(configuration, route)
+            let connections = ConnectionPool(
+                connectTimeout: configuration.timeouts.connect,
+                connectionsPerHostMax: configuration.bounds.connectionsMax, tls: tls.settings)
+            state.pools[route] = Pool(connections: connections, tls: tls)
+            return state.pools[route]
+        }
+    }
+
+    /// Nil without one.
+    private func proxy(for address: WebAddress, by route: Route, _ asked: Asked) throws(RegistryError)
+        -> ClientRequest.Proxy?
+    {
+        // A proxy resolves the name itself, so the address filter would not see where the request goes.
+        if route.role == .confinedMirror, configuration.proxies.name(for: address) != nil {
+            throw RegistryError(
+                .unusable, asked, reason: "a client's mirror is not reached through the node's proxy",
+                advice: "Name the mirror in the node's /etc/docker/daemon.json, or in its NO_PROXY.")
+        }
+        do {
+            return try configuration.proxies.route(to: address)
+        } catch {
+            var failure = RegistryError(.unusable, asked, reason: error.reason, advice: InvalidProxy.advice)
+            failure.failedStep = .proxy
+            throw failure
         }
     }
 }

@@ -85,7 +85,7 @@ extension RegistryClient {
         async throws -> Answer
     {
         var request = request
-        request.verifiesTLS = endpoint.verifiesTLS
+        request.route = endpoint.route
         var header = try await authorizer.header(endpoint, scope, as: login, rejected: nil, asked)
         var round = 1
         while true {

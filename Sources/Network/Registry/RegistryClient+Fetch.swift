@@ -109,13 +109,13 @@ extension RegistryClient {
             do {
                 return try await fetch(&receipt, repository, mirror, asked, sink)
             } catch let error as RegistryError {
-                passOver(mirror.name, error)
+                mirrors.noteFailure(of: mirror, error)
             }
             guard receipt.received > before else { continue }
             try await restart()
             receipt = BlobReceipt(digest, size: size, offset: 0)
         }
-        try await fetch(&receipt, repository, try await endpoint(repository.registry, asked), asked, sink)
+        try await fetch(&receipt, repository, try await origin(of: repository, asked), asked, sink)
     }
 
     /// All of it from one endpoint, and verified.

@@ -17,7 +17,7 @@ package final class RegistryClient: Sendable {
     let finder: EndpointFinder
     let authorizer: Authorizer
     let logins = LoginChoices()
-    let rests: MirrorRests
+    let mirrors: Mirrors
 
     package init(_ configuration: RegistryConfiguration) {
         self.configuration = configuration
@@ -25,15 +25,16 @@ package final class RegistryClient: Sendable {
         outages = Outages(configuration)
         finder = EndpointFinder(exchange, configuration)
         authorizer = Authorizer(exchange, configuration)
-        rests = MirrorRests(configuration.timing)
+        mirrors = Mirrors(configuration, finder)
     }
 
     /// The same connections with other credentials, and tokens of its own. Only `other` is shut down.
-    package init(sharing other: RegistryClient, as credentials: any CredentialSource) {
+    package init(sharing other: RegistryClient, as credentials: any CredentialSource, offered: MirrorOffer? = nil) {
         var configuration = other.configuration
         configuration.credentials = credentials
         self.configuration = configuration
-        (exchange, outages, finder, rests) = (other.exchange, other.outages, other.finder, other.rests)
+        (exchange, outages, finder) = (other.exchange, other.outages, other.finder)
+        mirrors = other.mirrors.adding(offered)
         authorizer = Authorizer(exchange, configuration)
     }
 
@@ -67,7 +68,7 @@ package final class RegistryClient: Sendable {
         while true {
             let sent = configuration.timing.now()
             do {
-                return try await finder.endpoint(host, .standard, asked)
+                return try await finder.endpoint(host, .standard, as: .registry, asked)
             } catch let failure as LinkFailure {
                 let error = failure.error(asked)
                 guard let delay = try outages.delay(after: error, of: host, sent: sent, &failures) else { throw error }

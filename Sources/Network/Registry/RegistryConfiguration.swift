@@ -14,11 +14,13 @@ package struct RegistryConfiguration: Sendable {
     /// Shown to registries that ask for a certificate.
     package var identity: RegistryIdentity?
     package var credentials: any CredentialSource = NoCredentials()
-    /// Hosts that are asked before Docker Hub, in this order, for manifests and blobs: `mirror.example.com[:port]`,
-    /// also with `https://` before it.
-    package var dockerHubMirrors: [String] = []
-    /// Those of the host's configuration, which are asked next.
-    package var mirrors = RegistryMirrors()
+    package var hosts = RegistryHosts()
+    /// Decides on each address of a mirror; nil allows all.
+    package var mirrorFilter: (@Sendable (_ address: String, _ port: Int, _ isConfined: Bool) -> Bool)?
+    /// The registries that are shown their client certificate of `certs.d`, as `host[:port]`; nil for all. The mirrors
+    /// in `hosts` always are.
+    package var certificateHosts: Set<String>?
+    var certificateFolders: CertificateFolders
     package var proxies: ProxySettings
     /// Authorities that are trusted beside the system's.
     package var certificates: CertificatePlaces
@@ -43,6 +45,7 @@ package struct RegistryConfiguration: Sendable {
     ) {
         proxies = ProxySettings(environment)
         certificates = CertificatePlaces(environment)
+        certificateFolders = CertificateFolders(environment: environment)
         self.timing = timing
         self.now = now
         self.jitter = jitter

@@ -43,7 +43,8 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
     package internal(set) var existingManifest: BlobDigest?
     /// The codes, message and detail of the registry's error document.
     var registryText = ""
-    var isTLSFailure = false
+    /// Set where there was no connection.
+    var failedStep: RegistryFinding.Step?
     /// The registry sent a push elsewhere, and the client follows no redirects.
     package private(set) var isRedirectedPush = false
 
@@ -90,6 +91,8 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
         guard let status, status < 500, !isForbidden, !isForUnknownBlob else { return false }
         return kind != .unauthorized && kind != .rateLimited
     }
+
+    var isTLSFailure: Bool { failedStep == .tls || failedStep == .certificate }
 
     /// No connection, or a gateway without the registry behind it. A 500 comes from a registry that runs.
     var isOutage: Bool { kind == .unreachable || (502...504).contains(status ?? 0) }

@@ -44,9 +44,12 @@ package final class RegistryIdentity: Sendable {
 }
 
 extension RegistryConfiguration {
-    func tls(at address: WebAddress? = nil, adding authorities: [ParsedCertificate]) -> ClientTLS {
+    /// - Parameter own: the client certificate of `certs.d`, which comes before that of the mesh.
+    func tls(at address: WebAddress? = nil, adding authorities: [ParsedCertificate], as own: ClientTLS.Identity? = nil)
+        -> ClientTLS
+    {
         certificates.tls(
-            verifies: !skipsTLSVerification, identity: identity?.client(at: address),
+            verifies: !skipsTLSVerification, identity: own ?? identity?.client(at: address),
             adding: (identity?.authorities(at: address) ?? []) + authorities, logger: logger)
     }
 }

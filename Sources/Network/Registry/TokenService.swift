@@ -52,7 +52,8 @@ struct TokenService: Sendable {
         let asking = Asked(what: "log in for \(question.endpoint.name)", host: realm.hostAndPort)
         var prepared = Self.request(realm, question, credential)
         prepared.headers[.accept] = "application/json"
-        prepared.verifiesTLS = question.endpoint.verifiesTLS || realm.host != question.endpoint.address.host
+        prepared.route = question.endpoint.route
+        if realm.host != question.endpoint.address.host { prepared.route.verifiesTLS = true }
         let request = prepared
         let patient = configuration.patience(with: question.endpoint)
         return try await patient.repeating("a token server returned a transient error", asking) {

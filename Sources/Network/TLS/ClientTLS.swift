@@ -13,6 +13,11 @@ import Synchronization
 
         /// `chain` begins with the certificate of `key`.
         package init(chain: [ParsedCertificate], key: ParsedKey) { (self.chain, self.key) = (chain, key) }
+
+        package var isKeyOfCertificate: Bool {
+            defer { ERR_clear_error() }
+            return chain.first.map { unsafe X509_check_private_key($0.pointer, key.pointer) == 1 } ?? false
+        }
     }
 
     package struct SystemCAs: Sendable {

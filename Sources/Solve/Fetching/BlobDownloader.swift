@@ -20,6 +20,22 @@ package struct BlobDownloader: Sendable {
         self.caches = caches
     }
 
+    /// The same downloader on a node, for the request of a client that reads from mirrors.
+    package func using(_ offer: MirrorOffer) -> BlobDownloader {
+        BlobDownloader(
+            store: store, registry: RegistryClient(sharing: registry, as: NoCredentials(), offered: offer),
+            caches: caches)
+    }
+
+    /// The mirrors from which this host reads these repositories.
+    package func mirrorsInUse(for repositories: [RepositoryName]) -> ClientMirrors {
+        Dictionary(repositories.map { ($0, registry.mirrorsInUse(for: $0)) }) { $1 }.filter { !$0.value.isEmpty }
+    }
+
+    package func probe(_ target: RegistryTarget) async throws -> [RegistryFinding] {
+        try await RegistryProbe(target, through: registry).run()
+    }
+
     /// Fetches a blob of an image and sees that it unpacks to the layer that the image says it is; false when the store
     /// has it.
     package func fetch(

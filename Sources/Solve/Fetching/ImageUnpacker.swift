@@ -12,7 +12,7 @@ struct ImageUnpacker: Sendable {
     static let layersAtOnce = 4
 
     private let store: Store
-    private let blobs: BlobDownloader
+    var blobs: BlobDownloader
     private let elsewhere: (any LayersElsewhere)?
     private let syncsInBackground: Bool
     var gate = KeyedFlights<BlobDigest>()

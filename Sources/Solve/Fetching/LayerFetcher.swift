@@ -18,7 +18,6 @@ package struct SuppliedLayers: Sendable {
 
 package struct LayerFetcher: Sendable {
     private let store: Store
-    package let blobs: BlobDownloader
     private let published: (any PublishedLayers)?
     private let elsewhere: (any LayersElsewhere)?
     package let caches: CacheRepos?
@@ -29,6 +28,10 @@ package struct LayerFetcher: Sendable {
     package var remoteCaches: [any CachedLayers] = []
     private let copies = RegistryCopies()
     private var unpacker: ImageUnpacker
+    package var blobs: BlobDownloader {
+        get { unpacker.blobs }
+        set { unpacker.blobs = newValue }
+    }
     /// Builds of one process share it, so that a layer is fetched and unpacked once.
     package var gate: KeyedFlights<BlobDigest> {
         get { unpacker.gate }
@@ -45,7 +48,7 @@ package struct LayerFetcher: Sendable {
         syncsInBackground: Bool = false
     ) {
         self.store = store
-        blobs = BlobDownloader(store: store, registry: registry, caches: caches)
+        let blobs = BlobDownloader(store: store, registry: registry, caches: caches)
         unpacker = ImageUnpacker(store: store, blobs: blobs, elsewhere: elsewhere, syncsInBackground: syncsInBackground)
         self.published = published
         self.elsewhere = elsewhere

@@ -4,6 +4,8 @@ import BuildDriver
 import CommandSupport
 import FoundationEssentials
 import HostChecks
+import Images
+import Logging
 import MeshAccess
 import MeshPolicy
 import Registry
@@ -22,6 +24,7 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
             EXAMPLES
               weft doctor
               weft doctor --repo localhost:5000/shop   also check a repo and the clock
+              weft doctor --registry docker.io         try it from here and from each node
               weft doctor --config a.yaml              check what this node needs
             """)
 
@@ -33,6 +36,20 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
 
     @Option(help: ArgumentHelp("Registry repository to check for read access.", valueName: "repo"))
     var repo = ":local"
+
+    @Option(
+        help: ArgumentHelp(
+            "Registry or image whose path is tried from this host and from each node; may be repeated.",
+            valueName: "host[/image]"))
+    var registry: [String] = []
+
+    @Option(help: ArgumentHelp("Mirror of docker.io (https only); may be repeated.", valueName: "address"))
+    var containerRegistryMirror: [String] = []
+
+    @Option(
+        help: ArgumentHelp("Client config of the mesh for --registry; `none` asks no node.", valueName: "file"),
+        completion: .file())
+    var mesh: String?
 
     @Flag(help: "Use plain HTTP for the registry.")
     var insecureRegistry = false
@@ -49,8 +66,11 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
     var json = false
 
     static let environment = RepoFlags.environment.filter {
-        ["--backend-storage-path", "--repo", "--insecure-registry", "--skip-tls-verify-registry", "--docker-config"]
-            .contains($0.flag)
+        [
+            "--backend-storage-path", "--repo", "--insecure-registry", "--skip-tls-verify-registry", "--docker-config",
+            "--container-registry-mirror",
+        ]
+        .contains($0.flag)
     }
 
     /// A CA file that can't be read is for the report to name.
@@ -62,18 +82,38 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
     func run() async throws {
         let report = await Doctor(
             store: backendStoragePath, node: try config.map(Self.settings), repo: repoCheck(),
+            registries: try registryCheck(),
             environment: ProcessInfo.processInfo.environment
         ).run()
         Output.line(json ? try JSONText.of(report) : Self.text(report))
         if !report.ok { throw ExitCode(1) }
     }
 
+    private static func warn(_ text: String) { Failure.note("Warning: " + text) }
+
+    private var registryConfiguration: RegistryConfiguration {
+        RegistryConfiguration.ofCommand(
+            dockerConfig: dockerConfig, allowsPlainHTTP: insecureRegistry, skipsTLSVerification: skipTlsVerifyRegistry,
+            warn: Self.warn)
+    }
+
     private func repoCheck() -> RepoCheck? {
-        guard repo != ":local" else { return nil }
-        let configuration = RegistryConfiguration.ofCommand(
-            dockerConfig: dockerConfig, allowsPlainHTTP: insecureRegistry, skipsTLSVerification: skipTlsVerifyRegistry
-        ) { Failure.note("Warning: " + $0) }
-        return RepoCheck(repo: repo, configuration: configuration)
+        repo == ":local" ? nil : RepoCheck(repo: repo, configuration: registryConfiguration)
+    }
+
+    private func registryCheck() throws -> RegistryCheck? {
+        guard !registry.isEmpty else { return nil }
+        let targets = try registry.map { text in
+            do { return try RegistryTarget(text) } catch {
+                throw UsageError("--registry=\(text): write HOST[:PORT], or an image as in HOST/REPOSITORY:TAG")
+            }
+        }
+        var configuration = registryConfiguration.withIdentity(ofMesh: mesh)
+        configuration.hosts.add(flags: containerRegistryMirror, warn: Self.warn)
+        var logger = Logger(label: "doctor")
+        logger.logLevel = .error
+        return RegistryCheck(
+            targets, configuration: configuration, mesh: try MeshClient.open(mesh, logger, warn: Self.warn))
     }
 
     private static func text(_ report: HostReport) -> String {
@@ -83,10 +123,14 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
                     + (result.fix.map { [["", "", "fix: " + $0]] } ?? [])
             }
         }
-        let all = report.build + report.node
+        let all = report.results
         let (failed, warnings) = (all.count { $0.status == .failed }, all.count { $0.status == .warning })
         let table = [["Builds"]] + rows(report.build) + [["Nodes"]] + rows(report.node)
+        let paths = report.registries.flatMap { path in
+            ["\(path.registry) from \(path.node.map { "node " + $0 } ?? "this host")"]
+                + TextTable.lines(rows(path.checks))
+        }
         let summary = "\(failed) failed, \(warnings) \(warnings == 1 ? "warning" : "warnings")"
-        return (TextTable.lines(table) + ["", summary]).joined(separator: "\n")
+        return (TextTable.lines(table) + paths + ["", summary]).joined(separator: "\n")
     }
 }

@@ -24,7 +24,7 @@ func checkCredentials(_ bytes: [UInt8]) throws(BrokenProperty) {
 func checkMirrors(_ bytes: [UInt8]) throws(BrokenProperty) {
     let repositories = ["busybox", "team/app", "r.example/a/b"].compactMap { try? RepositoryName($0) }
     for isJSON in [true, false] {
-        var mirrors = RegistryMirrors()
+        var mirrors = RegistryHosts()
         do throws(ConfigError) {
             if isJSON { try mirrors.add(daemonConfig: bytes) } else { try mirrors.add(registriesConf: bytes) }
         } catch {

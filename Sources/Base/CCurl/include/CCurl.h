@@ -39,6 +39,8 @@ enum { WEFT_UPLOAD_LATER = -1, WEFT_UPLOAD_FAILED = -2 };
 
 /// Each gets the transfer's context. False ends the transfer.
 typedef struct {
+    /// Before each connection attempt, with the numeric address. False skips that address.
+    bool (*_Nullable may_connect)(void *context, const char *address, int port);
     /// With the SSL_CTX of a new connection, which has no trusted certificate. Through an https proxy a connection has two
     /// handshakes, and the first is with the proxy.
     bool (*_Nullable handshake)(void *context, void *ssl_context, bool is_first);

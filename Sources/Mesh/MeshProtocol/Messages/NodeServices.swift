@@ -13,6 +13,8 @@ package protocol NodeServices: Sendable {
     // What looks at disks runs beside the desk, which would answer nobody else meanwhile.
     @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps
     @concurrent func usage(_ query: UsageQuery) async -> NodeUsage
+    /// Throws `CallError.refused` for a caller that may not build as the query's class.
+    @concurrent func probe(_ query: RegistryQuery, from peer: PeerIdentity) async throws -> RegistryAnswer
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking
     @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs
     @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer
@@ -52,6 +54,10 @@ extension NodeServices {
     }
 
     package var history: (any HistoryServices)? { nil }
+
+    @concurrent package func probe(_ query: RegistryQuery, from peer: PeerIdentity) async throws -> RegistryAnswer {
+        throw CallError.refused(peer: await card().name, reason: "it pulls no images")
+    }
 
     @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {
         throw CallError.refused(peer: await card().name, reason: "it keeps no build records")

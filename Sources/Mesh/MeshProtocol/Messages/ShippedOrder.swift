@@ -1,4 +1,5 @@
 // A stage order with everything that the node can't read for itself, and what comes of it.
+package import Images
 package import RPC
 package import Reports
 import Scheduling
@@ -25,6 +26,8 @@ package struct ShippedOrder: Sendable {
     /// ignore them.
     package internal(set) var groups: [String]
 
+    /// The mirrors from which the client reads the order's bases. Older nodes ignore them, and ask the registries.
+    package var mirrors: ClientMirrors = [:]
     /// With it, `order.parent` and `layers` lack their lowest layers.
     package internal(set) var earlier: EarlierLayers?
 
@@ -88,6 +91,7 @@ extension ShippedOrder: Message {
         fields.texts(9, groups)
         fields.message(10, earlier)
         fields.text(11, caller)
+        fields.mirrors(12, mirrors)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -106,6 +110,7 @@ extension ShippedOrder: Message {
         guard groups.allSatisfy(WireName.isBuild) else { throw MessageError("groups", .invalid("has an invalid name")) }
         earlier = try fields.optionalMessage(10, "earlier")
         caller = try fields.text(11, "caller", max: StepTaint.actorBytesMax)
+        mirrors = try fields.mirrors(12)
     }
 }
 

@@ -17,13 +17,15 @@ import Testing
         return ClientTLS(system: nil, identity: .init(chain: certificates(name), key: key)) { certificates("mesh") }
     }
 
+    private let unknownCA = ClientFailure.untrusted("SSL certificate problem: unable to get local issuer certificate")
+
     @Test func `need a trusted CA and the right name, unless verification is off`() async throws {
         let otherCA = ClientTLS(system: nil) { certificates("other") }
-        #expect(try await makePool(otherCA).failure(plainRequest) == .untrusted)
-        #expect(try await makePool(ClientTLS(system: nil)).failure(plainRequest) == .untrusted)
+        #expect(try await makePool(otherCA).failure(plainRequest) == unknownCA)
+        #expect(try await makePool(ClientTLS(system: nil)).failure(plainRequest) == unknownCA)
         #expect(try await makePool(ClientTLS(verifies: false, system: nil)).failure(plainRequest) == nil)
         let wrongName = request(.get, "https://localhost:\(servers.mutualPort)/port")
-        #expect(try await makePool(identity("node-1")).failure(wrongName) == .untrusted)
+        #expect(try await makePool(identity("node-1")).failure(wrongName)?.description.contains("subject name") == true)
     }
 
     @Test func `trust the system's hashed directory and its bundle`() async throws {
@@ -32,7 +34,7 @@ import Testing
         var system = ClientTLS.SystemCAs(hashedDirectory: directory) { certificates("mesh") }
         #expect(try await makePool(ClientTLS(system: system)).failure(plainRequest) == nil)
         system = ClientTLS.SystemCAs(hashedDirectory: directory) { [] }
-        #expect(try await makePool(ClientTLS(system: system)).failure(plainRequest) == .untrusted)
+        #expect(try await makePool(ClientTLS(system: system)).failure(plainRequest) == unknownCA)
         let script = #"mkdir "$0" && cp "$1" "$0" && openssl rehash "$0""#
         #expect(await runInBackground("/bin/sh", ["-c", script, directory, ca]).status == 0)
         #expect(try await makePool(ClientTLS(system: system)).failure(plainRequest) == nil)

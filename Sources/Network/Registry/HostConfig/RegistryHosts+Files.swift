@@ -2,7 +2,7 @@
 import HTTPClient
 import SystemPackage
 
-extension RegistryMirrors {
+extension RegistryHosts {
     private static let dropInsMax = 1_000
 
     /// A file that can't be used is skipped with a warning: the registries themselves remain.
@@ -15,7 +15,9 @@ extension RegistryMirrors {
                 if let bytes = try ConfigFile.read(FilePath(path)) { try add(bytes) }
             } catch {
                 let error = error as? ConfigError ?? ConfigError("\(error)")
-                warn("\(error.place(in: path)): \(error.reason); the mirrors in this file are not used")
+                warn(
+                    "\(error.place(in: path)): \(error.reason); the mirrors and insecure registries in this file are not used"
+                )
             }
         }
         read(environment.nonEmpty("WEFT_DOCKER_DAEMON_CONFIG") ?? system + "/docker/daemon.json") {

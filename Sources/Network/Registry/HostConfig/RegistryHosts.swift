@@ -1,35 +1,16 @@
-// Which mirrors serve a repository, according to Docker's daemon.json and podman's registries.conf.
+// The mirrors and insecure registries of a host, according to flags, Docker's daemon.json and podman's registries.conf.
 import HTTPClient
 package import Images
 
-/// A place that is asked for a repository's content before its registry.
-package struct RegistryMirror: Hashable, Sendable {
-    enum Security: Hashable, Sendable {
-        /// As any registry.
-        case standard
-        /// TLS without verification, or else plain HTTP.
-        case insecure
-        case plainHTTP
-    }
-
-    /// `host[:port]`: the name under which its own credentials are kept.
-    package let host: String
-    /// What precedes `/v2/` in its addresses: empty, or beginning with a slash.
-    package var basePath = ""
-    /// The repository's path at the mirror.
-    package var repository: String
-    var security = Security.standard
-    /// False where its tags may be stale, and only digests are asked for.
-    var servesTags = true
-}
-
-package struct RegistryMirrors: Sendable {
+package struct RegistryHosts: Sendable {
     /// A `[[registry]]` of registries.conf.
     private struct Rule: Sendable {
         /// `host[/path]` or `*.domain`.
         let prefix: String
         /// With the path that replaces the prefix as `repository`.
-        let mirrors: [RegistryMirror]
+        var mirrors: [RegistryMirror]
+        /// The prefix, if the rule calls it insecure. One with a path matches no registry: TLS is chosen for a whole host.
+        let insecureHost: String?
 
         /// The rest of the name, empty or beginning with a slash; nil when the rule is for others.
         func remainder(of repository: RepositoryName) -> String? {
@@ -43,8 +24,48 @@ package struct RegistryMirrors: Sendable {
 
     private var ofDockerHub: [RegistryMirror] = []
     private var rules: [String: Rule] = [:]
+    /// Docker's `insecure-registries`.
+    private var insecureHosts: Set<String> = []
+    private var insecureNetworks: [IPNetwork] = []
 
     package init() {}
+
+    /// For requests whose answers must be current: a mirror may have what a tag held earlier.
+    package var withoutMirrors: RegistryHosts {
+        var copy = self
+        copy.ofDockerHub = []
+        for prefix in rules.keys { copy.rules[prefix]?.mirrors = [] }
+        return copy
+    }
+
+    /// Whether a registry may be reached without verification, or by plain HTTP. `name` is `host[:port]`.
+    func isInsecure(_ name: String) -> Bool {
+        if insecureHosts.contains(name) || rules.values.contains(where: { $0.insecureHost == name }) { return true }
+        return WebAddress("https://" + name).map { address in insecureNetworks.contains { $0.contains(address.host) } }
+            ?? false
+    }
+
+    /// Adds the values of `--container-registry-mirror` before all others. As in BuildKit, a path leads the names of
+    /// repositories. A value that can't be used is skipped with a warning.
+    package mutating func add(flags texts: [String], warn: (String) -> Void) {
+        let mirrors = texts.compactMap { text -> RegistryMirror? in
+            do throws(ConfigError) {
+                let address = try Self.address(text)
+                guard address.scheme == .https else {
+                    throw ConfigError(
+                        "the flag takes HTTPS mirrors only. Put it into `registry-mirrors` of /etc/docker/daemon.json")
+                }
+                let path = address.path.split(separator: "/").trimmingPrefix(["v2"]).joined(separator: "/")
+                guard path.isEmpty || RegistryMirror.isPath(path) else { throw Self.invalid(text) }
+                return RegistryMirror(host: address.hostAndPort, repository: path.isEmpty ? "" : path + "/")
+            } catch {
+                let shown = text.contains("@") ? SourceAddress.redacted(Self.withScheme(text)) : text
+                warn("--container-registry-mirror=\(shown) is not used: \(error.reason)")
+                return nil
+            }
+        }
+        ofDockerHub.insert(contentsOf: mirrors, at: 0)
+    }
 
     /// In the order in which they are asked: Docker's, then those of the longest matching prefix.
     package func mirrors(of repository: RepositoryName) -> [RegistryMirror] {
@@ -66,10 +87,12 @@ package struct RegistryMirrors: Sendable {
         return docker + placed(rule.mirrors, remainder)
     }
 
-    /// Takes `registry-mirrors`, or nothing if it throws.
+    /// Takes `registry-mirrors` and `insecure-registries`, or nothing if it throws.
     package mutating func add(daemonConfig bytes: [UInt8]) throws(ConfigError) {
         let root = try JSONConfig.parse(bytes)
-        let insecure = try root.strings("insecure-registries").map { $0.split(separator: "://").last?.lowercased() }
+        let insecure = try root.strings("insecure-registries").compactMap {
+            $0.split(separator: "://").last?.lowercased()
+        }
         ofDockerHub += try root.strings("registry-mirrors").map { text throws(ConfigError) in
             let address = try Self.address(text)
             let path = address.path.split(separator: "/").map { "/" + $0 }.joined()
@@ -78,6 +101,8 @@ package struct RegistryMirrors: Sendable {
                 host: address.hostAndPort, basePath: path == "/v2" ? "" : path, repository: "",
                 security: address.scheme == .http ? .plainHTTP : isInsecure ? .insecure : .standard)
         }
+        insecureHosts.formUnion(insecure.compactMap { Self.name($0) })
+        insecureNetworks += insecure.filter { $0.contains("/") }.compactMap(IPNetwork.init)
     }
 
     /// Takes each `[[registry]]`, or nothing if it throws. It replaces that of an earlier file with the same prefix.
@@ -95,7 +120,9 @@ package struct RegistryMirrors: Sendable {
                 return mirror
             }
             if let location, location != prefix { mirrors.append(try Self.mirror(table)) }
-            if added[prefix] == nil { added[prefix] = Rule(prefix: prefix, mirrors: mirrors) }
+            let isInsecure = try table.isTrue("insecure") && location ?? prefix == prefix
+            let rule = Rule(prefix: prefix, mirrors: mirrors, insecureHost: isInsecure ? prefix : nil)
+            if added[prefix] == nil { added[prefix] = rule }
         }
         rules.merge(added) { $1 }
     }
@@ -109,7 +136,7 @@ package struct RegistryMirrors: Sendable {
         guard let location = try table.string("location") else { throw ConfigError("a mirror has no location") }
         let address = try address(location)
         let path = name(address.path) ?? ""
-        guard path.isEmpty || (try? RepositoryName("mirror.invalid/" + path)) != nil else { throw invalid(location) }
+        guard path.isEmpty || RegistryMirror.isPath(path) else { throw invalid(location) }
         let isInsecure = try table.isTrue("insecure")
         return RegistryMirror(
             host: address.hostAndPort, repository: path,

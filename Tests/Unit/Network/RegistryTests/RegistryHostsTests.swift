@@ -6,7 +6,7 @@ import Testing
 
 @testable import Registry
 
-extension RegistryMirrors {
+extension RegistryHosts {
     fileprivate init(conf: String) throws {
         self.init()
         try add(registriesConf: Array(conf.utf8))
@@ -32,11 +32,11 @@ private func conf(_ mirror: String, prefix: String = "docker.io") -> String {
         "[registries.search]\nregistries = []\n" + conf("x.example", prefix: "quay.io") + conf("m.example/hub"),
     ])
     func `are read from TOML`(text: String) throws {
-        #expect(try RegistryMirrors(conf: text).places("busybox") == ["m.example hub/library/busybox standard"])
+        #expect(try RegistryHosts(conf: text).places("busybox") == ["m.example hub/library/busybox standard"])
     }
 
     @Test func `belong to the longest prefix`() throws {
-        let mirrors = try RegistryMirrors(
+        let mirrors = try RegistryHosts(
             conf: conf("all.test", prefix: "r.example") + conf("team.test/t", prefix: "r.example/team")
                 + "[[registry]]\nprefix = '*.cloud.example'\nmirror = [{location = 'any.test', insecure = true}]")
         #expect(try mirrors.places("r.example/team/app") == ["team.test t/app standard"])
@@ -51,7 +51,7 @@ private func conf(_ mirror: String, prefix: String = "docker.io") -> String {
         ("a = 'x' y", 1), ("a = \"\\q\"", 1), ("a = '''\n", 2), ("a = " + String(repeating: "[", count: 100_000), 1),
     ])
     func `in invalid TOML are an error with its line`(text: String, line: Int) {
-        #expect(#expect(throws: ConfigError.self) { try RegistryMirrors(conf: text) }?.line == line)
+        #expect(#expect(throws: ConfigError.self) { try RegistryHosts(conf: text) }?.line == line)
     }
 
     @Test func `come from the host's files in their order`() async throws {
@@ -59,7 +59,7 @@ private func conf(_ mirror: String, prefix: String = "docker.io") -> String {
             var warnings: [String] = []
             func hosts(_ variables: [String: String] = [:]) throws -> [String] {
                 let environment = variables.merging(["HOME": "\(root)/home"]) { $1 }
-                return RegistryMirrors(environment: environment, system: "\(root)/etc") { warnings.append($0) }
+                return RegistryHosts(environment: environment, system: "\(root)/etc") { warnings.append($0) }
                     .mirrors(of: try RepositoryName("busybox")).map(\.host)
             }
             #expect(try hosts() == [])
@@ -86,12 +86,36 @@ private func conf(_ mirror: String, prefix: String = "docker.io") -> String {
     }
 
     @Test func `of daemon.json serve Docker Hub alone`() throws {
-        var mirrors = RegistryMirrors()
+        var mirrors = RegistryHosts()
         let text =
             #"{"registry-mirrors":["http://a:5000","https://b/hub/","c"],"insecure-registries":["c"],"mtu":1400}"#
         try mirrors.add(daemonConfig: Array(text.utf8))
         #expect(try mirrors.places("x/y") == ["a:5000 x/y plainHTTP", "b/hub x/y standard", "c x/y insecure"])
         #expect(try mirrors.places("r.example/x") == [])
+    }
+
+    @Test func `of the flag come first, and their paths lead the names`() throws {
+        var hosts = RegistryHosts()
+        var warnings: [String] = []
+        try hosts.add(daemonConfig: Array(#"{"registry-mirrors":["daemon"]}"#.utf8))
+        hosts.add(flags: ["a/hub/", "https://b:5000/v2/", "c/v2/x/y", "http://d", "e/Not a path", "me:secret@f"]) {
+            warnings.append($0)
+        }
+        #expect(
+            try hosts.places("busybox") == [
+                "a hub/library/busybox standard", "b:5000 library/busybox standard", "c x/y/library/busybox standard",
+                "daemon library/busybox standard",
+            ])
+        #expect(warnings.count == 3 && !warnings.joined().contains("secret"))
+    }
+
+    @Test func `name the insecure registries, also without their mirrors`() throws {
+        var hosts = try RegistryHosts(
+            conf: "[[registry]]\nlocation = 'a.example'\ninsecure = true\n"
+                + "[[registry]]\nprefix = 'b.example'\nlocation = 'c.example'\ninsecure = true\n")
+        try hosts.add(daemonConfig: Array(#"{"insecure-registries":["http://D.example:5000/","10.1.0.0/16"]}"#.utf8))
+        let names = ["a.example", "b.example", "c.example", "d.example", "d.example:5000", "10.1.2.3:5000", "10.2.0.1"]
+        #expect(names.filter(hosts.withoutMirrors.isInsecure) == ["a.example", "d.example:5000", "10.1.2.3:5000"])
     }
 
     @Test(.tags(.io)) func `are not asked for tags that may be stale`() async throws {
@@ -100,7 +124,7 @@ private func conf(_ mirror: String, prefix: String = "docker.io") -> String {
             {
                 mirror in
                 var configuration = RegistryConfiguration.test()
-                configuration.mirrors = try RegistryMirrors(
+                configuration.hosts = try RegistryHosts(
                     conf: conf(mirror.host + "/m", prefix: origin.host)
                         + conf(mirror.host + "/m", prefix: origin.host + "/pinned") + "pull-from-mirror = 'digest-only'"
                 )

@@ -1,0 +1,135 @@
+// Chooses the mirrors that are asked for a repository, and remembers which have failed and which have served.
+package import Images
+import Logging
+import Synchronization
+
+/// The mirrors that a node's client reads its bases from, and what the client's class lets the node do with them.
+package struct MirrorOffer: Sendable {
+    package enum Access: Sendable {
+        case none
+        /// Within `RegistryConfiguration.mirrorFilter`.
+        case confined
+        case any
+    }
+
+    let mirrors: ClientMirrors
+    let access: Access
+
+    package init(_ mirrors: ClientMirrors, access: Access) {
+        self.mirrors = mirrors
+        self.access = access
+    }
+}
+
+struct Mirrors: Sendable {
+    struct Candidate: Sendable {
+        let mirror: RegistryMirror
+        let role: Route.Role
+    }
+
+    private struct Key: Hashable {
+        let host: String
+        let role: Route.Role
+    }
+
+    private final class Notes: Sendable {
+        /// Until when each failed mirror is skipped, on the clock of `Timing`.
+        let skipEnds = Mutex<[Key: Duration]>([:])
+        /// Where each repository's last manifest came from.
+        let sources = Mutex<[RepositoryName: Endpoint]>([:])
+    }
+
+    /// How long a mirror that is down is skipped, so that not every request waits for it.
+    static let skipTime = Duration.seconds(60)
+
+    private var offer: MirrorOffer?
+    private let configuration: RegistryConfiguration
+    private let finder: EndpointFinder
+    private let notes = Notes()
+
+    init(_ configuration: RegistryConfiguration, _ finder: EndpointFinder) {
+        self.configuration = configuration
+        self.finder = finder
+    }
+
+    /// The result shares what is known about mirrors that are down.
+    func adding(_ offer: MirrorOffer?) -> Mirrors {
+        var copy = self
+        copy.offer = offer
+        return copy
+    }
+
+    /// This host's own come first.
+    func candidates(for repository: RepositoryName) -> [Candidate] {
+        let own = configuration.hosts.mirrors(of: repository)
+        let offered = offer?.access == MirrorOffer.Access.none ? [] : offer?.mirrors[repository] ?? []
+        let role: Route.Role = offer?.access == .any ? .clientMirror : .confinedMirror
+        let others = offered.filter { mirror in
+            !own.contains { $0.host == mirror.host && $0.repository == mirror.repository }
+        }
+        return own.map { Candidate(mirror: $0, role: .mirror) } + others.map { Candidate(mirror: $0, role: role) }
+    }
+
+    /// Those that are not known to be down.
+    func endpoints(of repository: RepositoryName, byTag: Bool, _ asked: Asked) async throws -> [Endpoint] {
+        var endpoints: [Endpoint] = []
+        for candidate in candidates(for: repository) {
+            let key = Key(host: candidate.mirror.host, role: candidate.role)
+            guard candidate.mirror.servesTags || !byTag, !isSkipped(key) else { continue }
+            do {
+                let found = try await endpoint(of: candidate, asked)
+                if !endpoints.contains(found) { endpoints.append(found) }
+            } catch let error as RegistryError {
+                noteFailure(key, error)
+            }
+        }
+        return endpoints
+    }
+
+    func endpoint(of candidate: Candidate, _ asked: Asked) async throws -> Endpoint {
+        let mirror = candidate.mirror
+        let asked = Asked(what: asked.what, host: mirror.host)
+        do {
+            return try await finder.endpoint(mirror.host, mirror.security, as: candidate.role, asked).serving(mirror)
+        } catch let failure as LinkFailure {
+            throw failure.error(asked)
+        }
+    }
+
+    /// A client that reads from a mirror may be in a network where the registry is silent. The node then does not wait for
+    /// the registry, and the client sends the layers.
+    func skipsRegistry(of repository: RepositoryName) -> Bool { offer?.mirrors[repository] != nil }
+
+    func noteFailure(of mirror: Endpoint, _ error: RegistryError) {
+        noteFailure(Key(host: mirror.name, role: mirror.route.role), error)
+    }
+
+    /// A mirror that only lacks something is asked again.
+    private func noteFailure(_ key: Key, _ error: RegistryError) {
+        configuration.logger.info("a mirror request failed", metadata: ["mirror": "\(key.host)", "reason": "\(error)"])
+        guard [.unreachable, .unavailable, .rateLimited].contains(error.kind) else { return }
+        let now = configuration.timing.now()
+        let earlier = notes.skipEnds.withLock { $0.updateValue(now + Self.skipTime, forKey: key) }
+        guard earlier ?? now <= now else { return }
+        configuration.warn(
+            "the mirror \(key.host) is skipped for a minute: \(error.response)." + (error.advice.map { " " + $0 } ?? "")
+        )
+    }
+
+    private func isSkipped(_ key: Key) -> Bool {
+        let now = configuration.timing.now()
+        return notes.skipEnds.withLock { $0[key] ?? now > now }
+    }
+
+    func noteSource(_ endpoint: Endpoint, of repository: RepositoryName) {
+        guard !configuration.hosts.mirrors(of: repository).isEmpty else { return }
+        notes.sources.withLock { $0[repository] = endpoint }
+    }
+
+    /// The mirror that served the repository last, or none if its registry did. Before the first request, all of them.
+    func inUse(for repository: RepositoryName) -> [RegistryMirror] {
+        let all = configuration.hosts.mirrors(of: repository)
+        guard let source = notes.sources.withLock({ $0[repository] }) else { return all }
+        return all.filter { source.isMirror && $0.host == source.name }
+    }
+}
