@@ -58,8 +58,10 @@ struct BuildOutput: Equatable, Sendable {
     private(set) var isArtifact = true
     /// Nil where the number of platforms decides.
     private(set) var splitsPlatforms: Bool?
-    /// Nil where the build's own counts; an empty attribute takes that away.
-    private var sourceDate: Int64??
+    /// `registry.insecure`
+    private(set) var isInsecure = false
+    /// Nil where the build's own counts.
+    private var sourceDate: Int64?
     private var takesInlineProvenance = false
 
     /// The eleven octal digits of a tar header.
@@ -89,10 +91,7 @@ struct BuildOutput: Equatable, Sendable {
             guard exporter != nil else { throw fields.error("it can't be pushed: add an output of type=registry") }
             warnings.append(fields.message("push=true is ignored: add an output of type=registry"))
         }
-        if try fields.takeBool("registry.insecure") == true {
-            let owner = exporter == nil ? "the" : "the server's"
-            warnings.append(fields.message("registry.insecure is ignored: \(owner) flag --insecure-registry decides"))
-        }
+        isInsecure = try fields.takeBool("registry.insecure") ?? false
         destination = try readDestination(&fields, pushes: pushes, exporter: exporter)
         try readSourceDate(&fields)
         if kind.isImage { try readImage(&fields, &warnings) } else { try readFiles(&fields) }
@@ -177,7 +176,7 @@ struct BuildOutput: Equatable, Sendable {
             throw fields.error(
                 "source-date-epoch=\(text) is not a time: give seconds since 1970, from 0 to \(Self.sourceDateMax)")
         }
-        sourceDate = .some(Int64(text))
+        sourceDate = Int64(text)
     }
 
     private mutating func readImage(_ fields: inout OutputFields, _ warnings: inout [String]) throws(UsageError) {

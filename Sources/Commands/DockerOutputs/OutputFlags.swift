@@ -14,6 +14,8 @@ package struct OutputFlags: Sendable {
     package var load = false
     package var imageIDFile: String?
     package var metadataFile: String?
+    /// `BUILDX_METADATA_PROVENANCE`
+    package var metadataProvenance = ""
 
     package init() {}
 

@@ -70,6 +70,12 @@ package struct OutputPlan: Sendable {
             .flatMap(\.image.names).map(\.repository).filter { seen.insert($0).inserted }
     }
 
+    /// Those that an output with `registry.insecure=true` is pushed to.
+    package var insecureRegistries: [String] {
+        request.outputs.filter { $0.destination == .registry && $0.isInsecure }.flatMap(\.image.names).map(
+            \.repository.registry)
+    }
+
     /// The files and tags that it writes. Two plans that share one would overwrite each other.
     package var places: [String] {
         request.outputs.flatMap { output -> [String] in
@@ -111,6 +117,11 @@ package struct OutputPlan: Sendable {
         return "exporting to " + kinds.map(\.title).joined(separator: ", ")
     }
 
+    /// The provenance of a build for its history, whether or not an output has one.
+    package func provenance(of facts: BuildFacts) -> RecordedProvenance {
+        RecordedProvenance(request.build, facts: facts)
+    }
+
     /// May be called again if the build starts over.
     package func write(_ source: OutputSource, through export: ImageExport, threads: BlockingThreads) async throws
         -> WrittenOutputs
@@ -132,7 +143,10 @@ package struct OutputPlan: Sendable {
             written.add(output, identity, summary: line)
         }
         try await request.imageIDFile?.write(Array((written.imageID ?? "").utf8))
-        try await request.metadataFile?.write(written.metadata)
+        if let file = request.metadataFile {
+            let recorded = writer.source.facts.map(provenance)
+            try await file.write(written.metadata(adding: recorded?.metadata(mode: request.metadataProvenance) ?? [:]))
+        }
         return written
     }
 }

@@ -12,6 +12,7 @@ struct OutputRequest: Sendable {
     private(set) var tags: [ImageReference] = []
     private(set) var imageIDFile: StreamDestination?
     private(set) var metadataFile: StreamDestination?
+    private(set) var metadataProvenance = ""
     let build: BuildOutput.Build
 
     private static let exportersMax = 100
@@ -24,6 +25,7 @@ struct OutputRequest: Sendable {
         tags = try ImageOptions.names(flags.tags, of: "--tag")
         imageIDFile = flags.imageIDFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
         metadataFile = flags.metadataFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
+        metadataProvenance = flags.metadataProvenance
         for text in flags.labels {
             let (key, value) = goCut(text, at: "=")
             guard !key.isEmpty else { throw UsageError("--label \(text): the label has no key: write KEY=VALUE") }

@@ -114,7 +114,13 @@ struct OutputWriter: Sendable {
         changes.sourceDate = output.sourceDate(otherwise: source.sourceDate)
         changes.rewritesTimestamps = output.image.rewritesTimestamps
         changes.forcesCompression = output.image.forcesCompression
-        let entries = try await source.read(export, changes).sorted { $0.platform < $1.platform }
+        // A Docker build keeps the order of `--platform`. The stages of a repo have none.
+        let order = source.images.isEmpty ? [] : request.build.platforms
+        let entries = try await source.read(export, changes).sorted {
+            (order.firstIndex(of: $0.platform) ?? .max, $0.platform) < (
+                order.firstIndex(of: $1.platform) ?? .max, $1.platform
+            )
+        }
         let hasIndex = entries.count != 1 || output.hasIndex
         return hasIndex ? .index(entries) : .image(entries[0].image)
     }

@@ -1,4 +1,4 @@
-// A build's SLSA v1 provenance as an in-toto statement, in BuildKit's form (its slsa-definitions.md).
+// A build's SLSA provenance as an in-toto statement, in BuildKit's form (its slsa-definitions.md).
 import BuildInputs
 import Digests
 import GoCompat
@@ -11,9 +11,10 @@ struct Provenance: Sendable {
     private let facts: BuildFacts
     private let images: [FinishedImage]
 
-    private static let predicateType = "https://slsa.dev/provenance/v1"
     /// Readers choose the schema of the parameters by it.
     private static let buildType = "https://github.com/moby/buildkit/blob/master/docs/attestations/slsa-definitions.md"
+    /// The same in version 0.2, where it also leads the keys of BuildKit's own metadata.
+    private static let buildType02 = "https://mobyproject.org/buildkit@v1"
     /// Only known options are published. Others hold values of the user's: `input-metadata:` has a whole image config.
     private static let publishedOptions: Set = [
         "target", "no-cache", "add-hosts", "force-network-mode", "shm-size", "ulimit", "hostname", "multi-platform",
@@ -29,30 +30,88 @@ struct Provenance: Sendable {
         (self.request, self.facts, self.images) = (request, facts, images)
     }
 
+    /// What both versions of the predicate hold, under different keys.
+    private struct Parts {
+        let parameters: CanonicalJSON
+        let isRequestComplete: Bool
+        let materials: [CanonicalJSON]
+        let buildConfig: CanonicalJSON?
+        let buildKitMetadata: CanonicalJSON
+    }
+
     /// - Parameter layers: the blobs of the image; empty for an output of files.
     func statement(for platform: Platform, layers: [Descriptor]) -> Statement {
         let steps = request.isMaximal ? facts.definitions[platform].map(ProvenanceSteps.init) : nil
         let (parameters, isComplete) = parameters(adding: steps?.credentials ?? [:])
-        var own: [String: CanonicalJSON] = ["builderPlatform": .text(facts.builderPlatform.description)]
-        own["buildConfig"] = steps?.buildConfig
         var extra: [String: CanonicalJSON] = [:]
         extra["source"] = facts.dockerfile.flatMap { steps?.source($0, named: fileName) }
         extra["layers"] = images.first { $0.platform == platform }.flatMap { steps?.layers(layers, of: $0.config) }
-        var definition: [String: CanonicalJSON] = [
-            "buildType": .text(Self.buildType),
-            "externalParameters": .object(["configSource": configSource, "request": parameters]),
-            "internalParameters": .object(own),
-        ]
-        let dependencies = dependencies(of: platform)
-        if !dependencies.isEmpty { definition["resolvedDependencies"] = .array(dependencies) }
-        let details: [String: CanonicalJSON] = [
-            "builder": .object(["id": .text(ProvenanceNames.redacted(request.builderID))]),
-            "metadata": metadata(extra, isRequestComplete: isComplete),
-        ]
+        if !vcs.isEmpty { extra["vcs"] = .object(vcs.mapValues(CanonicalJSON.text)) }
+        let parts = Parts(
+            parameters: parameters, isRequestComplete: isComplete, materials: dependencies(of: platform),
+            buildConfig: steps?.buildConfig, buildKitMetadata: .object(extra))
         return Statement(
-            fileName: "provenance.json", predicateType: Self.predicateType,
-            predicate: .object(["buildDefinition": .object(definition), "runDetails": .object(details)]))
+            fileName: "provenance.json", predicateType: "https://slsa.dev/provenance/" + request.version.rawValue,
+            predicate: request.version == .v1 ? predicate1(parts) : predicate02(parts))
     }
+
+    /// `buildkit_hermetic` is never claimed: the facts don't say whether a step had a network.
+    private func predicate1(_ parts: Parts) -> CanonicalJSON {
+        var own: [String: CanonicalJSON] = ["builderPlatform": .text(facts.builderPlatform.description)]
+        own["buildConfig"] = parts.buildConfig
+        let definition = CanonicalJSON.sparse([
+            "buildType": .text(Self.buildType),
+            "externalParameters": .object(["configSource": configSource(pathKey: "path"), "request": parts.parameters]),
+            "internalParameters": .object(own), "resolvedDependencies": .array(parts.materials),
+        ])
+        var metadata: [String: CanonicalJSON] = [
+            "invocationId": .text(facts.ref), "startedOn": .text(Timestamp.text(milliseconds: facts.startedAt)),
+            "finishedOn": .text(Timestamp.text(milliseconds: facts.finishedAt)),
+            "buildkit_metadata": parts.buildKitMetadata,
+            "buildkit_completeness": .object([
+                "request": .flag(parts.isRequestComplete), "resolvedDependencies": .flag(hasAllMaterials),
+            ]),
+        ]
+        if request.isReproducible { metadata["buildkit_reproducible"] = .flag(true) }
+        return .object([
+            "buildDefinition": definition, "runDetails": .object(["builder": builder, "metadata": .object(metadata)]),
+        ])
+    }
+
+    private func predicate02(_ parts: Parts) -> CanonicalJSON {
+        let invocation: [String: CanonicalJSON] = [
+            "configSource": configSource(pathKey: "entryPoint"), "parameters": parts.parameters,
+            "environment": .object(["platform": .text(facts.builderPlatform.description)]),
+        ]
+        let metadata: [String: CanonicalJSON] = [
+            "buildInvocationID": .text(facts.ref),
+            "buildStartedOn": .text(Timestamp.text(milliseconds: facts.startedAt)),
+            "buildFinishedOn": .text(Timestamp.text(milliseconds: facts.finishedAt)),
+            "completeness": .object([
+                "parameters": .flag(parts.isRequestComplete), "environment": .flag(true),
+                "materials": .flag(hasAllMaterials),
+            ]),
+            "reproducible": .flag(request.isReproducible), Self.buildType02 + "#metadata": parts.buildKitMetadata,
+        ]
+        var members: [String: CanonicalJSON] = [
+            "builder": builder, "buildType": .text(Self.buildType02), "materials": .array(parts.materials),
+            "invocation": .object(invocation), "metadata": .object(metadata),
+        ]
+        members["buildConfig"] = parts.buildConfig
+        return .sparse(members)
+    }
+
+    /// The options of the build that may be shown, with its main context and its repository.
+    var attributes: [String: String] {
+        var attributes = Dictionary(uniqueKeysWithValues: vcs.map { ("vcs:" + $0.key, $0.value) })
+        for (key, value) in facts.options { attributes[key] = published(key, value) ?? attributes[key] }
+        for key in ["filename", "platform"] { attributes[key] = facts.options[key] }
+        attributes["context"] = (facts.options["input:context"] ?? facts.options["context"]).map(
+            ProvenanceNames.redacted)
+        return attributes
+    }
+
+    private var builder: CanonicalJSON { .object(["id": .text(ProvenanceNames.redacted(request.builderID))]) }
 
     private var fileName: String { facts.options["filename"] ?? "Dockerfile" }
 
@@ -83,8 +142,8 @@ struct Provenance: Sendable {
         return (.object(members), isComplete)
     }
 
-    private var configSource: CanonicalJSON {
-        var members: [String: CanonicalJSON] = ["path": .text(fileName)]
+    private func configSource(pathKey: String) -> CanonicalJSON {
+        var members: [String: CanonicalJSON] = [pathKey: .text(fileName)]
         if let context = facts.remoteContext.map(Self.resource) {
             // The client's spelling has the branch and the subdirectory.
             let spelled = facts.options["input:context"] ?? facts.options["context"]
@@ -113,25 +172,17 @@ struct Provenance: Sendable {
         }
     }
 
-    /// `buildkit_hermetic` is never claimed: the facts don't say whether a step had a network.
-    private func metadata(_ extra: [String: CanonicalJSON], isRequestComplete: Bool) -> CanonicalJSON {
-        var vcs: [String: CanonicalJSON] = [:]
+    private var vcs: [String: String] {
+        var vcs: [String: String] = [:]
         for (key, value) in facts.options where key.hasPrefix("vcs:") && !value.isEmpty {
-            vcs[String(key.dropFirst("vcs:".count))] = .text(
-                key == "vcs:source" ? ProvenanceNames.redacted(value) : value)
+            vcs[String(key.dropFirst("vcs:".count))] = key == "vcs:source" ? ProvenanceNames.redacted(value) : value
         }
+        return vcs
+    }
+
+    private var hasAllMaterials: Bool {
         // A linked target may have read directories of the client.
         let isLinked = facts.options.contains { $0.key.hasPrefix("context:") && $0.value.hasPrefix("input:") }
-        let isResolved = facts.remoteContext != nil && facts.localDirectories.isEmpty && !isLinked
-        var members: [String: CanonicalJSON] = [
-            "invocationId": .text(facts.ref), "startedOn": .text(Timestamp.text(milliseconds: facts.startedAt)),
-            "finishedOn": .text(Timestamp.text(milliseconds: facts.finishedAt)),
-            "buildkit_metadata": .object(extra.merging(vcs.isEmpty ? [:] : ["vcs": .object(vcs)]) { $1 }),
-            "buildkit_completeness": .object([
-                "request": .flag(isRequestComplete), "resolvedDependencies": .flag(isResolved),
-            ]),
-        ]
-        if request.isReproducible { members["buildkit_reproducible"] = .flag(true) }
-        return .object(members)
+        return facts.remoteContext != nil && facts.localDirectories.isEmpty && !isLinked
     }
 }

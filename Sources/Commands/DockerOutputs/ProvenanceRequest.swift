@@ -2,6 +2,12 @@
 import CommandSupport
 
 struct ProvenanceRequest: Equatable, Sendable {
+    enum Version: String, Sendable {
+        case v1
+        case v02 = "v0.2"
+    }
+
+    var version = Version.v1
     /// Only for outputs where it changes nothing that the user sees: buildx's default.
     private(set) var isInlineOnly = false
     /// `mode=max`
@@ -12,14 +18,19 @@ struct ProvenanceRequest: Equatable, Sendable {
     /// They hold only if the provenance is written somewhere.
     private(set) var warnings: [String] = []
 
+    init() {}
+
     init(_ attributes: AttestationAttributes) throws(UsageError) {
         var attributes = attributes
         let place = attributes.place
         isInlineOnly = try attributes.takeFlag("inline-only")
         isReproducible = try attributes.takeFlag("reproducible")
         builderID = attributes.take("builder-id") ?? ""
-        if let version = attributes.take("version"), version != "v1" {
-            throw UsageError("\(place): version=\(version) is not supported, since weft writes SLSA v1: remove it")
+        if let text = attributes.take("version") {
+            guard let known = Version(rawValue: text) else {
+                throw UsageError("\(place): version=\(text) is unknown: use v1 or v0.2")
+            }
+            version = known
         }
         if try attributes.takeFlag("complete-materials") {
             throw UsageError(

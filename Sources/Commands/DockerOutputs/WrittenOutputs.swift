@@ -23,11 +23,11 @@ package struct WrittenOutputs: Sendable {
     }
 
     /// The content of `--metadata-file`.
-    var metadata: [UInt8] {
-        guard let (identity, output) = images.first else { return CanonicalJSON.object([:]).bytes }
+    func metadata(adding others: [String: CanonicalJSON]) -> [UInt8] {
+        guard let (identity, output) = images.first else { return CanonicalJSON.object(others).bytes }
         var members = Self.response(identity, names: output.image.names.map(\.normal)).mapValues(CanonicalJSON.text)
         members["containerimage.descriptor"] = identity.descriptor.json
-        return CanonicalJSON.object(members).bytes
+        return CanonicalJSON.object(members.merging(others) { $1 }).bytes
     }
 
     /// BuildKit's `ExporterResponse`. For each key the first output counts, except that a client writes the index.json of a

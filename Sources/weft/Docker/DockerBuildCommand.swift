@@ -65,6 +65,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
         request.caches = caches.options
         var outputFlags = output.values
         outputFlags.multiPlatform = request.argument("BUILDKIT_MULTI_PLATFORM")
+        outputFlags.metadataProvenance = variables["BUILDX_METADATA_PROVENANCE"] ?? ""
         let call = try CallFlag(call ?? (check ? "check" : "build"))
         let platforms = DockerBuild.platforms(of: request)
         let outputs = try OutputPlan(call == nil ? outputFlags : outputFlags.withoutDestinations, platforms: platforms)

@@ -27,9 +27,8 @@ import Testing
         let options = ["attest:provenance": "type=provenance,mode=max,size=9"]
         let warnings = try plan(exporter("image", ["registry.insecure": "true", "colour": "red"]), options: options)
             .warnings
-        try #require(warnings.count == 3)
-        #expect(warnings[0].contains("--insecure-registry") && warnings[1].contains("\"colour\""))
-        #expect(warnings[2].contains("ignored: size"))
+        try #require(warnings.count == 2)
+        #expect(warnings[0].contains("\"colour\"") && warnings[1].contains("ignored: size"))
         #expect(try plan(options: options).warnings == [])
     }
 
@@ -49,7 +48,7 @@ import Testing
 
     @Test(arguments: [
         ("attest:sbom", "type=sbom", "--sbom=false"), ("build-arg:BUILDKIT_ATTEST_SBOM", "generator=A b", "generator"),
-        ("attest:other", "", "type=other"), ("attest:provenance", "version=v0.2", "version=v0.2"),
+        ("attest:other", "", "type=other"), ("attest:provenance", "version=v2", "version=v2"),
         ("attest:provenance", "mode=some", "mode=some"), ("attest:provenance", "\"a", "not valid CSV"),
         ("attest:provenance", "mode=min", "can't hold an index"), ("multi-platform", "true", "can't hold an index"),
     ])
