@@ -70,7 +70,9 @@ package struct ControlServer: Sendable {
     private func service(_ mesh: MeshWatch?, admit: @escaping @Sendable (Caller) throws -> CallerRights)
         -> ControlService
     {
-        ControlService(BuildServer(environment), settings, hasMesh: mesh != nil, log: RequestLog(log), admit: admit)
+        ControlService(
+            BuildServer(environment, certificateHosts: settings.certificateHosts), settings,
+            mesh: mesh == nil ? nil : MeshHistory(environment), log: RequestLog(log), admit: admit)
     }
 
     private func serve(_ network: ServerOptions.Network, _ mesh: MeshWatch, _ ready: (String) -> Void) async throws {

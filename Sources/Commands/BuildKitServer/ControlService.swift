@@ -12,21 +12,25 @@ import Tasks
 final class ControlService: GRPCHandler {
     private static let control = "/moby.buildkit.v1.Control/"
     private static let gateway = "/moby.buildkit.v1.frontend.LLBBridge/"
+    private static let content = "/containerd.services.content.v1.Content/"
     private static let drainTimeout = Duration.milliseconds(500)
 
     let log: RequestLog
     private let admit: @Sendable (Caller) throws -> CallerRights
     private let worker: WorkerInfo
     private let usage: StoreUsage
+    private let history: BuildHistory
     private let server: BuildServer
     private let requiresEntitlements: Bool
     private let builds: CallerTable<ServedBuild>
     private let sessions: CallerTable<ClientSession>
     private let commands = Mutex(CommandTable())
 
-    /// - Parameter admit: asked at each call.
+    /// - Parameters:
+    ///   - mesh: nil for a server without one.
+    ///   - admit: asked at each call.
     init(
-        _ server: BuildServer, _ settings: ServerSettings, hasMesh: Bool, log: RequestLog,
+        _ server: BuildServer, _ settings: ServerSettings, mesh: MeshHistory?, log: RequestLog,
         admit: @escaping @Sendable (Caller) throws -> CallerRights
     ) {
         (self.server, self.admit, self.log, requiresEntitlements) = (server, admit, log, settings.requiresEntitlements)
@@ -35,7 +39,8 @@ final class ControlService: GRPCHandler {
         sessions = CallerTable("session", limit: 4 * max(settings.buildsMax, 1024))
         let support = HostPlatforms.detect()
         worker = WorkerInfo(platforms: [support.host] + support.alsoNative + support.emulated)
-        usage = StoreUsage(server.host.store, coversBuildCache: !hasMesh)
+        usage = StoreUsage(server.host.store, coversBuildCache: mesh == nil)
+        history = BuildHistory(mesh: mesh)
     }
 
     var load: FairLimit { builds.load }
@@ -45,6 +50,10 @@ final class ControlService: GRPCHandler {
         for (certificate, builds) in Dictionary(grouping: builds.values, by: \.caller.certificate) {
             if let status = reason(certificate) { for build in builds { build.abort(status) } }
         }
+    }
+
+    func headers(for method: String) -> GRPCMetadata {
+        method == Self.control + "ListenBuildHistory" ? BuildHistory.listHeaders : GRPCMetadata()
     }
 
     func handle(_ call: GRPCCall) async throws {
@@ -67,7 +76,12 @@ final class ControlService: GRPCHandler {
         case Self.control + "Solve": try await solve(call, rights)
         case Self.control + "Status":
             let ref = try await call.stream.receive(RefMessage.self).ref
+            if try await history.sendLog(ref, for: rights, over: call.stream) { return }
             try await build(ref, of: rights).progress.send(to: call.stream)
+        case Self.control + "ListenBuildHistory": try await history.list(for: rights, over: call.stream)
+        case Self.control + "UpdateBuildHistory": try await history.update(for: rights.key, over: call.stream)
+        case Self.content + "Info": try await history.describeBlob(for: rights.key, over: call.stream)
+        case Self.content + "Read": try await history.sendBlob(for: rights.key, over: call.stream)
         case Self.control + "DiskUsage": try await usage.list(for: rights.key, over: call.stream)
         case Self.control + "Prune": try await usage.prune(for: rights.key, over: call.stream)
         case Self.gateway + "Ping": try await call.stream.send(Capabilities.pongResponse(worker))
@@ -145,7 +159,7 @@ final class ControlService: GRPCHandler {
         }
         try await builds.holding(build, as: request.ref, of: rights) {
             let start = ContinuousClock.now
-            let result = await build.run(on: host)
+            let result = await history.recording(build, of: rights.key) { await build.run(on: host) }
             log.note(build, of: rights, hasFailed: (try? result.get()) == nil, took: start.duration(to: .now))
             await drain(session: request.session, of: rights)
             let response = try result.get()

@@ -13,6 +13,9 @@ import Sandbox
 import Tasks
 
 final class ServedBuild: Sendable {
+    /// The exporters' response, or why there is none.
+    typealias Outcome = Result<[String: String], any Error>
+
     /// What the server has for builds.
     struct Host: Sendable {
         let server: BuildServer
@@ -49,14 +52,38 @@ final class ServedBuild: Sendable {
     private let aborted = SharedAnswer<GRPCStatus>()
     private let wasStopped = SharedAnswer<Bool>()
     private let label = BuildLabel()
+    /// Set once the outputs are known.
+    private let provenance = SharedAnswer<@Sendable () -> RecordedProvenance>()
     private let arrivedAt = Clock.milliseconds()
 
     init(_ solve: ControlSolve, for caller: Caller) {
         (self.solve, self.caller, progress) = (solve, caller, ProgressStream(ref: solve.ref))
     }
 
-    /// Nil for a client's own question, which is no build.
-    var logFields: [String: String]? { solve.isInternal ? nil : label.logFields }
+    var ref: String { solve.ref }
+    /// False for a client's own question.
+    var isUsersBuild: Bool { !solve.isInternal }
+    var logFields: [String: String]? { isUsersBuild ? label.logFields : nil }
+
+    /// - Parameter outcome: nil while the build runs.
+    func historyRecord(after outcome: Outcome?) -> HistoryRecord {
+        var record = HistoryRecord(ref: ref, createdAt: arrivedAt)
+        let (recorded, provenance) = (progress.recorded, provenance.current?())
+        record.attributes = provenance?.attributes ?? [:]
+        record.exporterTypes = solve.allExporters.map(\.type)
+        record.steps = recorded.steps
+        guard let outcome else { return record }
+        record.completedAt = Clock.milliseconds()
+        record.setLog(recorded.log)
+        switch outcome {
+        case .success(let response):
+            record.response = response
+            if plan.current??.request.call == nil { record.setProvenance(provenance?.predicates ?? []) }
+        case .failure(let error):
+            record.failure = isStopped ? GRPCStatus(.cancelled, "context canceled") : GRPCStatus(.unknown, "\(error)")
+        }
+        return record
+    }
 
     /// It was cancelled. A client also returns the error of a build that was refused or has failed, which does not count.
     var isStopped: Bool { wasStopped.current ?? false }
@@ -134,7 +161,7 @@ final class ServedBuild: Sendable {
     // MARK: The build
 
     /// Gives the exporters' response. Cancelling stops the build as Ctrl-C would, and waits until it has cleaned up.
-    func run(on host: Host) async -> Result<[String: String], any Error> {
+    func run(on host: Host) async -> Outcome {
         // In a task of its own: a cancelled one could not tell the nodes to stop, nor complete the build's record.
         let task = Task { try await response(on: host) }
         let result = await withTaskCancellationHandler {
@@ -182,6 +209,7 @@ final class ServedBuild: Sendable {
         do {
             let outputs = try OutputPlan(
                 solve.allExporters, options: plan.request.options, platforms: platforms, client: caller)
+            provenance.give { [facts = caller.facts] in outputs.provenance(of: facts.finished) }
             for warning in plan.request.warnings + outputs.warnings { progress.note(.warning(warning)) }
             var attribution = label.attribution(
                 of: plan.request, outputs, caller.facts, for: host.rights, in: host.command)

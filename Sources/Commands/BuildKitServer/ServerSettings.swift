@@ -9,6 +9,8 @@ package struct ServerSettings: Sendable {
     package var storeReserve: Int64?
     /// `RUN --network=host` fails unless the caller has allowed it.
     package var requiresEntitlements = false
+    /// `--allow-client-certificate`
+    package var certificateHosts: [String] = []
     package var buildsMax = 2048
     package var metrics: Endpoint?
     /// After SIGTERM, connections are accepted for `drainDelay`, and then served for at most `drainTimeout`.

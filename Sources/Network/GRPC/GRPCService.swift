@@ -14,8 +14,12 @@ package struct GRPCService: HTTPService {
                 HTTPResponse(status: .unsupportedMediaType, headerFields: [.contentType: "text/plain"]),
                 body: .bytes(Array("This address serves only gRPC: POST with application/grpc.\n".utf8)))
         }
+        var fields: HTTPFields = [.contentType: "application/grpc"]
+        for (name, value) in handler.headers(for: String(request.path)).entries {
+            if let name = HTTPField.Name(name) { fields[name] = value }
+        }
         return ServedResponse(
-            HTTPResponse(status: .ok, headerFields: [.contentType: "application/grpc"]),
+            HTTPResponse(status: .ok, headerFields: fields),
             body: .stream(length: nil) { response in response.trailers = await status(of: request, response).trailers })
     }
 

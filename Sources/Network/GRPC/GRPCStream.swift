@@ -42,6 +42,12 @@ package protocol GRPCHandler: Sendable {
     /// Returning ends the call with OK. A `GRPCStatus` that is thrown goes to the caller; `CancellationError` goes as
     /// `cancelled`, and any other error as `unknown` with its description. The task is cancelled when the caller leaves.
     func handle(_ call: GRPCCall) async throws
+    /// What the response has before its first message.
+    func headers(for method: String) -> GRPCMetadata
+}
+
+extension GRPCHandler {
+    package func headers(for method: String) -> GRPCMetadata { GRPCMetadata() }
 }
 
 extension GRPCStream {

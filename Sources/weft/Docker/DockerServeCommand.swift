@@ -39,6 +39,12 @@ struct DockerServeCommand: AsyncParsableCommand {
     var allowFetch: [String] = []
 
     @Option(
+        help: ArgumentHelp(
+            "Registry that is shown this host's client certificate of certs.d for callers over tcp://; may be repeated.",
+            valueName: "host[:port]"))
+    var allowClientCertificate: [String] = []
+
+    @Option(
         help: ArgumentHelp("Evict above this store size, such as 20GiB (default: no limit).", valueName: "size"),
         transform: HostSizes.bytes)
     var storeBudget: Int64?
@@ -102,6 +108,7 @@ struct DockerServeCommand: AsyncParsableCommand {
         (settings.requiresEntitlements, settings.buildsMax, settings.metrics) = (
             requireEntitlements, maxBuilds, metricsListen
         )
+        settings.certificateHosts = allowClientCertificate
         if let drainDelay { settings.drainDelay = drainDelay }
         if let drainTimeout { settings.drainTimeout = drainTimeout }
         return settings

@@ -27,6 +27,13 @@ struct ProgressFeed: Sendable {
 
     init(ref: String) { self.ref = ref }
 
+    var stepCounts: HistoryRecord.StepCounts {
+        let outcomes = indexes.compactMap { key, index in if case .step = key { vertexes[index] } else { nil } }.map(
+            \.outcome)
+        return HistoryRecord.StepCounts(
+            total: outcomes.count, completed: outcomes.count { $0 != nil }, cached: outcomes.count { $0 == .cached })
+    }
+
     // MARK: The server's own vertexes
 
     mutating func begin(_ name: String, now: Int64) -> [UInt8] {

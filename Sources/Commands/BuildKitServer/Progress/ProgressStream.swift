@@ -13,6 +13,8 @@ final class ProgressStream: Sendable {
         var waiting: [[UInt8]] = []
         var waitingBytes = 0
         var droppedLines = 0
+        var log = HistoryLog()
+        var isFinished = false
     }
 
     /// Beyond this, the output of steps is dropped.
@@ -27,17 +29,23 @@ final class ProgressStream: Sendable {
 
     var failedPlace: String? { state.withLock { $0.feed.failedPlace } }
 
+    /// What the build's history has so far.
+    var recorded: (log: HistoryLog, steps: HistoryRecord.StepCounts, isFinished: Bool) {
+        state.withLock { ($0.log, $0.feed.stepCounts, $0.isFinished) }
+    }
+
     func note(_ event: BuildEvent) {
-        let isDropped = state.withLock { state in
-            guard state.waitingBytes > Self.waitingBytesMax else { return false }
+        let isOutput =
             switch event {
-            case .stageOutput: state.droppedLines += 1
-            case .stageProgress, .transferred: break
-            default: return false
+            case .stageOutput, .stageProgress, .transferred: true;
+            default: false
             }
+        let isDropped = state.withLock { state in
+            guard isOutput, state.waitingBytes > Self.waitingBytesMax else { return false }
+            if case .stageOutput = event { state.droppedLines += 1 }
             return true
         }
-        if !isDropped { add { $0.step(event, now: $1) } }
+        if !isDropped { add(isOutput: isOutput) { $0.step(event, now: $1) } }
     }
 
     func note(_ findings: [CheckFinding], in source: DockerfileSource) {
@@ -64,6 +72,7 @@ final class ProgressStream: Sendable {
         let dropped = state.withLock { $0.droppedLines }
         if dropped > 0 { note(.warning("\(dropped) lines of output were dropped: the client read too slowly")) }
         add { $0.finish(error: error, now: $1) }
+        state.withLock { $0.isFinished = true }
         wakeups.continuation.finish()
     }
 
@@ -87,9 +96,10 @@ final class ProgressStream: Sendable {
         }
     }
 
-    private func add(_ step: (inout ProgressFeed, _ now: Int64) -> [UInt8]?) {
+    private func add(isOutput: Bool = false, _ step: (inout ProgressFeed, _ now: Int64) -> [UInt8]?) {
         let isAdded = state.withLock { state in
             guard let message = step(&state.feed, Clock.milliseconds() * 1_000_000) else { return false }
+            state.log.append(message, isOutput: isOutput)
             state.waiting.append(message)
             state.waitingBytes += message.count
             return true

@@ -153,7 +153,7 @@ struct ProgressVertex: Sendable {
 
 extension ProtoWriter {
     /// A `google.protobuf.Timestamp`.
-    fileprivate mutating func timestamp(_ tag: UInt64, _ nanoseconds: Int64?) {
+    mutating func timestamp(_ tag: UInt64, _ nanoseconds: Int64?) {
         guard let nanoseconds else { return }
         message(tag) { time in
             time.number(1, nanoseconds / 1_000_000_000)
