@@ -51,6 +51,7 @@ extension BuildSession {
         settings.buildID = UUID().uuidString.lowercased()
         settings.currentDirectory = FileManager.default.currentDirectoryPath
         settings.homeDirectory = environment.variables["HOME"] ?? "/root"
+        settings.proxies = environment.stepProxies
         settings.cachePaths = backend.cachePaths
         settings.isDryRun = mode != .build
         settings.gitResults = reading.sources.gitResults

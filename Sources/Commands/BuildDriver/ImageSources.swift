@@ -53,7 +53,9 @@ struct ImageSources {
                 opened.project.meta, contexts: inputs.gitContexts, on: environment.threads,
                 environment: environment.variables,
                 results: gitResults, warn: warn) ?? NoRepository()
-        dockerfiles = ImageTable(images: self.images, files: opened.files, inputs: inputs, noCache: noCache)
+        dockerfiles = ImageTable(
+            images: self.images, files: opened.files, inputs: inputs, noCache: noCache,
+            hostProxies: environment.stepProxies)
     }
 
     var hasStapel: Bool { images.contains { $0.stapel != nil } }

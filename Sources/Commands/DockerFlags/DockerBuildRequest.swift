@@ -63,5 +63,19 @@ package struct DockerBuildRequest: Sendable, Equatable {
 
     package init(context: ContextAddress) { self.context = context }
 
+    /// Replaces an argument with the same name.
+    package mutating func setArgument(_ name: String, to value: String) {
+        arguments = (arguments.filter { $0.name != name } + [BuildArgument(name: name, value: value)]).sorted {
+            $0.name < $1.name
+        }
+    }
+
+    /// As in buildx, an argument with the same name in any case comes first.
+    package mutating func addProxies(_ values: [String: String]) {
+        for (name, value) in values where !arguments.contains(where: { $0.name.uppercased() == name }) {
+            setArgument(name, to: value)
+        }
+    }
+
     package func argument(_ name: String) -> String? { arguments.first { $0.name == name }?.value }
 }

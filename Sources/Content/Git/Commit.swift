@@ -8,12 +8,15 @@ package struct Commit: Sendable, Equatable {
     package let parents: [ObjectID]
     /// The author's time, which is the one that werf shows.
     package let time: CommitTime
+    /// The committer's time in Unix seconds, which is the one that BuildKit takes.
+    package let committedAt: Int64
 
     /// Nil when `bytes` are no commit object.
     package init?(id: ObjectID, bytes: [UInt8]) {
         var tree: ObjectID?
         var parents: [ObjectID] = []
         var time: CommitTime?
+        var committed: CommitTime?
         for line in bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
             if line.isEmpty { break }
             if line.starts(with: "tree ".utf8) { tree = ObjectID(hex: line.dropFirst(5)) }
@@ -21,9 +24,11 @@ package struct Commit: Sendable, Equatable {
                 parents.append(parent)
             }
             if line.starts(with: "author ".utf8) { time = CommitTime(authorLine: line) }
+            if line.starts(with: "committer ".utf8) { committed = CommitTime(authorLine: line) }
         }
         guard let tree, let time else { return nil }
         (self.id, self.tree, self.parents, self.time) = (id, tree, parents, time)
+        committedAt = (committed ?? time).seconds
     }
 }
 

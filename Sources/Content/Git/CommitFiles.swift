@@ -33,6 +33,9 @@ package struct CommitFiles: FileContents, Sendable {
         try filters.conversions(below: scope)
     }
 
+    /// Whether `.gitmodules` says `update = none` of the submodule at `path`.
+    package func skipsSubmodule(at path: PathBytes) -> Bool { sources.isLeftEmpty(path) }
+
     /// In a partial clone, fetches those of `files` that are not here in one request.
     func prefetch(_ files: @autoclosure () -> [TreeFile]) throws {
         for source in sources.sources {

@@ -45,6 +45,14 @@ final class Submodules: SubmoduleTrees {
 
     func isOpen(_ path: PathBytes) -> Bool { (try? known(path)?.get()) != nil }
 
+    /// Whether `git submodule update` would leave the submodule at `path` empty. The submodules around it must be open.
+    func isLeftEmpty(_ path: PathBytes) -> Bool {
+        guard let parent = sources.filter({ path.starts(with: $0.prefix) }).max(by: { $0.path.count < $1.path.count }),
+            let (name, declared) = try? parent.declaration(of: PathBytes(path.dropFirst(parent.prefix.count)))
+        else { return false }
+        return declared["submodule.\(name).update"] == "none"
+    }
+
     private func known(_ path: PathBytes) -> Result<FileTree, FileTreeError>? { state.withLock { $0.opened[path] } }
 
     func tree(at path: PathBytes, commit: ObjectID, parent: Int) throws(FileTreeError) -> FileTree {
@@ -103,17 +111,26 @@ extension Repository {
 }
 
 extension TreeSource {
-    /// What `git submodule update --init` would clone for `path`, a path in this repository (gitmodules(5)).
-    fileprivate func url(ofSubmodule path: PathBytes) throws -> RemoteURL {
-        let (git, directory) = (objects.git, objects.repository)
+    /// The name of the submodule at `path`, a path in this repository, and the `.gitmodules` that has it (gitmodules(5)).
+    fileprivate func declaration(of path: PathBytes) throws -> (name: String, file: GitConfig) {
         guard let file = try tree.node(at: Array(".gitmodules".utf8)), file.kind.hasContent else {
             throw GitError.noSubmoduleURL
         }
-        let declared = try GitConfig(git, in: directory, ["--no-includes", "--blob", file.id.hex])
+        let declared = try GitConfig(objects.git, in: objects.repository, ["--no-includes", "--blob", file.id.hex])
+        guard let name = declared.subsections(of: "submodule", where: "path", { $0 == GoPath.text(path) }).last else {
+            throw GitError.noSubmoduleURL
+        }
+        return (name, declared)
+    }
+
+    /// What `git submodule update --init` would clone for `path`.
+    fileprivate func url(ofSubmodule path: PathBytes) throws -> RemoteURL {
+        let (git, directory) = (objects.git, objects.repository)
+        let (name, declared) = try declaration(of: path)
         let own = try GitConfig(git, in: directory)
-        guard let name = declared.subsections(of: "submodule", where: "path", { $0 == GoPath.text(path) }).last,
-            let text = own["submodule.\(name).url"] ?? declared["submodule.\(name).url"], !text.isEmpty
-        else { throw GitError.noSubmoduleURL }
+        guard let text = own["submodule.\(name).url"] ?? declared["submodule.\(name).url"], !text.isEmpty else {
+            throw GitError.noSubmoduleURL
+        }
         let url = RemoteURL(text)
         guard url.isRelative else { return url }
         let head = try git.ask(["symbolic-ref", "--quiet", "--short", "HEAD"], in: directory)

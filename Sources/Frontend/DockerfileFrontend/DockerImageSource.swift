@@ -90,7 +90,9 @@ package struct DockerImageSource: Sendable {
         for (address, place) in files + survey.repositories.map({ ($0.source.url, $0.place) }) {
             do { try caller.checkFetch(of: address) } catch { throw BuildingError("\(place): \(error)") }
         }
-        let tokens = survey.repositories.flatMap { RepositoryAddress.tokenSecrets(of: $0.source.url) }
+        let tokens =
+            survey.repositories.flatMap { RepositoryAddress.tokenSecrets(of: $0.source.url) }
+            + files.flatMap { RemoteFiles.secretIDs(of: $0.0) }
         let granted = try await inputs.request(for: survey.stages.map(\.work), tokens: tokens, of: number)
         var recipe = recipe
         // Lowering asks only which secrets exist.

@@ -14,6 +14,8 @@ package final class ImageTable: Sendable {
     let inputs: InputTable
     private let files: ProjectFileSet
     let noCache: NoCache
+    /// As `ImageRecipe.hostProxies`.
+    let hostProxies: [String: String]
     let withholdsSSHAgents = Mutex(false)
     /// By name: the platforms of an image share its context.
     private let contexts = Mutex<[String: ImageContext]>([:])
@@ -21,7 +23,11 @@ package final class ImageTable: Sendable {
     /// By path: many images may be targets of one file, and each is asked for more than once.
     private let dockerfiles = Mutex<[[UInt8]: Dockerfile]>([:])
 
-    package init(images: [ProjectImage], files: ProjectFileSet, inputs: InputTable, noCache: NoCache = .nothing) {
+    package init(
+        images: [ProjectImage], files: ProjectFileSet, inputs: InputTable, noCache: NoCache = .nothing,
+        hostProxies: [String: String] = [:]
+    ) {
+        self.hostProxies = hostProxies
         (self.images, self.files, self.inputs, self.noCache) = (images, files, inputs, noCache)
         files.dockerfiles.expect(Set(images.compactMap(\.dockerfile).map(\.dockerfilePath)).sorted())
     }

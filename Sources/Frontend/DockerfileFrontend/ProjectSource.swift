@@ -120,7 +120,7 @@ package struct ProjectSource: Sendable {
         var contents: [String: BlobDigest] = [:]
         for use in first.unknownRemotes where contents[use.url] == nil {
             do {
-                contents[use.url] = try await images.inputs.downloads.digest(of: use.url)
+                contents[use.url] = try await images.inputs.digest(ofDownload: use.url, image: image)
             } catch  where !(error is CancellationError) {
                 throw BuildingError("\(use.place): \(error)")
             }
@@ -131,9 +131,11 @@ package struct ProjectSource: Sendable {
     }
 
     func recipe(_ image: Int, _ arguments: [String: String]) throws -> ImageRecipe {
-        ImageRecipe(
+        var recipe = ImageRecipe(
             image: try images.image(image), dockerfile: try images.dockerfile(image), platforms: platforms[image],
             dependencyArguments: arguments, hasFromStage: hasFromStage, noCache: images.noCache,
             sshAgent: { [images] in images.sshAgent(of: $0) })
+        recipe.hostProxies = images.hostProxies
+        return recipe
     }
 }

@@ -19,6 +19,8 @@ package struct ImageRecipe: Sendable {
     var assumesCredentials = false
     /// Stages that the target does not need count too, as for `--check` without `--target`.
     package var needsAllStages = false
+    /// Those of Docker's config, by their names in upper case. They are no arguments, since werf's digests lack them.
+    package var hostProxies: [String: String] = [:]
 
     package init(
         image: DockerfileImage, dockerfile: Dockerfile, platforms: ImagePlatforms,
@@ -46,14 +48,11 @@ package struct ImageRecipe: Sendable {
         buildArguments.merging(dependencyArguments) { $1 }
     }
 
-    /// Proxy settings given as arguments reach a process without being declared, and stay out of names. Each has two
-    /// spellings, whichever of them was given; of two values that of the lower-case one counts.
+    /// Proxy settings reach a process without being declared, and stay out of names. Arguments come before `hostProxies`.
     func proxies(beside declared: [String: String]) -> [String] {
-        RunWork.proxyNames.flatMap { name -> [String] in
-            let given = givenArguments.filter { $0.key.lowercased() == name }
-            guard let value = given.max(by: { $0.key < $1.key })?.value, !value.isEmpty else { return [] }
-            return [name.uppercased(), name].filter { declared[$0] == nil }.map { $0 + "=" + value }
-        }
+        let given = givenArguments
+        let defaults = hostProxies.filter { name, _ in !given.keys.contains { $0.uppercased() == name } }
+        return RunWork.proxies(among: given.merging(defaults) { first, _ in first }) { declared[$0] != nil }
     }
 
     /// Where files come from without `--from`.

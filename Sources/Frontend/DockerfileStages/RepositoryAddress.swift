@@ -48,6 +48,7 @@ package struct RepositoryAddress {
         // A directory of the repository has no `.git`.
         source.keepsGitDirectory = values["keep-git-dir"] == "true" && source.subdirectory.isEmpty
         source.takesSubmodules = values["submodules"] != "false"
+        source.usesCommitTime = values["mtime"].map { $0 == "commit" }
         guard source.checksum.utf8.count <= 64, source.checksum.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
             throw error(
                 "the checksum \(source.checksum) is not a commit id: write its hexadecimal digits, or the first")
@@ -79,7 +80,6 @@ package struct RepositoryAddress {
         case "subdir":
             return (key, String(decoding: GoPath.clean(Array(("/" + value).utf8)).dropFirst(), as: UTF8.self))
         case "mtime":
-            // BuildKit's Dockerfile frontend checks it, and then does not use it.
             guard ["checkout", "commit"].contains(value) else {
                 throw error("mtime=\(value): write checkout or commit")
             }

@@ -121,6 +121,7 @@ extension ImageExpansion {
             language: image.builder == .shell ? .bash : .ansible, items: items, environment: environment.entries,
             mounts: all, network: image.network == "none" ? .none : .host, wantsHostNetwork: image.network == "host")
         commands.keptMountPoints = mounts.map(\.to)
+        commands.proxies = RunWork.proxies(among: settings.proxies) { environment[$0] != nil }
         return commands
     }
 

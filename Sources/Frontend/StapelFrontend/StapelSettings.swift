@@ -22,6 +22,8 @@ package struct StapelSettings: Sendable {
     /// Where a relative `fromPath`, and one that begins with `~`, start.
     package var currentDirectory = "/"
     package var homeDirectory = "/"
+    /// Those of Docker's config, which werf's containers get too.
+    package var proxies: [String: String] = [:]
     /// A `fromPath` at or below one of these is only a cache.
     package var cachePaths: [String] = []
     /// Nothing is built, so no base image and no config is read.

@@ -5,44 +5,39 @@ import HTTPClient
 import HTTPMessages
 import HTTPTypes
 
+/// Only a strong ETag counts. A date proves nothing: reproducible archives give all versions of a file the same one.
 package struct DownloadValidator: Hashable, Sendable {
-    /// A strong ETag, or empty.
+    /// January 2, 1980. Tools that erase times use 1970 or, as zip must, the first day of 1980.
+    private static let erasedDateMax: Int64 = 315_619_200
+
     package let tag: String
     /// A hash of what must be the same in a later answer.
     package let stamp: String
 
-    package init(tag: String, stamp: String) { (self.tag, self.stamp) = (tag, stamp) }
+    /// Nil without a tag, as in the records that earlier releases made of a date.
+    package init?(tag: String, stamp: String) {
+        guard !tag.isEmpty else { return nil }
+        self.tag = tag
+        self.stamp = stamp
+    }
 
-    /// Nil for a file that must not be kept, has no validator, or may change again within the second of its date. Many
-    /// servers make their ETags of that second, too.
+    /// Nil for a file that must not be kept or has no strong ETag. nginx and Apache make their ETags of the date and the
+    /// length, so it is also nil if the date was erased, or if the file may change again within the date's second.
     init?(of answer: Answer) {
-        let (modified, sent) = (
-            answer.header("Last-Modified").flatMap(HTTPDate.seconds), answer.header("Date").flatMap(HTTPDate.seconds)
-        )
-        if let modified, let sent, sent <= modified { return nil }
-        let tag = answer.header("ETag").flatMap { $0.hasPrefix("W/") ? nil : $0 } ?? ""
-        guard !tag.isEmpty || modified != nil && sent != nil,
+        if let modified = answer.header("Last-Modified").flatMap(HTTPDate.seconds) {
+            let sent = answer.header("Date").flatMap(HTTPDate.seconds) ?? .max
+            guard modified > Self.erasedDateMax, modified < sent else { return nil }
+        }
+        guard let tag = answer.header("ETag"), !tag.hasPrefix("W/"),
             !answer.values("Cache-Control").contains(where: { $0.lowercased().contains("no-store") })
         else { return nil }
-        self.init(tag: tag, stamp: Self.stamp(of: answer, hasTag: !tag.isEmpty))
+        self.init(tag: tag, stamp: Self.stamp(of: answer))
     }
 
-    /// A redirect may lead to another file with the same validator. With an ETag the query does not count, because object
-    /// stores sign each redirect anew.
-    private static func stamp(of answer: Answer, hasTag: Bool) -> String {
-        let fields = ["Last-Modified", "Content-Length", "ETag"].map { answer.header($0) ?? "" }
-        return JoinedHash.sha256([answer.address.description] + (hasTag ? [] : [answer.address.target] + fields))
-    }
+    /// A redirect may lead to another file with the same ETag. The query does not count, because object stores sign each
+    /// redirect anew.
+    private static func stamp(of answer: Answer) -> String { JoinedHash.sha256([answer.address.description]) }
 
-    /// A date is compared here and not sent as If-Modified-Since, which would miss a file that an older one has replaced.
-    func probe(for request: Request) -> Request {
-        var probe = request
-        if tag.isEmpty { probe.method = .head } else { probe.headers[.ifNoneMatch] = tag }
-        return probe
-    }
-
-    /// `answer` is that of a `probe`.
-    func isConfirmed(by answer: Answer) -> Bool {
-        answer.status == (tag.isEmpty ? 200 : 304) && stamp == Self.stamp(of: answer, hasTag: !tag.isEmpty)
-    }
+    /// `answer` is that of a request with the tag as If-None-Match.
+    func isConfirmed(by answer: Answer) -> Bool { answer.status == 304 && stamp == Self.stamp(of: answer) }
 }

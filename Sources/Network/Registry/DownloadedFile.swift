@@ -1,5 +1,7 @@
 // The file that a download goes into: bounded, begun anew when the download is, and errors that say what and where.
+import Digests
 import HTTPClient
+import Layers
 package import SystemPackage
 
 /// A download's file can't be made or written.
@@ -19,18 +21,24 @@ package struct DownloadError: Error, Hashable, CustomStringConvertible {
 
 /// Used by one task at a time.
 final class DownloadedFile {
+    private static let chunkBytes = 256 << 10
+
     let bytesMax: Int64
     private(set) var size: Int64 = 0
     private let path: FilePath
-    private let file: FileDescriptor
+    private var file: FileDescriptor
     private var isOpen = true
 
     init(_ path: FilePath, bytesMax: Int64) throws(DownloadError) {
         (self.path, self.bytesMax) = (path, bytesMax)
+        file = try Self.create(path)
+    }
+
+    private static func create(_ path: FilePath) throws(DownloadError) -> FileDescriptor {
         do {
-            file = try FileDescriptor.open(
-                path, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec], permissions: [.ownerReadWrite])
-        } catch { throw Self.failure(error, "create the file", path) }
+            return try FileDescriptor.open(
+                path, .readWrite, options: [.create, .exclusiveCreate, .closeOnExec], permissions: [.ownerReadWrite])
+        } catch { throw failure(error, "create the file", path) }
     }
 
     deinit { if isOpen { try? file.close() } }
@@ -49,6 +57,28 @@ final class DownloadedFile {
             try file.writeAll(toAbsoluteOffset: size, chunk)
         } catch { throw Self.failure(error, "write", path) }
         size += Int64(chunk.count)
+    }
+
+    /// Replaces the file, a gzip stream, by its contents, and returns their digest.
+    func inflate(_ asked: Asked) throws -> BlobDigest {
+        try FileSystemCall.remove(path)
+        let encoded = exchange(&file, with: try Self.create(path))
+        defer { try? encoded.close() }
+        size = 0
+        let source = ByteSource(fromStartOf: encoded).inflated
+        var hasher = Hasher()
+        do {
+            while case let chunk = try source.next(atMost: Self.chunkBytes), !chunk.isEmpty {
+                try Task.checkCancellation()
+                hasher.update(chunk)
+                try append(chunk, asked)
+            }
+        } catch LayerError.damaged(let reason) {
+            throw RegistryError(
+                .broken, asked, status: 200, reason: "it comes with Content-Encoding: gzip, but \(reason)",
+                advice: "Correct the file or that header on the server.")
+        }
+        return BlobDigest(finishing: hasher)
     }
 
     func tooLarge(_ asked: Asked) -> RegistryError {

@@ -8,7 +8,7 @@ import Logging
 package import SystemPackage
 
 /// Fetches single files over the connections of a registry client, without its credentials: only with those that an
-/// address bears itself.
+/// address bears itself, or that the caller gives for it.
 package struct HTTPSource: Sendable {
     private let client: RegistryClient
 
@@ -43,9 +43,12 @@ package struct HTTPSource: Sendable {
     /// than `bytesMax` bytes, is an error. The name and password of `http://name:password@host/file` go to that host
     /// only, and into no message. Errors of the file itself are `DownloadError`s.
     ///
-    /// - Parameter known: an earlier result, whose bytes the caller has. If this is the result again, `path` may be empty.
+    /// - Parameters:
+    ///   - known: an earlier result, whose bytes the caller has. If this is the result again, `path` may be empty.
+    ///   - authorization: the header's value, which replaces a password in `url` and follows no redirect to another origin.
     package func fetch(
         _ url: String, into path: FilePath, checksum: BlobDigest? = nil, known: File? = nil,
+        authorization: String? = nil,
         bytesMax: Int64 = fileBytesMax
     ) async throws -> File {
         guard let source = SourceAddress(url) else {
@@ -56,12 +59,12 @@ package struct HTTPSource: Sendable {
         let asked = Asked(what: "fetch \(address)", host: address.hostAndPort)
         var request = Request(.get, address)
         request.mayLeaveTLS = checksum != nil
-        if let authorization = source.authorization {
+        if let authorization = authorization ?? source.authorization {
             request.headers[.authorization] = authorization
         }
         let target = try DownloadedFile(path, bytesMax: bytesMax)
         do {
-            let fetched = try await fetch(request, known: known, into: target, asked)
+            let fetched = try await fetch(request, known: known, checksum: checksum, into: target, asked)
             if let checksum, fetched.digest != checksum { throw Self.wrong(fetched.digest, checksum, asked) }
             try target.close()
             return fetched
@@ -72,23 +75,20 @@ package struct HTTPSource: Sendable {
     }
 
     /// The whole file, begun anew whenever its connection is lost.
-    private func fetch(_ request: Request, known: File?, into target: DownloadedFile, _ asked: Asked) async throws
+    private func fetch(
+        _ request: Request, known: File?, checksum: BlobDigest?, into target: DownloadedFile, _ asked: Asked
+    ) async throws
         -> File
     {
         try await client.configuration.repeating("a server returned a transient error", asked) {
-            var probed: Answer?
-            // Some servers drop a HEAD request, and an ordinary download follows then, too.
-            if let known, let probe = known.validator?.probe(for: request),
-                let answer = try? await client.exchange.send(probe, asked)
-            {
-                if probe.method == .get, answer.status == 200 {
-                    probed = answer
-                } else {
-                    await client.exchange.discard(answer)
-                }
-                if known.validator?.isConfirmed(by: answer) == true { return .done(known) }
+            var conditional = request
+            conditional.headers[.ifNoneMatch] = known?.validator?.tag
+            var answer = try await client.exchange.send(conditional, asked)
+            if let known, let validator = known.validator, answer.status != 200 {
+                await client.exchange.discard(answer)
+                if validator.isConfirmed(by: answer) { return .done(known) }
+                answer = try await client.exchange.send(request, asked)
             }
-            let answer = if let probed { probed } else { try await client.exchange.send(request, asked) }
             guard answer.status == 200 else {
                 await client.exchange.discard(answer)
                 let kind: RegistryError.Kind = answer.status == 404 ? .notFound : .refused
@@ -96,16 +96,22 @@ package struct HTTPSource: Sendable {
                 return .refused(error, .init(status: answer.status, answer.headers))
             }
             if let length = answer.contentLength, length > target.bytesMax { throw target.tooLarge(asked) }
-            let (digest, size) = try await copy(answer, target, asked)
+            var digest = try await copy(answer, target, asked)
+            var validator = DownloadValidator(of: answer)
+            // BuildKit's client undoes this one encoding, and checksums count for the result.
+            if answer.values("Content-Encoding").map({ $0.lowercased() }) == ["gzip"] {
+                // A checksum of the encoded bytes asks for those, which must not be kept for a build without it.
+                if digest == checksum { validator = nil } else { digest = try target.inflate(asked) }
+            }
             return .done(
                 File(
-                    digest: digest, size: size,
+                    digest: digest, size: target.size,
                     lastModified: answer.header("Last-Modified").flatMap { HTTPDate.seconds($0) },
-                    name: DownloadName.name(of: request.address), validator: DownloadValidator(of: answer)))
+                    name: DownloadName.name(of: request.address), validator: validator))
         }
     }
 
-    private func copy(_ answer: Answer, _ target: DownloadedFile, _ asked: Asked) async throws -> (BlobDigest, Int64) {
+    private func copy(_ answer: Answer, _ target: DownloadedFile, _ asked: Asked) async throws -> BlobDigest {
         try target.begin()
         var hasher = Hasher()
         var rate = RateWatch(client.configuration.bounds)
@@ -118,7 +124,7 @@ package struct HTTPSource: Sendable {
             } catch {
                 throw try LinkFailure.from(error)
             }
-            guard let chunk = next else { return (BlobDigest(finishing: hasher), target.size) }
+            guard let chunk = next else { return BlobDigest(finishing: hasher) }
             hasher.update(chunk)
             try target.append(chunk, asked)
         }

@@ -60,7 +60,8 @@ extension WritableTree {
     ///   - times: Unix seconds. `files` has those of the added files, too.
     init(
         _ files: [TreeFile], at paths: [PathBytes], from contents: some FileContents,
-        added: (files: [AddedFiles.File], source: AddedFiles?), times: (files: [Int64], directories: [PathBytes: Int64])
+        added: (files: [AddedFiles.File], source: AddedFiles?), emptyDirectories: [PathBytes] = [],
+        times: (files: [Int64], directories: [PathBytes: Int64])
     ) {
         // Added files are read without a check of their hash, so they never count as unchanged.
         let unique = (0..<16).map { _ in UInt8.random(in: .min ... .max) }
@@ -70,7 +71,9 @@ extension WritableTree {
         let entries = zip(all, times.files).map {
             TreeManifest.Entry($0.0, $0.1.shipped, seconds: $1, content: $0.2)
         }
-        let manifest = TreeManifest(files: entries, times: times.directories, now: CheckoutTimes.now)
+        let manifest = TreeManifest(
+            files: entries, times: times.directories, modes: Dictionary(emptyDirectories.map { ($0, 0o755) }) { $1 },
+            now: CheckoutTimes.now)
         self.init(manifest) { indices, directory in
             let committed = indices.prefix { $0 < files.count }
             try manifest.write(indices, reading: committed.map { files[$0] }, from: contents, into: directory)

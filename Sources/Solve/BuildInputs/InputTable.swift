@@ -1,6 +1,6 @@
 // What the steps of a build read beside layers, whichever frontend made them: files, secrets and SSH agents.
 import BlobStore
-import Digests
+package import Digests
 package import Fetching
 package import FileTrees
 package import SSH
@@ -27,10 +27,10 @@ package final class InputTable: Sendable {
     /// Nil without a commit.
     package let source: ContextSource?
     package let gitContexts = GitContexts()
-    package let downloads: RemoteFiles
     package let sshAgents: SSHAgents?
     /// Nil unless the build is a remote caller's.
     package let requested: RequestedInputs?
+    private let downloads: RemoteFiles
     private let hasher: TreeHasher
     private let images: [Image]
     private let directories: Mutex<[String: DirectoryContext]>
@@ -105,6 +105,15 @@ package final class InputTable: Sendable {
         }
     }
 
+    /// Names what the URL of an ADD holds now.
+    package func digest(ofDownload url: String, image: Int) async throws -> BlobDigest {
+        try await downloads.digest(of: url) { try secret($0, of: StageIndex(image: image, number: 0)) }
+    }
+
+    private func download(_ remote: RemoteFile, for stage: StageIndex) async throws -> FetchedFile {
+        try await downloads.file(remote.url, checksum: remote.checksum) { try secret($0, of: stage) }
+    }
+
     /// Throws when a secret of an image can't be had: asked before anything is built, as werf does.
     package func checkSecrets() throws {
         for image in images {
@@ -141,7 +150,7 @@ package final class InputTable: Sendable {
     package func shipment(for order: StageOrder) async throws -> OrderShipment {
         var shipment = try contexts(for: order)
         for remote in order.work.remoteFiles {
-            shipment.add(try await shipped(remote, for: order.title), in: [], as: .download(url: remote.url))
+            shipment.add(try await shipped(remote, for: order), in: [], as: .download(url: remote.url))
         }
         shipment.secrets = try secrets(for: order)
         return shipment
@@ -169,12 +178,12 @@ package final class InputTable: Sendable {
         }
     }
 
-    private func shipped(_ remote: RemoteFile, for title: StageTitle) async throws -> [ShippedFile] {
+    private func shipped(_ remote: RemoteFile, for order: StageOrder) async throws -> [ShippedFile] {
         let fetched: FetchedFile
         do {
-            fetched = try await downloads.file(remote.url, checksum: remote.checksum)
+            fetched = try await download(remote, for: order.stage)
         } catch  where !(error is CancellationError) {
-            throw BuildingError("\(title.place): \(error)")
+            throw BuildingError("\(order.title.place): \(error)")
         }
         let folder = AddedFiles(project: fetched.folder, context: "", paths: [""])
         return try folder.files().map { file in
@@ -217,7 +226,7 @@ extension InputTable: StageInputs {
 
     package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) async throws -> FetchedFile
     {
-        try await downloads.file(remote.url, checksum: remote.checksum)
+        try await download(remote, for: stage)
     }
 
     package func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? {

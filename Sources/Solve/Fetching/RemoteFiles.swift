@@ -31,10 +31,15 @@ package struct FetchedFile: Sendable {
 /// Only the client fetches: a node that did would expose its loopback, its network and its cloud's metadata to callers.
 /// A file that the store has from an earlier build is used only after its server has confirmed it.
 package final class RemoteFiles: Sendable {
+    /// Gives the secret with an id, or nil.
+    package typealias Secrets = (_ id: String) async throws -> [UInt8]?
+
     /// An address may be asked for with a checksum here and without one there: other redirects are followed then.
     private struct Key: Hashable, Sendable {
         let url: String
         let checksum: BlobDigest?
+        /// The images of a project may have different secrets.
+        let authorization: String?
     }
 
     /// `isVerified`: this build has downloaded or hashed the bytes.
@@ -54,15 +59,26 @@ package final class RemoteFiles: Sendable {
         source = HTTPSource(sharing: client)
     }
 
+    /// The ids of the secrets that may log in to the server of `url`.
+    package static func secretIDs(of url: String) -> [String] { DownloadLogin.secretIDs(of: url) }
+
+    private static func authorization(for url: String, _ secrets: Secrets) async throws -> String? {
+        for id in secretIDs(of: url) {
+            // buildx gives an empty secret for a variable that is not set.
+            if let secret = try await secrets(id), !secret.isEmpty { return DownloadLogin.authorization(id, secret) }
+        }
+        return nil
+    }
+
     /// Names the URL's content, and reads no file that the store has.
-    package func digest(of url: String) async throws -> BlobDigest {
-        let key = Key(url: url, checksum: nil)
+    package func digest(of url: String, secrets: Secrets) async throws -> BlobDigest {
+        let key = Key(url: url, checksum: nil, authorization: try await Self.authorization(for: url, secrets))
         return try await flights.run(key) { try await download(key).file.digest }
     }
 
     /// The file has the bytes of its digest. A damaged one of the store is downloaded again.
-    package func file(_ url: String, checksum: BlobDigest?) async throws -> FetchedFile {
-        let key = Key(url: url, checksum: checksum)
+    package func file(_ url: String, checksum: BlobDigest?, secrets: Secrets) async throws -> FetchedFile {
+        let key = Key(url: url, checksum: checksum, authorization: try await Self.authorization(for: url, secrets))
         return try await flights.run(key) {
             let (first, isVerified) = try await download(key)
             let isIntact = try await threads.run {
@@ -107,9 +123,11 @@ package final class RemoteFiles: Sendable {
             let draft = folder.appending("file")
             let (stored, earlier) = (StoredDownload(of: key.url, in: store), store.work.temporaryPath("remote"))
             defer { HostFolder.removeTree(earlier) }
-            var known = usesStore ? stored.take(as: earlier).flatMap(HTTPSource.File.init) : nil
+            var known =
+                usesStore ? stored.take(as: earlier).flatMap { HTTPSource.File($0, $1, notes: $2, at: earlier) } : nil
             if let checksum = key.checksum, checksum != known?.digest { known = nil }
-            let fetched = try await source.fetch(key.url, into: draft, checksum: key.checksum, known: known)
+            let fetched = try await source.fetch(
+                key.url, into: draft, checksum: key.checksum, known: known, authorization: key.authorization)
             if fetched == known { try HostFolder.rename(earlier, to: draft) }
             let named = folder.appending(fetched.name)
             try HostFolder.rename(draft, to: named)
@@ -118,7 +136,7 @@ package final class RemoteFiles: Sendable {
             let modified = CheckoutTimes.past(fetched.lastModified ?? 0, now: CheckoutTimes.now)
             try HostFolder.setTime(named, modified)
             if fetched != known {
-                if let notes = fetched.notes {
+                if let notes = fetched.notes(at: named) {
                     try? stored.keep(named, digest: fetched.digest, notes: notes)
                 } else {
                     stored.remove()
@@ -135,14 +153,20 @@ package final class RemoteFiles: Sendable {
 
 extension HTTPSource.File {
     /// What the store keeps beside the bytes; nil for a file that is not kept.
-    fileprivate var notes: [String]? {
-        validator.map { [name, lastModified.map { String($0) } ?? "", $0.tag, $0.stamp] }
+    fileprivate func notes(at path: FilePath) -> [String]? {
+        validator.map { [name, lastModified.map { String($0) } ?? "", $0.tag, $0.stamp] + Self.mark(of: path) }
     }
 
-    fileprivate init?(_ digest: BlobDigest, _ size: Int64, notes: [String]) {
-        guard notes.count == 4 else { return nil }
-        self.init(
-            digest: digest, size: size, lastModified: Int64(notes[1]), name: notes[0],
-            validator: DownloadValidator(tag: notes[2], stamp: notes[3]))
+    fileprivate init?(_ digest: BlobDigest, _ size: Int64, notes: [String], at path: FilePath) {
+        guard notes.count >= 4, Array(notes[4...]) == Self.mark(of: path),
+            let validator = DownloadValidator(tag: notes[2], stamp: notes[3])
+        else { return nil }
+        self.init(digest: digest, size: size, lastModified: Int64(notes[1]), name: notes[0], validator: validator)
+    }
+
+    /// Earlier releases did not undo a Content-Encoding, so a gzip file counts only with this note.
+    private static func mark(of path: FilePath) -> [String] {
+        let start = try? Kernel.readChunk(Handle.open(path: path.string), count: 2)
+        return start == [0x1f, 0x8b] ? ["decoded"] : []
     }
 }

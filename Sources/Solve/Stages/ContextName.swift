@@ -18,7 +18,7 @@ package struct ContextName: ~Copyable {
         add(path, kind: kind.rawValue, content, isGit: isGit, permissions)
     }
 
-    fileprivate mutating func add(_ folder: ContextFolder) {
+    package mutating func add(_ folder: ContextFolder) {
         guard let permissions = folder.permissions else { return }
         add(folder.path, kind: Self.folderKind, [], isGit: false, permissions)
     }

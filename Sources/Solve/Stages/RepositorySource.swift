@@ -12,6 +12,8 @@ package struct RepositorySource: Hashable, Sendable {
     package var checksum = ""
     package var keepsGitDirectory = false
     package var takesSubmodules = true
+    /// `mtime=commit` or `mtime=checkout`; nil without the option. It counts only for a context.
+    package var usesCommitTime: Bool?
     /// The image's secret that holds a token for the host, or a whole header.
     package var tokenSecret: String?
 

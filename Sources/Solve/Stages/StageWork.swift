@@ -112,6 +112,16 @@ extension RunWork {
     /// Variables that may reach a process without being declared; each has a spelling in capitals, too.
     package static let proxyNames = ["http_proxy", "https_proxy", "ftp_proxy", "no_proxy", "all_proxy"]
 
+    /// The `proxies` for the proxy settings among `values`. Each has two spellings, whichever of them was given; of two
+    /// values that of the lower-case one counts. A variable that the step has anyway is left out.
+    package static func proxies(among values: [String: String], beside isDeclared: (String) -> Bool) -> [String] {
+        proxyNames.flatMap { name -> [String] in
+            let given = values.filter { $0.key.lowercased() == name }
+            guard let value = given.max(by: { $0.key < $1.key })?.value, !value.isEmpty else { return [] }
+            return [name.uppercased(), name].filter { !isDeclared($0) }.map { $0 + "=" + value }
+        }
+    }
+
     /// Whether `NAME=value` is one of them.
     package static func isProxy(_ entry: String) -> Bool {
         guard let name = entry.split(separator: "=", omittingEmptySubsequences: false).first, name != entry[...] else {

@@ -108,6 +108,8 @@ package struct StapelCommands: Sendable {
     package var wantsHostNetwork: Bool
     /// Targets of `mounts` that stay in the image, with their parents.
     package var keptMountPoints: [String] = []
+    /// As `RunWork.proxies`. Older nodes ignore them.
+    package var proxies: [String] = []
 
     package init(
         language: Language, items: [String], environment: [String] = [], mounts: [RunMount] = [],
@@ -126,7 +128,7 @@ package struct StapelCommands: Sendable {
         let names = Set(overrides.map { $0.prefix { $0 != "=" } })
         let kept = environment.filter { !names.contains($0.prefix { $0 != "=" }) }
         return RunWork(
-            arguments: arguments, environment: kept + overrides, workingDirectory: "/", user: "0:0",
+            arguments: arguments, environment: kept + overrides, proxies: proxies, workingDirectory: "/", user: "0:0",
             mounts: mounts, network: network, wantsHostNetwork: wantsHostNetwork, hosts: [], script: nil,
             scriptName: nil)
     }

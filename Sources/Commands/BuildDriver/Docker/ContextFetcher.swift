@@ -41,6 +41,7 @@ struct ContextFetcher: Sendable {
     private let threads: BlockingThreads
     private let openHashes: @Sendable () throws -> BlobHashes
     private let variables: [String: String]
+    let times = ContextTimes()
 
     init(
         _ request: DockerBuildRequest, remotes: CloneStore, caller: (any BuildCaller)?, facts: FactCollector,
@@ -98,9 +99,17 @@ struct ContextFetcher: Sendable {
 
     func download(_ address: String, isMain: Bool) async throws -> FilePath {
         try caller?.checkFetch(of: address)
-        let file = try await downloads.file(address, checksum: nil)
+        let file = try await downloads.file(address, checksum: nil, secrets: secret)
+        if file.modified > 0 { times.note(file.modified, of: .url(address)) }
         facts.note(context: .download(address: RemoteText.withoutCredentials(address), file.digest), isMain: isMain)
         return file.folder.appending(file.name)
+    }
+
+    private func secret(_ id: String) async throws -> [UInt8]? {
+        guard let own = request.secrets.first(where: { $0.id == id }) else { return try await caller?.secret(id) }
+        // As in buildx, a variable that is not set is an empty secret.
+        if case .environment(let name) = own.source, variables[name] == nil { return [] }
+        return try own.bytes(environment: variables)
     }
 
     private func repository(_ address: String, isMain: Bool, keepsGitDirectory: Bool?, place: String) async throws
@@ -116,7 +125,11 @@ struct ContextFetcher: Sendable {
             token = try await caller?.secret(id)
             if token != nil { source.tokenSecret = id }
         }
-        let context = try await repositories.open(source, token: token, hashes: openHashes())
+        if isMain, source.usesCommitTime == nil {
+            source.usesCommitTime = request.argument(ContextTimes.argument)?.isEmpty == false
+        }
+        let (context, committedAt) = try await repositories.open(source, token: token, hashes: openHashes())
+        times.note(committedAt, of: .git(address))
         facts.note(
             context: source.material(at: repositories.commit(of: source)), isMain: isMain)
         return context
@@ -156,6 +169,7 @@ struct ContextFetcher: Sendable {
             try unpacker.extract(file.descriptor, into: root.descriptor, at: [], owner: owner)
             return true
         }
+        if isArchive { times.note(archiveIn: directory, of: request.context) }
         return isArchive ? .fetched(.directory(directory)) : .dockerfile(path, context: directory)
     }
 }

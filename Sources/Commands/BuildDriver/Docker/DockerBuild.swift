@@ -44,6 +44,7 @@ package struct DockerBuild {
         self.caller = caller
         self.facts = facts
         self.environment = environment
+        for registry in outputs.insecureRegistries { environment.client.allowInsecure(registry) }
     }
 
     package static func platforms(of request: DockerBuildRequest) -> [Platform] {
@@ -55,6 +56,7 @@ package struct DockerBuild {
         let facts = FactCollector(ofCommand: request, labels: outputs.labels)
         var request = request
         request.scanner = outputs.scanner
+        request.addProxies(environment.stepProxies)
         self.init(request, namedBy: outputs, for: nil, facts: facts, environment: environment)
     }
 
@@ -159,13 +161,16 @@ package struct DockerBuild {
         let images = ContextImages(
             contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host,
             isScoped: environment.tenant?.partition.isScoped == true)
+        let contexts = BuildContexts(
+            request, main: main, fetcher: fetcher, images: images, report: environment.report, onChange: onChange)
+        var image = image(named: sources.dockerfile.name)
+        image.args = try await environment.signals.cancelling { [request] in
+            try await Self.resolvingSourceDate(request, sources.dockerfile, contexts, fetcher.times).arguments
+        }
         var project = OpenedProject(
-            image(named: sources.dockerfile.name), dockerfile: sources.dockerfile.bytes,
+            image, dockerfile: sources.dockerfile.bytes,
             directories: main.map { [ContentSource.mainDirectory: $0] } ?? [:], sshAgents: git.agents,
-            clones: git.clones,
-            caller: caller,
-            docker: BuildContexts(
-                request, main: main, fetcher: fetcher, images: images, report: environment.report, onChange: onChange))
+            clones: git.clones, caller: caller, docker: contexts)
         project.dockerIdentity = { [request, facts, repository, text = sources.dockerfile.bytes, name = caller?.name] in
             ImageIdentity(
                 request, options: facts.finished.options, repository: repository, dockerfile: text, caller: name ?? "",
@@ -174,10 +179,29 @@ package struct DockerBuild {
         return (project, sources.dockerfile)
     }
 
+    /// Replaces the name of a context in `SOURCE_DATE_EPOCH` by that context's time. A directory or an image has none.
+    private static func resolvingSourceDate(
+        _ request: DockerBuildRequest, _ dockerfile: DockerfileSource, _ contexts: BuildContexts, _ times: ContextTimes
+    ) async throws -> DockerBuildRequest {
+        guard let name = ContextTimes.written(in: request, dockerfile), Int64(name) == nil,
+            name == ContextTimes.mainName || request.namedContexts[name] != nil
+        else { return request }
+        var seconds: Int64?
+        if name == ContextTimes.mainName {
+            seconds = try times.seconds(of: request.context)
+        } else if case .files(let address)? = request.namedContexts[name] {
+            _ = try await contexts.directory(ofContext: name)
+            seconds = try times.seconds(of: address)
+        }
+        var request = request
+        request.setArgument(ContextTimes.argument, to: seconds.map { String($0) } ?? "")
+        return request
+    }
+
     private func image(named dockerfile: String) -> DockerfileImage {
         var image = DockerfileImage(
             name: name, dockerfile: dockerfile, location: ConfigLocation(file: dockerfile, line: 0))
-        (image.platforms, image.target, image.args) = (Self.platforms(of: request), request.target, request.arguments)
+        (image.platforms, image.target) = (Self.platforms(of: request), request.target)
         (image.addHost, image.network) = (request.addHost, request.network)
         // As in buildx, a variable that is not set is an empty secret.
         image.secrets = request.secrets.map { secret in

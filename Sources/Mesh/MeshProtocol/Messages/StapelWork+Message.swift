@@ -97,6 +97,7 @@ extension StapelCommands: Message {
         fields.text(5, network.rawValue)
         fields.flag(6, wantsHostNetwork)
         fields.texts(7, keptMountPoints)
+        fields.texts(8, proxies)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -106,6 +107,7 @@ extension StapelCommands: Message {
             mounts: try fields.messages(4, "mounts"), network: try fields.word(5, "network"),
             wantsHostNetwork: try fields.flag(6, "wantsHostNetwork"))
         keptMountPoints = try fields.texts(7, "keptMountPoints")
+        proxies = try fields.proxies(8)
     }
 }
 

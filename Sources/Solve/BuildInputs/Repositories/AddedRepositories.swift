@@ -28,14 +28,20 @@ package final class AddedRepositories: Sendable {
 
     /// Fetches the repository. Its files are read from the commit where that is possible, or else checked out into a
     /// directory that lasts as long as the build.
-    package func open(_ source: RepositorySource, token: [UInt8]?, hashes: BlobHashes) async throws -> FetchedContext {
-        let context = try await fetching { try self.context(of: source, token: token, subject: "the build context") }
-        return try await threads.run { [scratch] in
+    package func open(_ source: RepositorySource, token: [UInt8]?, hashes: BlobHashes) async throws
+        -> (files: FetchedContext, committedAt: Int64)
+    {
+        let context = try await fetching {
+            try self.context(
+                of: source, token: token, isDated: source.usesCommitTime == true, subject: "the build context")
+        }
+        let files: FetchedContext = try await threads.run { [scratch] in
+            let empty = context.emptyDirectories
             if context.generated == nil,
                 let listing = try CommitListing(
-                    context.files, at: context.paths, in: GoPath.ancestors(of: context.paths),
+                    context.files, at: context.paths, in: GoPath.ancestors(of: context.paths + empty).union(empty),
                     of: context.contents,
-                    modified: CheckoutTimes.now, hashes: hashes)
+                    modified: context.modified, hashes: hashes)
             {
                 return .commit(listing)
             }
@@ -43,6 +49,7 @@ package final class AddedRepositories: Sendable {
             try context.tree().write(into: directory)
             return .directory(directory)
         }
+        return (files, context.contents.commit.committedAt)
     }
 
     /// Nil until the repository was fetched.
@@ -57,10 +64,12 @@ package final class AddedRepositories: Sendable {
         }
     }
 
-    private func context(of source: RepositorySource, token: [UInt8]?, subject: String) throws -> GitContext {
+    private func context(of source: RepositorySource, token: [UInt8]?, isDated: Bool, subject: String) throws
+        -> GitContext
+    {
         let added = try AddedRepository(source, in: remotes, token: token, subject: subject)
         commits.withLock { $0[source] = added.repository.head.hex }
-        return try added.context(scratch: scratch, warn: warn)
+        return try added.context(isDated: isDated, scratch: scratch, warn: warn)
     }
 
     /// Registers the repository under the id of its source.
@@ -70,7 +79,9 @@ package final class AddedRepositories: Sendable {
         _ use: RepositoryUse, to contexts: GitContexts, isNeeded: Bool, token: @escaping @Sendable () throws -> [UInt8]?
     ) async throws {
         let make: @Sendable () throws -> GitContext = { [self] in
-            try opened.value(for: use.source) { try context(of: use.source, token: token(), subject: "ADD") }
+            try opened.value(for: use.source) {
+                try context(of: use.source, token: token(), isDated: false, subject: "ADD")
+            }
         }
         contexts.register(use.source.id, make)
         guard isNeeded else { return }

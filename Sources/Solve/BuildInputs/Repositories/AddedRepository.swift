@@ -42,8 +42,12 @@ struct AddedRepository {
         )
     }
 
-    /// - Parameter scratch: makes a directory that lasts as long as the build.
-    func context(scratch: () throws -> FilePath, warn: @escaping @Sendable (String) -> Void) throws -> GitContext {
+    /// - Parameters:
+    ///   - isDated: the files get the commit's time.
+    ///   - scratch: makes a directory that lasts as long as the build.
+    func context(isDated: Bool, scratch: () throws -> FilePath, warn: @escaping @Sendable (String) -> Void) throws
+        -> GitContext
+    {
         let commit = try repository.files(of: repository.head, warn: warn)
         let scope = PathBytes(source.subdirectory.utf8)
         guard let node = try commit.tree.node(at: scope), !node.kind.hasContent else {
@@ -51,23 +55,31 @@ struct AddedRepository {
                 "\(subject): \(title) has no directory \(source.subdirectory). Name a directory; links are not followed"
             )
         }
-        let files = try commit.tree.listing(scope: scope) { _ in source.takesSubmodules }.files
+        let listing = try commit.tree.listing(scope: scope) { source.takesSubmodules && !commit.skipsSubmodule(at: $0) }
+        let files = listing.files
         // Git checks out no such path: in the image it would be another repository's configuration and hooks.
-        if let file = files.first(where: Self.isInGitDirectory) {
-            throw BuildingError("\(subject): \(title) has the path \(GoPath.text(file.path)), which git does not allow")
+        if let path = files.lazy.map(\.path).first(where: Self.isInGitDirectory)
+            ?? listing.skipped.first(where: Self.isInGitDirectory)
+        {
+            throw BuildingError("\(subject): \(title) has the path \(GoPath.text(path)), which git does not allow")
         }
         let paths = files.map { GoPath.relative($0.path, to: scope) }
-        guard source.keepsGitDirectory else { return try GitContext(files, at: paths, of: commit) }
+        let empty = listing.skipped.map { GoPath.relative($0, to: scope) }.filter { !$0.isEmpty }
+        return try GitContext(
+            files, at: paths, of: commit, generated: source.keepsGitDirectory ? gitDirectory(in: scratch()) : nil,
+            emptyDirectories: empty,
+            time: isDated ? CheckoutTimes.past(commit.commit.committedAt, now: CheckoutTimes.now) : nil)
+    }
+
+    private func gitDirectory(in directory: FilePath) throws -> AddedFiles {
         let references = try repository.referencesToHead().filter {
             $0.name.hasPrefix("refs/tags/") || source.reference.isEmpty || isNamed($0)
         }
-        let directory = try scratch()
         try repository.writeGitDirectory(into: directory, references: references, origin: RemoteURL(source.url))
-        return try GitContext(
-            files, at: paths, of: commit, generated: AddedFiles(project: directory, context: "", paths: [".git"]))
+        return AddedFiles(project: directory, context: "", paths: [".git"])
     }
 
-    private static func isInGitDirectory(_ file: TreeFile) -> Bool {
-        file.path.split(separator: GoPath.slash).contains { $0.count == 4 && GoPath.text($0).lowercased() == ".git" }
+    private static func isInGitDirectory(_ path: PathBytes) -> Bool {
+        path.split(separator: GoPath.slash).contains { $0.count == 4 && GoPath.text($0).lowercased() == ".git" }
     }
 }

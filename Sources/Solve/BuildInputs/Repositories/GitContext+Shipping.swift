@@ -12,6 +12,7 @@ extension GitContext {
         for entry in try generatedFiles().map(\.entry) {
             name.add(path: entry.path, kind: entry.kind, content: entry.digest.rawBytes, isGit: false)
         }
+        for path in emptyDirectories { name.add(Self.emptyFolder(path, modified: 0)) }
         return name.finish()
     }
 
@@ -21,7 +22,16 @@ extension GitContext {
         let shipped = files.indices.map { index in
             ShippedFile(files[index], at: paths[index], digest: digests[index], time: times.files[index], in: contents)
         }
-        return (shipped + (try generatedFiles()), ContextFolder.sorted(times.directories))
+        let empty = Set(emptyDirectories)
+        let folders = ContextFolder.sorted(times.directories).map {
+            empty.contains($0.path) ? Self.emptyFolder($0.path, modified: $0.modified) : $0
+        }
+        return (shipped + (try generatedFiles()), folders)
+    }
+
+    /// Only a folder with permissions exists without an entry.
+    private static func emptyFolder(_ path: PathBytes, modified: Int64) -> ContextFolder {
+        ContextFolder(path: path, modified: modified, permissions: 0o755)
     }
 
     private func generatedFiles() throws -> [ShippedFile] {

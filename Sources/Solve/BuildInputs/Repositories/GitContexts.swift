@@ -41,24 +41,34 @@ package final class GitContext: Sendable {
     package let contents: CommitFiles
     /// Files on this disk that belong to it, after those of the commit: the `.git` of ADD --keep-git-dir.
     package let generated: AddedFiles?
+    /// The places of submodules that were left out, sorted.
+    let emptyDirectories: [PathBytes]
     private let workTree: FilePath?
+    private let time: Int64?
 
-    /// - Parameter workTree: a checkout of the commit, whose times the files get; without one they are of now.
+    /// - Parameters:
+    ///   - workTree: a checkout of the commit, whose times the files get.
+    ///   - time: of all entries where there is no `workTree`, in Unix seconds; nil for the present.
     package init(
         _ files: [TreeFile], at paths: [PathBytes], of commit: CommitFiles, workTree: FilePath? = nil,
-        generated: AddedFiles? = nil
+        generated: AddedFiles? = nil, emptyDirectories: [PathBytes] = [], time: Int64? = nil
     ) throws {
+        self.emptyDirectories = emptyDirectories.sorted { $0.lexicographicallyPrecedes($1) }
+        self.time = time
         self.generated = generated
         (self.files, self.paths, contents, self.workTree) = (try commit.checkedOut(files), paths, commit, workTree)
     }
+
+    /// The time of entries that have none of their own.
+    var modified: Int64 { time ?? CheckoutTimes.now }
 
     /// Unix seconds of each file, and of the directories that hold them: that of the newest file below.
     package func times() -> (files: [Int64], directories: [PathBytes: Int64]) {
         let times =
             workTree.map { CheckoutTimes(workTree: $0).times(of: files.map(\.path)) }
-            ?? Array(repeating: CheckoutTimes.now, count: files.count)
+            ?? Array(repeating: modified, count: files.count)
         var directories: [PathBytes: Int64] = [:]
-        for (path, time) in zip(paths, times) {
+        func raise(above path: PathBytes, to time: Int64) {
             var directory = path
             while !directory.isEmpty {
                 directory.removeSubrange((directory.lastIndex(of: GoPath.slash) ?? 0)...)
@@ -66,6 +76,8 @@ package final class GitContext: Sendable {
                 directories[directory] = time
             }
         }
+        for (path, time) in zip(paths, times) { raise(above: path, to: time) }
+        for path in emptyDirectories { raise(above: path + [GoPath.slash], to: modified) }
         return (times, directories)
     }
 
@@ -77,9 +89,10 @@ package final class GitContext: Sendable {
     }
 
     private func tree(with added: [AddedFiles.File]) -> WritableTree {
-        let times = times()
+        var times = times()
+        if let time { for path in GoPath.ancestors(of: added.map(\.path)) { times.directories[path] = time } }
         return WritableTree(
-            files, at: paths, from: contents, added: (added, generated),
-            times: (times.files + added.map { _ in CheckoutTimes.now }, times.directories))
+            files, at: paths, from: contents, added: (added, generated), emptyDirectories: emptyDirectories,
+            times: (times.files + added.map { _ in modified }, times.directories))
     }
 }

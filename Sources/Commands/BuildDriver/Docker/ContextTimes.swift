@@ -1,0 +1,59 @@
+// The times of a build's fetched contexts, which `SOURCE_DATE_EPOCH` may name (Dockerfiles.md#source_date_epoch).
+import DockerFlags
+import Dockerfiles
+import Layers
+import Linux
+import Mirroring
+import Synchronization
+import SystemPackage
+
+final class ContextTimes: Sendable {
+    static let argument = "SOURCE_DATE_EPOCH"
+    /// The value that names the main context.
+    static let mainName = "context"
+
+    private enum Source {
+        case seconds(Int64)
+        case archive(FilePath)
+    }
+
+    /// The first entry of an address counts.
+    private let sources = Mutex<[(address: ContextAddress, source: Source)]>([])
+
+    /// - Parameter seconds: the time of a commit, or a download's Last-Modified.
+    func note(_ seconds: Int64, of address: ContextAddress) {
+        sources.withLock { $0.append((address, .seconds(seconds))) }
+    }
+
+    /// An archive that came without a date has the time of its newest file, as in BuildKit.
+    func note(archiveIn directory: FilePath, of address: ContextAddress) {
+        sources.withLock { $0.append((address, .archive(directory))) }
+    }
+
+    /// Nil for a directory, and for what was not fetched.
+    func seconds(of address: ContextAddress) throws -> Int64? {
+        var newest: Int64?
+        switch sources.withLock({ $0.first { $0.address == address }?.source }) {
+        case .seconds(let seconds)?: newest = seconds
+        case .archive(let directory)?:
+            try TreeWalk.run(Directory(directory)) { entry in
+                if entry.status.kind == .regular { newest = max(newest ?? .min, entry.status.modified.seconds) }
+                return true
+            }
+        case nil: break
+        }
+        return newest.map { max($0, 0) }
+    }
+
+    /// The argument, or else the default that the Dockerfile gives it before the first FROM.
+    static func written(in request: DockerBuildRequest, _ source: DockerfileSource) -> String? {
+        if let value = request.argument(argument) { return value }
+        // Few files need the second parse.
+        guard source.bytes.contains(Array(argument.utf8)),
+            let dockerfile = try? Dockerfile.parse(source.bytes, name: source.name)
+        else { return nil }
+        return dockerfile.metaArgs.flatMap(\.arguments).last { $0.key == argument }?.value?.filter {
+            !"\"'".contains($0)
+        }
+    }
+}
