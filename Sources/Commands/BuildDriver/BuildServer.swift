@@ -75,8 +75,7 @@ package struct BuildServer: Sendable {
     ///   - own: the environment of the server's command.
     ///   - certificateHosts: the registries that see this host's client certificate in the builds of confined callers.
     package init(_ own: BuildEnvironment, certificateHosts: [String] = []) {
-        self.certificateHosts = Set(
-            certificateHosts.map { ($0.hasSuffix(":443") ? $0.dropLast(4) : $0[...]).lowercased() })
+        self.certificateHosts = Set(certificateHosts.map { $0.lowercased() })
         host = own.host
         shared = Shared(baseProofs: BaseProofs(in: own.store))
         ownFlags = own.flags

@@ -67,12 +67,12 @@ package final class ClientSession: Sendable {
 
     /// Never from the cache. Names are literal, symlinks are followed inside the directory, missing names are absent.
     ///
-    /// - Parameter onDeadLink: gets each name that is a link to nothing in the directory.
+    /// - Parameter onBadLink: may refuse such a link. Otherwise it is followed as if the directory were the root.
     package func files(
-        _ names: [String], in directory: String, onDeadLink: @escaping DeadLink = { _, _ in }
+        _ names: [String], in directory: String, onBadLink: @escaping BadLink = { _, _ in }
     ) async throws -> [String: [UInt8]] {
         try await onThreads("read the client's directory \"\(directory)\"") {
-            try await NamedFiles.read(names, in: directory, over: self.channel, onDeadLink: onDeadLink)
+            try await NamedFiles.read(names, in: directory, over: self.channel, onBadLink: onBadLink)
         }
     }
 

@@ -3,16 +3,15 @@ import FileTrees
 import GRPC
 import GoCompat
 
-/// Gets the name of a link whose target was not sent, and whether that target lies outside the directory.
-package typealias DeadLink = @Sendable (_ name: String, _ leaves: Bool) throws -> Void
+/// Gets the name of a link that leads to nothing or out of the directory, and whether it does the latter.
+package typealias BadLink = @Sendable (_ name: String, _ leaves: Bool) throws -> Void
 
 enum NamedFiles {
-    private static let linksMax = 40
     static let fileBytesMax = 64 << 20
 
     static func read(
         _ names: [String], in directory: String, over channel: any GRPCChannel,
-        onDeadLink: @escaping DeadLink
+        onBadLink: @escaping BadLink
     ) async throws
         -> [String: [UInt8]]
     {
@@ -22,26 +21,15 @@ enum NamedFiles {
                 let list = request.tree(of: receiver.list)
                 let files =
                     request.paths.widened(for: list) == nil
-                    ? try await read(names, of: list, receiver, onDeadLink) : [:]
+                    ? try await read(names, of: list, receiver, onBadLink) : [:]
                 try await receiver.finish()
                 return (list, files)
             }
         }
     }
 
-    /// Whether the chain of links that begins at `name` has one that is absolute or leads above the directory.
-    private static func leaves(_ name: String, in list: ListedTree) -> Bool {
-        var path = name
-        for _ in 0..<linksMax {
-            guard let target = list.linkTarget(at: PathBytes(path.utf8)).map({ GoPath.text($0) }) else { return false }
-            path = GoPath.clean(path + "/../" + target)
-            if target.hasPrefix("/") || (path + "/").hasPrefix("../") { return true }
-        }
-        return false
-    }
-
     private static func read(
-        _ names: [String], of list: ListedTree, _ receiver: FileReceiver, _ onDeadLink: DeadLink
+        _ names: [String], of list: ListedTree, _ receiver: FileReceiver, _ onBadLink: BadLink
     ) async throws
         -> [String: [UInt8]]
     {
@@ -50,10 +38,13 @@ enum NamedFiles {
             guard let path = needs.add(path: name) else {
                 throw SessionError("\(name) leads through too many symbolic links. Check them for a loop.")
             }
-            guard let node = list.node(at: path) else {
-                if list.linkTarget(at: PathBytes(name.utf8)) != nil { try onDeadLink(name, leaves(name, in: list)) }
-                continue
+            if let end = LinkWalk.end(of: LinkWalk.parts(of: name.utf8), linkTarget: list.linkTarget),
+                !end.links.isEmpty,
+                end.escapes || list.node(at: path) == nil
+            {
+                try onBadLink(name, end.escapes)
             }
+            guard let node = list.node(at: path) else { continue }
             guard case .file(let id) = node.kind else { throw SessionError("\(name) is not a regular file.") }
             ids[name] = id
         }

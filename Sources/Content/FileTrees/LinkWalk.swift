@@ -13,6 +13,8 @@ package enum LinkWalk {
         package fileprivate(set) var links: [PathBytes] = []
         /// What a `..` led out of again: whether it is a file, a folder or nothing is asked on the way.
         package fileprivate(set) var left: [PathBytes] = []
+        /// An absolute target, or a `..` at the root, would lead out of the context on its own host.
+        package fileprivate(set) var escapes = false
 
         package var path: PathBytes { LinkWalk.joined(parts) }
     }
@@ -23,7 +25,7 @@ package enum LinkWalk {
         var ahead = [PathBytes](parts.reversed())
         while let part = ahead.popLast() {
             if part == Self.parent {
-                if !end.parts.isEmpty { end.left.append(end.path) }
+                if end.parts.isEmpty { end.escapes = true } else { end.left.append(end.path) }
                 _ = end.parts.popLast()
                 continue
             }
@@ -32,7 +34,11 @@ package enum LinkWalk {
             guard let target = try linkTarget(path) else { continue }
             guard end.links.count < Self.linksMax else { return nil }
             end.links.append(path)
-            if target.first == UInt8(ascii: "/") { end.parts = [] } else { end.parts.removeLast() }
+            end.parts.removeLast()
+            if target.first == UInt8(ascii: "/") {
+                end.parts = []
+                end.escapes = true
+            }
             ahead += Self.parts(of: target).reversed()
         }
         return end

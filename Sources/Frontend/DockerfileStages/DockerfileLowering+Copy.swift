@@ -72,6 +72,7 @@ extension DockerfileLowering {
             isLinked: Self.isLinked(add.isLinked, mode: add.mode), unpacksArchives: add.unpacks ?? true,
             unpacksRemoteFiles: add.unpacks ?? false, repositories: repositories)
         work.isRevised = Revision.changesWork(of: add)
+        work.omitsSubmodules = self.repositories.suffix(repositories.count).contains { !$0.source.takesSubmodules }
         if kinds != work.groupedOrder { work.sourceOrder = kinds }
         return made(work, [], "ADD", add.sources)
     }
@@ -81,8 +82,7 @@ extension DockerfileLowering {
         if checksum == nil, remotes[url] == nil, !recipe.image.staged {
             unknownRemotes.append(RemoteUse(url: url, place: place))
         }
-        let content = recipe.image.staged ? nil : checksum ?? remotes[url]
-        return RemoteFile(url: url, checksum: checksum, content: content)
+        return RemoteFile(url: url, checksum: checksum, content: recipe.image.staged ? nil : checksum ?? remotes[url])
     }
 
     /// As with an address: a step is named by the files, a published stage by what is written.

@@ -42,7 +42,7 @@ extension RegistryConfiguration {
         configuration.bounds.attemptsMax = 2
         configuration.warn = { logger.warning("\($0)") }
         configuration.mirrorFilter = { [ownPort = settings.registry.listen.port] address, port, isConfined in
-            // The node's own registry would wait for the download that is waiting for it.
+            // The node's own registry would stall on the download that is waiting for it.
             guard isConfined || port == ownPort else { return true }
             guard let networks = try? isConfined ? BlockedNetworks.ofSteps() : BlockedNetworks.ofThisHost() else {
                 return false

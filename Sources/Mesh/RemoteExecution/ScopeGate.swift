@@ -65,7 +65,8 @@ struct ScopeGate: Sendable {
             + bases.flatMap(\.config.diffIDs)
         var closed = await reader.unreadable(layers, hints: shipped.layers.flatMap(\.holders))
         for base in bases where !closed.isEmpty {
-            closed.subtract(await publicLayers(of: base, among: closed, for: reader, downloader))
+            let isPublic = shipped.mirrors[base.reference.repository] == nil
+            closed.subtract(await provedLayers(of: base, among: closed, for: reader, downloader, isPublic: isPublic))
         }
         if let layer = closed.min() { return layer }
         for context in shipped.contexts {
@@ -80,9 +81,12 @@ struct ScopeGate: Sendable {
         return nil
     }
 
-    /// Those of the base's layers that its registry gives to anybody.
-    private func publicLayers(
-        of base: BaseImage, among wanted: Set<BlobDigest>, for reader: ScopeAccess.Reader, _ downloader: BlobDownloader
+    /// Those of the base's layers that can be pulled without a login.
+    ///
+    /// - Parameter isPublic: false if they may come from the client's mirror, which other scopes may not reach.
+    private func provedLayers(
+        of base: BaseImage, among wanted: Set<BlobDigest>, for reader: ScopeAccess.Reader, _ downloader: BlobDownloader,
+        isPublic: Bool
     ) async
         -> [BlobDigest]
     {
@@ -91,7 +95,7 @@ struct ScopeGate: Sendable {
             try await proofs.run(diffID) {
                 guard await !reader.unreadable([diffID]).isEmpty else { return }
                 try await downloader.prove(blob, unpacksTo: diffID, of: base.reference) { _ in }
-                access.notePublic(diffID)
+                if isPublic { access.notePublic(diffID) } else { reader.grant([diffID]) }
             }
             return diffID
         }

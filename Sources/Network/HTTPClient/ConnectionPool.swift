@@ -10,7 +10,7 @@ package final class ConnectionPool: Sendable {
 
     /// - Parameters:
     ///   - connectTimeout: includes the wait for a free connection, the name lookup, the proxy and the TLS handshake.
-    ///   - tls: gets `https://host[:port]`. Connections are shared by origin, so it must return the same for the same.
+    ///   - tls: gets `https://host[:port]`. Connections are shared by origin, so another result counts only for new ones.
     package init(
         connectTimeout: Duration, connectionsPerHostMax: Int, tls: @escaping @Sendable (_ origin: String) -> ClientTLS
     ) {

@@ -24,6 +24,12 @@ enum DER {
         return skipValue(&rest, depth: 0) && rest.isEmpty
     }
 
+    /// The first value, without what follows it.
+    static func firstValue(of bytes: [UInt8]) -> [UInt8] {
+        var rest = bytes[...]
+        return takeValue(&rest) == nil ? bytes : bytes.dropLast(rest.count)
+    }
+
     /// The first value without its tag and length.
     static func content(of bytes: [UInt8]) -> ArraySlice<UInt8>? {
         var rest = bytes[...]

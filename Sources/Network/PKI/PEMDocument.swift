@@ -53,7 +53,12 @@ struct PEMDocument {
             unsafe CRYPTO_free(headers, nil, 0)
             unsafe CRYPTO_clear_free(der, count, nil, 0)
         }
-        return unsafe PEMDocument(
-            label: String(cString: label), der: Array(UnsafeBufferPointer(start: der, count: count)))
+        let bytes = unsafe Array(UnsafeBufferPointer(start: der, count: count))
+        switch unsafe String(cString: label) {
+        case "X509 CERTIFICATE": return PEMDocument(label: Certificate.pemLabel, der: bytes)
+        // OpenSSL's own trust settings follow the certificate.
+        case "TRUSTED CERTIFICATE": return PEMDocument(label: Certificate.pemLabel, der: DER.firstValue(of: bytes))
+        case let label: return PEMDocument(label: label, der: bytes)
+        }
     }
 }

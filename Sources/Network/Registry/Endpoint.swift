@@ -11,8 +11,8 @@ struct Endpoint: Hashable, Sendable {
     /// Its target ends with a slash, and is more than that only for some mirrors.
     let address: WebAddress
     var route = Route()
-    /// A mirror may have a repository under another path.
-    private var mirroredPath: String?
+    /// It may have a repository under another path.
+    private(set) var mirror: RegistryMirror?
 
     /// Docker Hub answers the API elsewhere than its name says.
     static let dockerHubHost = "registry-1.docker.io"
@@ -32,12 +32,12 @@ struct Endpoint: Hashable, Sendable {
     /// The address below `/v2/`; `path` is made of checked names.
     func api(_ path: String) -> WebAddress { address.with(target: address.target + "v2/" + path) }
 
-    func path(of repository: RepositoryName) -> String { mirroredPath ?? repository.path }
+    func path(of repository: RepositoryName) -> String { mirror?.repository ?? repository.path }
 
     func serving(_ mirror: RegistryMirror) -> Endpoint {
         var endpoint = Endpoint(name: name, address: address.with(target: mirror.basePath + "/"))
         endpoint.route = route
-        endpoint.mirroredPath = mirror.repository
+        endpoint.mirror = mirror
         return endpoint
     }
 }

@@ -69,11 +69,10 @@ final class OriginTLS: Sendable {
         return Entry(files: files, known: known, settings: settings, readAt: now)
     }
 
+    /// It goes by the address and not by the route alone, because a mirror may redirect to any server.
     private func mayIdentify(at address: WebAddress) -> Bool {
-        switch route.role {
-        case .registry: configuration.certificateHosts?.contains(address.hostAndPort) ?? true
-        case .mirror: true
-        case .clientMirror, .confinedMirror: false
-        }
+        guard route.role == .registry || route.role == .mirror else { return false }
+        return configuration.certificateHosts?.isDisjoint(with: CertificateFolders.names(of: address)) != true
+            || route.role == .mirror && configuration.hosts.isMirror(address.hostAndPort)
     }
 }

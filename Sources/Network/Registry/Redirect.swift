@@ -29,6 +29,10 @@ struct Redirect {
         var next = request
         next.address = target
         if !target.isSameOrigin(as: request.address) { next.headers[.authorization] = nil }
+        // What makes a registry insecure names one host. A blob may still come from any, since its digest is checked.
+        if target.host != request.address.host, request.route.role == .registry, !request.mayLeaveTLS {
+            next.route.verifiesTLS = true
+        }
         self.request = next
     }
 }

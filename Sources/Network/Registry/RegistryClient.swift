@@ -17,7 +17,7 @@ package final class RegistryClient: Sendable {
     let finder: EndpointFinder
     let authorizer: Authorizer
     let logins = LoginChoices()
-    let mirrors: Mirrors
+    let mirrors: MirrorChoice
 
     package init(_ configuration: RegistryConfiguration) {
         self.configuration = configuration
@@ -25,7 +25,7 @@ package final class RegistryClient: Sendable {
         outages = Outages(configuration)
         finder = EndpointFinder(exchange, configuration)
         authorizer = Authorizer(exchange, configuration)
-        mirrors = Mirrors(configuration, finder)
+        mirrors = MirrorChoice(configuration, finder)
     }
 
     /// The same connections with other credentials, and tokens of its own. Only `other` is shut down.

@@ -20,13 +20,13 @@ package struct RegistryProbe: Sendable {
 
     /// The mirrors in their order, and then the registry, unless a pull would not ask it.
     package func run() async throws -> [RegistryFinding] {
-        var servers: [Mirrors.Candidate?] = client.mirrors.candidates(for: repository)
+        var servers: [MirrorChoice.Candidate?] = client.mirrors.candidates(for: repository)
         if !client.mirrors.skipsRegistry(of: repository) { servers.append(nil) }
         return try await mapBounded(servers, atOnce: max(servers.count, 1)) { try await finding(of: $0) }
     }
 
     /// - Parameter mirror: nil for the registry.
-    private func finding(of mirror: Mirrors.Candidate?) async throws -> RegistryFinding {
+    private func finding(of mirror: MirrorChoice.Candidate?) async throws -> RegistryFinding {
         let asked = Asked(what: "reach the registry", host: mirror?.mirror.host ?? repository.registry)
         let silence = RegistryError(
             .unreachable, asked, reason: "no answer within \(Self.timeout.components.seconds) s")
@@ -45,7 +45,7 @@ package struct RegistryProbe: Sendable {
     }
 
     /// Returns how the server was reached.
-    private func ask(_ mirror: Mirrors.Candidate?, _ asked: Asked) async throws -> String {
+    private func ask(_ mirror: MirrorChoice.Candidate?, _ asked: Asked) async throws -> String {
         let endpoint =
             if let mirror {
                 try await client.mirrors.endpoint(of: mirror, asked)

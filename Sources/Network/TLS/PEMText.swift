@@ -9,7 +9,7 @@ func forEachCertificate(
 ) throws(TLSFailure) {
     let bio = try unsafe readOnlyBIO(over: bytes)
     defer { unsafe BIO_free(bio) }
-    while let certificate = unsafe PEM_read_bio_X509(bio, nil, nil, nil) {
+    while let certificate = unsafe PEM_read_bio_X509_AUX(bio, nil, nil, nil) {
         defer { unsafe X509_free(certificate) }
         try unsafe use(certificate)
     }

@@ -36,7 +36,7 @@ import COpenSSL
         var unread = Int.max
         while unsafe BIO_ctrl_pending(bio) < unread {
             unread = unsafe BIO_ctrl_pending(bio)
-            guard let certificate = unsafe PEM_read_bio_X509(bio, nil, { _, _, _, _ in 0 }, nil) else { continue }
+            guard let certificate = unsafe PEM_read_bio_X509_AUX(bio, nil, { _, _, _, _ in 0 }, nil) else { continue }
             found.append(unsafe ParsedCertificate(certificate))
             unsafe X509_free(certificate)
         }

@@ -121,7 +121,9 @@ package final class RemoteFiles: Sendable {
         let folder = try makeDirectory()
         do {
             let draft = folder.appending("file")
-            let (stored, earlier) = (StoredDownload(of: key.url, in: store), store.work.temporaryPath("remote"))
+            // Each login has a copy of its own: a server may give them different files under one ETag.
+            let stored = StoredDownload(of: key.url + (key.authorization.map { "\0" + $0 } ?? ""), in: store)
+            let earlier = store.work.temporaryPath("remote")
             defer { HostFolder.removeTree(earlier) }
             var known =
                 usesStore ? stored.take(as: earlier).flatMap { HTTPSource.File($0, $1, notes: $2, at: earlier) } : nil

@@ -57,6 +57,9 @@ package struct CopyWork: Sendable {
     package var isRevised = false
     /// The kind of each source as written; empty for `groupedOrder`. Heredocs come after all of them, as in BuildKit.
     package var sourceOrder: [SourceKind] = []
+    /// A repository comes with empty directories in place of its submodules, which nodes before protocol version 6 can't
+    /// take. Only the client needs to know, so it is not on the wire.
+    package var omitsSubmodules = false
 
     /// The kind of each source, sorted.
     package var groupedOrder: [SourceKind] {

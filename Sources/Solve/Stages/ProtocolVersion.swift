@@ -34,6 +34,7 @@ package enum ProtocolVersion {
         case .stapel(let stapel): return stapel.protocolVersion
         case .copy(let copy):
             if case .directory = copy.source { return 6 }
+            if copy.omitsSubmodules { return 6 }
             if copy.isRevised || !copy.sourceOrder.isEmpty { return 5 }
             return copy.repositories.isEmpty ? 1 : 4
         case .config, .base, .makeDirectory, .collect: return 1

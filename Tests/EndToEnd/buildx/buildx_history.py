@@ -76,7 +76,8 @@ def test_a_running_build_is_followed_and_a_long_log_is_cut(world):
     wait_until(lambda: follower.still('line-42' in follower.log), 'the log so far is printed')
     release_all(running(world, 'sleep 2086'))
     assert build.finish().code == 0 and follower.finish().code == 0
-    assert 'keeps only the first 2 MiB' in follower.log and ' 1000\n' in follower.log and ' 200000\n' not in follower.log
+    assert [f' {number}\n' in follower.log for number in (1000, 100_000, 200_000)] == [True, False, True], follower.log[-600:]
+    assert 'lines are missing' in follower.log, follower.log[:1500]
 
 
 def test_each_caller_has_its_own_history_on_every_replica(world):
@@ -105,7 +106,8 @@ def test_the_metadata_file_has_provenance_and_the_index_the_order_of_platforms(w
         assert [f'sha256:{each["digest"]["sha256"]}' for each in provenance['materials']] == [base], provenance
         assert 'hunter2' not in str(provenance) and 'metadata' not in provenance
         found.append((provenance['buildType'], provenance['materials'], provenance['invocation']['configSource']))
-        full = metadata(builder, directory, '--build-arg=TOKEN=hunter2', '--provenance=mode=max', env={'BUILDX_METADATA_PROVENANCE': 'max'})
+        full = metadata(builder, directory, '--build-arg=TOKEN=hunter2', '--provenance=mode=max',
+                        env={'BUILDX_METADATA_PROVENANCE': 'max'})
         assert {'buildConfig', 'metadata'} <= full[PROVENANCE].keys() and 'hunter2' in str(full)
         assert PROVENANCE not in metadata(builder, directory, env={'BUILDX_METADATA_PROVENANCE': 'disabled'})
 

@@ -86,7 +86,7 @@ def test_nothing_is_skipped_in_silence(world):
             directory = builder.directory('FROM scratch\nCOPY . /\n')
             os.symlink('absent', directory.path(name))
             assert f'{name} is not applied' in builder.build(directory).errors
-    directory = buildx.directory('FROM scratch\nCOPY . /\n', {'../common.ignore': '.env\n'})
+    directory = buildx.directory('FROM scratch\nCOPY . /\n', {'../common.ignore': '.env\n', 'common.ignore': ''})
     os.symlink('../common.ignore', directory.path('.dockerignore'))
     with_returns = buildx.directory('FROM scratch\nCOPY . /\n', {'.env': '', '.dockerignore': '# Local\r.env\r*.log\r'})
     for builder in buildx, command:

@@ -89,7 +89,8 @@ def test_a_content_encoding_is_undone(world):
 
 def test_http_auth_secrets_go_to_their_host_alone(world):
     web, other = Files(world), Files(world)
-    web.body, web.headers, other.body = tar([entry('Dockerfile', b'FROM scratch\nCOPY Dockerfile /\n')]), {'ETag': '"1"'}, b'public'
+    web.body, web.headers = tar([entry('Dockerfile', b'FROM scratch\nCOPY Dockerfile /\n')]), {'ETag': '"1"'}
+    other.body = b'public'
     for builder in both_ways(world):
         def secret(kind, value, host='127.0.0.1', builder=builder):
             return f'--secret=id=HTTP_AUTH_{kind}_{host},src={builder.directory("", {"value": value}).path("value")}'
@@ -109,19 +110,20 @@ def dated_repository(world, files):
     modules = '[submodule "x"]\npath = lib/private\nurl = ../absent.git\nupdate = none\n'
     project = git_servers.repository(world, 'sources', {**files, '.gitmodules': modules})
     project.git('update-index', '--add', '--cacheinfo', f'160000,{"1" * 40},lib/private')
-    subprocess.run(['git', '-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '-qm', 'Add', '--date=1500000000 +0000'],
-                   cwd=project.folder, env=world.environment(GIT_COMMITTER_DATE=f'{COMMITTED} +0000'), check=True)
+    subprocess.run(['git', '-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '-qm', 'Add',
+                    '--date=1500000000 +0000'], cwd=project.folder,
+                   env=world.environment(GIT_COMMITTER_DATE=f'{COMMITTED} +0000'), check=True)
     return project
 
 
 def test_a_skipped_submodule_is_an_empty_directory_and_files_have_the_commits_time(world):
     mesh = Mesh(world, 'a')
     registry, server = mesh.registry(), within(mesh.space('me'), lambda: git_servers.Daemon(world))
-    for number, builder in enumerate([Builder(world, registry, ['--insecure-registry']), on_nodes(world, mesh, registry, world.path('job'))]):
-        if not number:
-            steps = 'ARG TO\nCOPY . /$TO\nRUN cd /$TO && stat -c %Y Dockerfile lib lib/private > /times\n'
-            project = dated_repository(world, {'Dockerfile': builder.dockerfile(steps)})
-            url = server.url(project)
+    local = Builder(world, registry, ['--insecure-registry'])
+    steps = 'ARG TO\nCOPY . /$TO\nRUN cd /$TO && stat -c %Y Dockerfile lib lib/private > /times\n'
+    project = dated_repository(world, {'Dockerfile': local.dockerfile(steps)})
+    url = server.url(project)
+    for builder in local, on_nodes(world, mesh, registry, world.path('job')):
         for name, flags, query, is_dated in (
                 ('option', [], '?mtime=commit', True), ('argument', ['--build-arg=SOURCE_DATE_EPOCH=1700000000'], '', True),
                 ('kept', [], '?mtime=commit&keep-git-dir', True), ('plain', [], '', False),

@@ -59,7 +59,8 @@ def test_every_kind_of_build_goes_through_the_proxy_and_the_mirror(world):
     images = {'werf': command.read(runs[0].report['Images']['app']['DockerTag']), 'docker': command.read('docker'),
               'buildx': buildx.read('buildx')}
     for name, found in images.items():
-        assert [found[path].data for path in ('/origin', '/added', '/fetched')] == [f'library/{name}'.encode(), b'by ADD', b'by RUN']
+        files = [found[path].data.decode() for path in ('/origin', '/added', '/fetched')]
+        assert files == [f'library/{name}', 'by ADD', 'by RUN']
         assert mirror.layer_readers(bases[name]) & {node.address for node in mesh.nodes.values()}, f'no node pulled {name}'
         assert proxy not in str([found['Env'], found['history']]), found
     assert network.docker_hub.count == 0
@@ -72,7 +73,7 @@ def test_a_node_contacts_a_clients_mirror_only_where_its_class_may(world):
     network = ClosedNetwork(world, clients={CLIENT: 'default,offline'}, classes=classes)
     mesh, node = network.mesh, network.mesh['a']
     shared, on_node = network.registry(MIRROR), network.registry('node.corp.test', node.address, 5000, 'a')
-    private = network.registry('private.corp.test', f'{NET}.1', 5001)
+    plain = network.registry('plain.corp.test', port=5001)
     network.trust(MIRROR)
     network.start()
 
@@ -86,7 +87,8 @@ def test_a_node_contacts_a_clients_mirror_only_where_its_class_may(world):
     network.base('library/one')
     flag = f'--container-registry-mirror={MIRROR}'
     assert node.address in readers(shared, 'hub/library/one', f'{flag}/hub')
-    assert node.address in readers(private, 'library/two', env=network.daemon_config(registry_mirrors=['http://private.corp.test:5001']))
+    daemon = network.daemon_config(registry_mirrors=['http://plain.corp.test:5001'])
+    assert node.address in readers(plain, 'library/two', env=daemon)
     assert readers(shared, 'library/three', flag, **{'class': 'offline'}) == {mesh.client_address}
     daemon = network.daemon_config(registry_mirrors=['http://node.corp.test:5000'])
     assert readers(on_node, 'library/four', env=daemon) == {mesh.client_address}
@@ -129,7 +131,8 @@ def test_tls_errors_name_the_host_the_cause_and_the_file(world):
     builder.fails(directory, says=[f'{own}/client.key is not its key'])
     add_host('alias.example.test', GATEWAY)
     network.trust('alias.example.test')
-    builder.fails(builder.directory('FROM alias.example.test/base\n'), says=['alias.example.test', 'Use a name that its certificate has'])
+    builder.fails(builder.directory('FROM alias.example.test/base\n'),
+                  says=['alias.example.test', 'Use a name that its certificate has'])
 
 
 def test_one_registry_is_insecure_for_an_output_a_cache_or_the_host(world):
@@ -143,7 +146,7 @@ def test_one_registry_is_insecure_for_an_output_a_cache_or_the_host(world):
     assert network.storage.tags('cache'), run
     builder.build(directory, '--push', '-t', f'{name}:host', env=network.daemon_config(insecure_registries=[f'{REGISTRY}:5000']))
     by_address = ['--push', '-t', f'{GATEWAY}:5000/app:network']
-    builder.fails(directory, *by_address, env=network.daemon_config(insecure_registries=['10.88.0.0/16']), says=['--insecure-registry'])
+    builder.fails(directory, *by_address, env=network.daemon_config(insecure_registries=['10.88.0.0/16']), says=['plain HTTP'])
     builder.build(directory, *by_address, env=network.daemon_config(insecure_registries=[f'{NET}.0/24']))
     assert sorted(network.storage.tags('app')) == ['host', 'network', 'output']
 

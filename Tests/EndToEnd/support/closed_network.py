@@ -29,8 +29,8 @@ def own_etc(world):
     subprocess.run(['mount', '-t', 'tmpfs', 'none', layers], check=True)
     for name in 'upper', 'work':
         os.makedirs(f'{layers}/{name}')
-    subprocess.run(['mount', '-t', 'overlay', '-o', f'lowerdir=/etc,upperdir={layers}/upper,workdir={layers}/work', 'none', '/etc'],
-                   check=True)
+    options = f'lowerdir=/etc,upperdir={layers}/upper,workdir={layers}/work'
+    subprocess.run(['mount', '-t', 'overlay', '-o', options, 'none', '/etc'], check=True)
     subprocess.run(['umount', '-l', layers], check=True)
     subprocess.run(['rm', '-rf', '/etc/hosts', '/etc/resolv.conf', '/etc/docker', '/etc/containers'], check=True)
     Path('/etc/hosts').write_text('127.0.0.1 localhost\n')

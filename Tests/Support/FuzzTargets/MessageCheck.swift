@@ -17,6 +17,7 @@ package enum MessageReaders {
         MemberRows.self, NeedsQuery.self, NodeCard.self, RememberedSteps.self, ShippedOrder.self, SSHReply.self,
         SSHRequest.self, StageEvents.self, RecordQuery.self, RecordAnswer.self, TerminalRequest.self,
         TerminalReply.self, StageEntry.self, LogEntry.self, ImageEntry.self, UsageQuery.self, NodeUsage.self,
+        RegistryQuery.self, RegistryAnswer.self,
         ShardOutcome.self, StageOutcome.self, StageWork.self, StepQuery.self,
         HandoverRequest.self, BuildDemand.self, BuildSlots.self, CacheTransfer.self, SlotRequest.self, SlotReply.self,
         RecallRequest.self, DurationQuery.self, DurationAnswer.self, FingerprintQuery.self, FingerprintAnswer.self,

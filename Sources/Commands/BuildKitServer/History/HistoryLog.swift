@@ -4,21 +4,31 @@ import Digests
 
 struct HistoryLog: Sendable {
     static let mediaType = "application/vnd.buildkit.status.v0"
-    /// Beyond this, the output of steps is left out. Their starts and ends are kept.
-    static let outputBytesMax = 2 << 20
+    /// Beyond this, only the last lines of each step are kept, and beyond twice this only its start and its end.
+    private static let outputBytesMax = 2 << 20
+    private static let tailCount = 100
     /// The length has four bytes, the lowest first.
     private static let lengthBytes = 4
     private static let batchBytes = 256 << 10
 
     private(set) var bytes: [UInt8] = []
-    private(set) var isTruncated = false
+    /// The newest output that did not fit. It is added when a step ends, since it may say why that one failed.
+    private var tail: [[UInt8]] = []
+    private var isTruncated = false
 
     mutating func append(_ message: [UInt8], isOutput: Bool) {
-        guard isOutput, bytes.count > Self.outputBytesMax else { return append(message) }
+        guard isOutput else {
+            for line in exchange(&tail, with: []) where bytes.count < 2 * Self.outputBytesMax { append(line) }
+            return append(message)
+        }
+        guard bytes.count > Self.outputBytesMax else { return append(message) }
+        tail.append(message)
+        guard tail.count > Self.tailCount else { return }
+        tail.removeFirst()
         guard !isTruncated else { return }
         isTruncated = true
         var note = ProgressVertex(BlobDigest(of: Array("truncated".utf8)))
-        note.name = "WARNING: the history keeps only the first \(Self.outputBytesMax >> 20) MiB of this build's output"
+        note.name = "WARNING: lines are missing: the history keeps \(Self.outputBytesMax >> 20) MiB of a build's log"
         append(note.close(.done, at: Clock.milliseconds() * 1_000_000))
     }
 

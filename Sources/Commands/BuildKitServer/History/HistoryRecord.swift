@@ -72,8 +72,11 @@ struct HistoryRecord: Sendable {
 
     var byteCount: Int {
         let texts =
-            [attributes, response].flatMap { $0.flatMap { [$0.key, $0.value] } } + [ref, failure?.message ?? ""]
-        return Self.overheadBytes + texts.reduce(0) { $0 + $1.utf8.count } + blobs.reduce(0) { $0 + $1.bytes.count }
+            [attributes, response].flatMap { $0.flatMap { [$0.key, $0.value] } } + exporterTypes + [
+                ref, failure?.message ?? "",
+            ]
+        return Self.overheadBytes + texts.reduce(0) { $0 + MemoryLayout<String>.size + $1.utf8.count }
+            + blobs.reduce(0) { $0 + $1.bytes.count }
     }
 
     /// A `BuildHistoryEvent`: STARTED, which is 0, or COMPLETE.

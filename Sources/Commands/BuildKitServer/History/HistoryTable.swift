@@ -15,8 +15,10 @@ struct HistoryTable: Sendable {
         var byteCount = 0
     }
 
-    /// buildx reads a build's provenance right after the build, and fails if it is gone. So no newer record is dropped.
+    /// buildx reads a build's provenance right after the build, and fails if it is gone. So a newer record is dropped only
+    /// when the table has `burstFactor` times its size.
     static let protectedMilliseconds: Int64 = 30_000
+    private static let burstFactor = 8
 
     private let bytesMax: Int
     private var byCaller: [String: Records] = [:]
@@ -43,7 +45,7 @@ struct HistoryTable: Sendable {
         byCaller[caller]?.byteCount += entry.byteCount
         byteCount += entry.byteCount
         while byteCount > bytesMax, let (largest, kept) = byCaller.max(by: { $0.value.byteCount < $1.value.byteCount }),
-            abs(now - kept.entries[0].keptAt) >= Self.protectedMilliseconds
+            abs(now - kept.entries[0].keptAt) >= Self.protectedMilliseconds || byteCount > Self.burstFactor * bytesMax
         {
             remove(kept.entries[0].record.ref, of: largest)
         }

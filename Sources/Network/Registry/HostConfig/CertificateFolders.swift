@@ -70,7 +70,8 @@ struct CertificateFolders: Sendable {
     /// The directory that messages name for a server's files.
     static func usualFolder(of address: WebAddress) -> String { dockerRoot + "/" + names(of: address)[0] }
 
-    private static func names(of address: WebAddress) -> [String] {
+    /// The spellings of a server.
+    static func names(of address: WebAddress) -> [String] {
         let hub = address.hostAndPort == Endpoint.dockerHubHost ? [RepositoryName.dockerHub] : []
         let withPort = address.port == address.scheme.usualPort ? ["\(address.host):\(address.port)"] : []
         return hub + [address.hostAndPort] + withPort

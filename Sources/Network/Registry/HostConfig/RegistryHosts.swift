@@ -38,6 +38,10 @@ package struct RegistryHosts: Sendable {
         return copy
     }
 
+    func isMirror(_ host: String) -> Bool {
+        (ofDockerHub + rules.values.flatMap(\.mirrors)).contains { $0.host == host }
+    }
+
     /// Whether a registry may be reached without verification, or by plain HTTP. `name` is `host[:port]`.
     func isInsecure(_ name: String) -> Bool {
         if insecureHosts.contains(name) || rules.values.contains(where: { $0.insecureHost == name }) { return true }

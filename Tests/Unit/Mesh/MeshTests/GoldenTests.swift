@@ -15,7 +15,7 @@ import Testing
         GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.offers
         + GoldenMessages.fingerprints
         + GoldenMessages.remoteCache + GoldenMessages.listedLayers + GoldenMessages.stepRecords
-        + GoldenMessages.cacheJobs + GoldenMessages.frames + GoldenMessages.scopes
+        + GoldenMessages.cacheJobs + GoldenMessages.frames + GoldenMessages.scopes + GoldenMessages.registries
 
     /// Name and bytes of each line.
     private static func lines() throws -> [(name: String, bytes: [UInt8])] {
@@ -66,7 +66,7 @@ import Testing
     @Test func `are read by the fuzzer, too`() {
         let fuzzed = Set(MessageReaders.all.map { ObjectIdentifier($0) })
         for (name, message) in GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches
-            + GoldenMessages.offers + GoldenMessages.fingerprints
+            + GoldenMessages.offers + GoldenMessages.fingerprints + GoldenMessages.registries.prefix(3)
         {
             #expect(fuzzed.contains(ObjectIdentifier(type(of: message))), "\(name) is not in MessageReaders")
         }

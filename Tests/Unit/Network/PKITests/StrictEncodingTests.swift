@@ -122,7 +122,8 @@ private struct Malformed: CustomTestStringConvertible, Sendable {
         let key = try NodeKey().pem()
         let texts = [
             "a comment\n" + ca.pem + "another", lines.joined(separator: "\r\n"), lines.joined(separator: " \t\n"),
-            "\u{FEFF}" + ca.pem, key + ca.pem,
+            "\u{FEFF}" + ca.pem, key + ca.pem, ca.pem.replacing("CERTIFICATE", with: "X509 CERTIFICATE"),
+            PEMDocument(label: "TRUSTED CERTIFICATE", der: ca.certificate.der + [0x30, 0]).text,
             [lines[0], lines.dropFirst().dropLast().joined(), lines[lines.count - 1]].joined(separator: "\n"),
         ]
         for text in texts { #expect(try AuthorityCertificate(pem: text).pem == ca.pem) }

@@ -232,11 +232,14 @@ extension RegistryClient {
                 }
                 #expect(mirror.requests.count { $0.path == "/v2/x" } == 1)
                 #expect(clock.sleeps.isEmpty)
-                client.passOver(endpoint.name, try #require(error))
+                client.mirrors.noteFailure(
+                    of: endpoint, try #require(error))
                 #expect(try await client.endpointsForReading(repository, asked).map(\.name) == ["docker.io"])
-                clock.advance(by: MirrorRests.length)
+                clock.advance(by: MirrorChoice.skipTime)
                 #expect(try await client.endpointsForReading(repository, asked).count == 2)
-                client.passOver(endpoint.name, RegistryError(.notFound, asked, reason: "there is none"))
+                client.mirrors.noteFailure(
+                    of: endpoint,
+                    RegistryError(.notFound, asked, reason: "there is none"))
                 #expect(try await client.endpointsForReading(repository, asked).count == 2)
             }
         }

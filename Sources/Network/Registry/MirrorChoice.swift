@@ -21,15 +21,24 @@ package struct MirrorOffer: Sendable {
     }
 }
 
-struct Mirrors: Sendable {
+struct MirrorChoice: Sendable {
     struct Candidate: Sendable {
         let mirror: RegistryMirror
         let role: Route.Role
     }
 
+    /// One client's wrong spelling of a mirror must not make a node skip it for other clients.
     private struct Key: Hashable {
-        let host: String
+        let mirror: RegistryMirror
         let role: Route.Role
+
+        init(_ mirror: RegistryMirror, _ role: Route.Role) {
+            self.mirror = RegistryMirror(
+                host: mirror.host, basePath: mirror.basePath, repository: "", security: mirror.security)
+            self.role = role
+        }
+
+        var host: String { mirror.host }
     }
 
     private final class Notes: Sendable {
@@ -53,7 +62,7 @@ struct Mirrors: Sendable {
     }
 
     /// The result shares what is known about mirrors that are down.
-    func adding(_ offer: MirrorOffer?) -> Mirrors {
+    func adding(_ offer: MirrorOffer?) -> MirrorChoice {
         var copy = self
         copy.offer = offer
         return copy
@@ -74,7 +83,7 @@ struct Mirrors: Sendable {
     func endpoints(of repository: RepositoryName, byTag: Bool, _ asked: Asked) async throws -> [Endpoint] {
         var endpoints: [Endpoint] = []
         for candidate in candidates(for: repository) {
-            let key = Key(host: candidate.mirror.host, role: candidate.role)
+            let key = Key(candidate.mirror, candidate.role)
             guard candidate.mirror.servesTags || !byTag, !isSkipped(key) else { continue }
             do {
                 let found = try await endpoint(of: candidate, asked)
@@ -100,8 +109,8 @@ struct Mirrors: Sendable {
     /// the registry, and the client sends the layers.
     func skipsRegistry(of repository: RepositoryName) -> Bool { offer?.mirrors[repository] != nil }
 
-    func noteFailure(of mirror: Endpoint, _ error: RegistryError) {
-        noteFailure(Key(host: mirror.name, role: mirror.route.role), error)
+    func noteFailure(of endpoint: Endpoint, _ error: RegistryError) {
+        if let mirror = endpoint.mirror { noteFailure(Key(mirror, endpoint.route.role), error) }
     }
 
     /// A mirror that only lacks something is asked again.
@@ -109,8 +118,11 @@ struct Mirrors: Sendable {
         configuration.logger.info("a mirror request failed", metadata: ["mirror": "\(key.host)", "reason": "\(error)"])
         guard [.unreachable, .unavailable, .rateLimited].contains(error.kind) else { return }
         let now = configuration.timing.now()
-        let earlier = notes.skipEnds.withLock { $0.updateValue(now + Self.skipTime, forKey: key) }
-        guard earlier ?? now <= now else { return }
+        let isNew = notes.skipEnds.withLock { ends in
+            ends = ends.filter { $0.value > now }
+            return ends.updateValue(now + Self.skipTime, forKey: key) == nil
+        }
+        guard isNew else { return }
         configuration.warn(
             "the mirror \(key.host) is skipped for a minute: \(error.response)." + (error.advice.map { " " + $0 } ?? "")
         )
@@ -128,8 +140,9 @@ struct Mirrors: Sendable {
 
     /// The mirror that served the repository last, or none if its registry did. Before the first request, all of them.
     func inUse(for repository: RepositoryName) -> [RegistryMirror] {
-        let all = configuration.hosts.mirrors(of: repository)
-        guard let source = notes.sources.withLock({ $0[repository] }) else { return all }
-        return all.filter { source.isMirror && $0.host == source.name }
+        guard let source = notes.sources.withLock({ $0[repository] }) else {
+            return configuration.hosts.mirrors(of: repository)
+        }
+        return [source.mirror].compactMap(\.self)
     }
 }
