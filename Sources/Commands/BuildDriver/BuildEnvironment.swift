@@ -197,6 +197,11 @@ package struct BuildEnvironment: Sendable {
         return written ?? (environment["HOME"] ?? "/root") + "/.werf"
     }
 
+    /// As `StapelSettings.hashesImportSources`.
+    var hashesImportSources: Bool {
+        ["1", "true", "yes"].contains(variables["WERF_EXPERIMENTAL_IMPORT_BY_SOURCE_IMAGE_TAG"] ?? "")
+    }
+
     /// WERF_STAGED_DOCKERFILE_VERSION: whether a stage has a stage of its own for its base.
     static func isSecondVersion(_ environment: [String: String]) throws -> Bool {
         switch environment["WERF_STAGED_DOCKERFILE_VERSION"] ?? "" {

@@ -46,8 +46,7 @@ extension BuildSession {
             repo: environment.repos.name(of: opened.project),
             commit: opened.commitFacts, platforms: platforms)
         settings.noCache = flags.noCache
-        settings.hashesImportSources = ["1", "true", "yes"].contains(
-            environment.variables["WERF_EXPERIMENTAL_IMPORT_BY_SOURCE_IMAGE_TAG"] ?? "")
+        settings.hashesImportSources = environment.hashesImportSources
         settings.buildID = UUID().uuidString.lowercased()
         settings.currentDirectory = FileManager.default.currentDirectoryPath
         settings.homeDirectory = environment.variables["HOME"] ?? "/root"

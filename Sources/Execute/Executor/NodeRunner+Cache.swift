@@ -53,5 +53,4 @@ extension NodeRunner {
         await withTaskExecutorPreference(threads) { await cache.result() }
     }
 
-    static var unixMilliseconds: Int64 { FileTime.present.unixMilliseconds }
 }

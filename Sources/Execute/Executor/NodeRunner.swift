@@ -67,13 +67,11 @@ package struct NodeRunner: StageRunner {
     }
 
     /// The same node for stages of somebody else's build.
-    package func taking(
-        _ inputs: any StageInputs, under policy: StepPolicy, scope: StepScope, blobs: BlobDownloader? = nil
-    ) -> NodeRunner {
+    package func taking(_ inputs: any StageInputs, under policy: StepPolicy, scope: StepScope) -> NodeRunner {
         var runner = self
-        runner.fetcher.blobs = blobs ?? fetcher.blobs
         runner.inputs = inputs
         runner.policy = policy
+        runner.fetcher.blobs = policy.downloader(fetcher.blobs)
         runner.scope = scope
         return runner
     }

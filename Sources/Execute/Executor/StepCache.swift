@@ -1,5 +1,6 @@
 // Looks one step up in all sources just before it would run, and records its result.
 import Digests
+import Linux
 import Reports
 package import Stages
 import Synchronization
@@ -15,7 +16,7 @@ package final class StepCache: Sendable {
     private let contentKey: StageDigest?
     let store: StepStore
     let scope: StepScope
-    private let requestedAt = NodeRunner.unixMilliseconds
+    private let requestedAt = FileTime.present.unixMilliseconds
     private let state: Mutex<(sources: [any StepSource], seen: [StepCandidate])>
 
     init(_ order: StageOrder, contentKey: StageDigest?, store: StepStore, sources: [any StepSource], scope: StepScope) {
@@ -108,7 +109,7 @@ package final class StepCache: Sendable {
             order.ignoresCache
             ? StepChoice([], related: seen).nextRefresh(at: requested) : choice(among: []).refreshedAt
         let earlier = seen.filter { $0.record.layer == layer }.compactMap(\.record.createdAt).min()
-        record.createdAt = earlier ?? NodeRunner.unixMilliseconds
+        record.createdAt = earlier ?? FileTime.present.unixMilliseconds
         record.keys = keys + more
         record.taint = taint
         return record

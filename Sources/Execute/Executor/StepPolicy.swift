@@ -24,6 +24,7 @@ package struct StepPolicy: Sendable {
     package let room: RoomKeeper?
     /// Timeout of an introspection shell; nil: none, zero: no shells.
     package var shellTime: Duration?
+    private var mirrors: ClientMirrors = [:]
 
     package init(network: Network, limits: StepLimits, users: StepUsers? = nil, room: RoomKeeper? = nil) {
         self.network = network
@@ -39,9 +40,10 @@ package struct StepPolicy: Sendable {
         return [isOfHost, isOffline, users == nil, shellTime == .zero]
     }
 
-    /// The same with a new meter, for one step.
-    package func metered() -> StepPolicy {
+    /// The same for one request, with a new meter and the mirrors of its client.
+    package func forRequest(mirrors: ClientMirrors) -> StepPolicy {
         var policy = self
+        policy.mirrors = mirrors
         policy.limits.meter = MemoryMeter()
         return policy
     }
@@ -52,7 +54,7 @@ package struct StepPolicy: Sendable {
 
 extension StepPolicy {
     /// A node contacts its client's mirrors only where the client's steps could.
-    package func downloader(_ own: BlobDownloader, for mirrors: ClientMirrors) -> BlobDownloader {
+    package func downloader(_ own: BlobDownloader) -> BlobDownloader {
         let access: MirrorOffer.Access =
             switch network {
             case .none: .none

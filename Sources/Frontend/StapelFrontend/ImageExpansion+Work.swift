@@ -117,12 +117,11 @@ extension ImageExpansion {
             all.append(.ssh(agent: agent, target: Self.agentSocket, mode: 0o666, uid: 0, gid: 0))
             environment["SSH_AUTH_SOCK"] = Self.agentSocket
         }
-        var commands = StapelCommands(
+        return StapelCommands(
             language: image.builder == .shell ? .bash : .ansible, items: items, environment: environment.entries,
-            mounts: all, network: image.network == "none" ? .none : .host, wantsHostNetwork: image.network == "host")
-        commands.keptMountPoints = mounts.map(\.to)
-        commands.proxies = RunWork.proxies(among: settings.proxies) { environment[$0] != nil }
-        return commands
+            proxies: RunWork.proxies(among: settings.proxies) { environment[$0] != nil }, mounts: all,
+            keptMountPoints: mounts.map(\.to), network: image.network == "none" ? .none : .host,
+            wantsHostNetwork: image.network == "host")
     }
 
     /// The place of the answer's stage with this number.

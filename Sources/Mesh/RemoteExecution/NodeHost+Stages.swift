@@ -4,7 +4,6 @@ import BlobStore
 import Claims
 import Digests
 import Executor
-import Fetching
 import Images
 import Linux
 import Logging
@@ -59,7 +58,7 @@ extension NodeHost {
 
     private func perform(alone order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
         for layer in order.layers { layers.note(layer.holders, have: layer.diffID) }
-        guard let call = IncomingCall.current, let policy = surroundings.policy(order.buildClass)?.metered() else {
+        guard let call = IncomingCall.current, let policy = surroundings.policy(for: order) else {
             return surroundings.refusal(of: order, on: facts.name)
         }
         if let problem = order.nameProblem {
@@ -69,24 +68,20 @@ extension NodeHost {
             return .failed(message: "\(facts.name) rejected \(order.order.title): \(problem)", isRetryable: false)
         }
         if let refusal = facts.refusal(of: order.order, logger) { return refusal }
-        let blobs = policy.downloader(runner.fetcher.blobs, for: order.mirrors)
         if let reader = gate.access.reader(for: call.peer),
-            let input = await store.pins.serving(
-                call, { await self.gate.unreadableInput(of: order, for: reader, blobs) })
+            let input = await store.pins.serving(call, { await self.gate.unreadableInput(of: order, for: reader) })
         {
             return .unsupplied(message: "\(facts.name) has no \(input) that this job's scope may read")
         }
         temporaries.renew(for: order, by: call)
         noteUse(of: order)
         return await lasting.perform(order, for: call, events) { voice in
-            await self.store.pins.serving(order, of: call) { await self.perform(order, policy, blobs, voice) }
+            await self.store.pins.serving(order, of: call) { await self.perform(order, policy, voice) }
         }
     }
 
     /// What is not going on already.
-    private func perform(_ order: ShippedOrder, _ policy: StepPolicy, _ blobs: BlobDownloader, _ voice: StageVoice)
-        async -> StageOutcome
-    {
+    private func perform(_ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageVoice) async -> StageOutcome {
         // A stage that says more than its watcher hears waits for it; it reports on a thread of its own.
         let report: @Sendable (BuildEvent) -> Void = { event in
             if case .stageOutput = event { while voice.isFull, !Task.isCancelled { BlockingThreads.pause() } }
@@ -101,7 +96,7 @@ extension NodeHost {
         if let fault = health.history.fault { return .refused(reason: "\(facts.name) is unhealthy: \(fault)") }
         let runner = runner.taking(
             ShippedInputs(order, store: store, gitIDs: gitIDs, voice: voice), under: policy,
-            scope: surroundings.scope(order.partition), blobs: blobs)
+            scope: surroundings.scope(order.partition))
         let cache = await runner.cache(for: order.order)
         let peers = surroundings.claims.map { PeerSteps(host: self, claims: $0, shipped: order, voice: voice) }
         cache.add(peers, order.order.skipsRemoteCache ? nil : surroundings.remoteCache?.source())
@@ -210,6 +205,9 @@ extension NodeHost.Facts {
 private struct ClassChanged: Error {}
 
 extension NodeHost.Surroundings {
+    /// Nil for a class that may build nothing here.
+    func policy(for order: ShippedOrder) -> StepPolicy? { policy(order.buildClass)?.forRequest(mirrors: order.mirrors) }
+
     fileprivate func refusal(of order: ShippedOrder, on node: String) -> StageOutcome {
         refusals.note(
             .rights, of: IncomingCall.current?.peer.name ?? node, "build request for class `\(order.partition)`")

@@ -173,7 +173,7 @@ package final class NodeHost: NodeServices {
         inputs = NodeInputs(
             in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
             logger: logger)
-        gate = ScopeGate(access)
+        gate = ScopeGate(access) { surroundings.policy(for: $0)?.downloader(runner.fetcher.blobs) }
         temporaries = TemporaryLeases(runner.temporaries)
         self.threads = threads
         self.health = health
@@ -227,11 +227,7 @@ package final class NodeHost: NodeServices {
     }
 
     @concurrent package func probe(_ query: RegistryQuery, from peer: PeerIdentity) async throws -> RegistryAnswer {
-        guard peer.classes.contains(query.buildClass), let policy = surroundings.policy(query.buildClass) else {
-            throw CallError.refused(
-                peer: facts.name, reason: "this client may not build as class `\(query.buildClass)`")
-        }
-        return try await RegistryAnswer(policy.downloader(runner.fetcher.blobs, for: query.mirrors).probe(query.target))
+        try await RegistryQueries(host: self).answer(query, from: peer)
     }
 
     package func members() async -> MemberRows { MemberRows(rows: await surroundings.rows()) }
@@ -254,17 +250,7 @@ package final class NodeHost: NodeServices {
     }
 
     @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {
-        do {
-            var client = peer
-            if case .forViewer(let token, _) = query, let viewer = surroundings.viewer {
-                client = try await viewer(token)
-            }
-            let caller = RecordCaller(client, isAdministrator: surroundings.mayAdminister(client))
-            return try await recordStore.answer(query, from: caller)
-        } catch let denial as RecordDenial {
-            surroundings.refusals.note(.rights, of: peer.name, denial.description)
-            throw CallError.refused(peer: facts.name, reason: denial.description)
-        }
+        try await RecordQueries(host: self).answer(query, from: peer)
     }
 
     @concurrent package func remembered(_ query: StepQuery) async -> RememberedSteps {

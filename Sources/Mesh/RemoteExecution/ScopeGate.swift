@@ -15,9 +15,14 @@ struct ScopeGate: Sendable {
     private static let emptyFile = BlobDigest(of: [])
 
     let access: ScopeAccess
+    private let downloader: @Sendable (ShippedOrder) -> BlobDownloader?
     private let proofs = KeyedFlights<BlobDigest>()
 
-    init(_ access: ScopeAccess) { self.access = access }
+    /// - Parameter downloader: gives the one for a request's bases, which has no credentials.
+    init(_ access: ScopeAccess, downloader: @escaping @Sendable (ShippedOrder) -> BlobDownloader?) {
+        self.access = access
+        self.downloader = downloader
+    }
 
     func lacking(_ query: NeedsQuery, for peer: PeerIdentity?, _ answer: (NeedsQuery) async -> Lacking) async -> Lacking
     {
@@ -53,11 +58,7 @@ struct ScopeGate: Sendable {
     }
 
     /// The first input of a step that the scope may not read. It is checked before any lookup: a cache hit reveals it, too.
-    ///
-    /// - Parameter downloader: has no credentials.
-    func unreadableInput(of shipped: ShippedOrder, for reader: ScopeAccess.Reader, _ downloader: BlobDownloader) async
-        -> BlobDigest?
-    {
+    func unreadableInput(of shipped: ShippedOrder, for reader: ScopeAccess.Reader) async -> BlobDigest? {
         let contents = [shipped.order.parent] + shipped.order.sources.values
         let bases = shipped.order.bases
         let layers =
@@ -65,6 +66,7 @@ struct ScopeGate: Sendable {
             + bases.flatMap(\.config.diffIDs)
         var closed = await reader.unreadable(layers, hints: shipped.layers.flatMap(\.holders))
         for base in bases where !closed.isEmpty {
+            guard let downloader = downloader(shipped) else { break }
             let isPublic = shipped.mirrors[base.reference.repository] == nil
             closed.subtract(await provedLayers(of: base, among: closed, for: reader, downloader, isPublic: isPublic))
         }

@@ -107,18 +107,21 @@ package struct StapelCommands: Sendable {
     /// As `RunWork.wantsHostNetwork`.
     package var wantsHostNetwork: Bool
     /// Targets of `mounts` that stay in the image, with their parents.
-    package var keptMountPoints: [String] = []
+    package var keptMountPoints: [String]
     /// As `RunWork.proxies`. Older nodes ignore them.
-    package var proxies: [String] = []
+    package var proxies: [String]
 
     package init(
-        language: Language, items: [String], environment: [String] = [], mounts: [RunMount] = [],
+        language: Language, items: [String], environment: [String] = [], proxies: [String] = [],
+        mounts: [RunMount] = [], keptMountPoints: [String] = [],
         network: RunNetwork = .host, wantsHostNetwork: Bool = false
     ) {
         self.language = language
         self.items = items
         self.environment = environment
+        self.proxies = proxies
         self.mounts = mounts
+        self.keptMountPoints = keptMountPoints
         self.network = network
         self.wantsHostNetwork = wantsHostNetwork
     }

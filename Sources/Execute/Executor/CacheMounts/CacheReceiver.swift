@@ -135,7 +135,7 @@ package final class CacheReceiver {
         try? index.write(to: copies.index(place))
         try source.writeNotes(of: place, at: Directory(duplicating: lease.descriptor), in: copies.store.cacheFolder)
         try copies.update(wanted.key, directory: nil) { record in
-            let usedAt = isSpare ? 0 : NodeRunner.unixMilliseconds
+            let usedAt = isSpare ? 0 : FileTime.present.unixMilliseconds
             record.noteArrival(
                 of: source.entry, at: place, files: files, replaced: target == nil ? nil : record[place], usedAt: usedAt
             )

@@ -60,7 +60,7 @@ struct CopyCheckpoints {
             }
             let isSpoiled = entry.log.users.contains { $0.flags.contains(.isSpoiled) }
             let results = ids.map {
-                entry.log.end($0, hasSucceeded: hasSucceeded, of: &entry.copy, now: NodeRunner.unixMilliseconds)
+                entry.log.end($0, hasSucceeded: hasSucceeded, of: &entry.copy, now: FileTime.present.unixMilliseconds)
             }
             record[place] = entry
             return (!results.contains(false), isSpoiled)

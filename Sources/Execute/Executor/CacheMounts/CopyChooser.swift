@@ -1,6 +1,7 @@
 // Gives a step a copy of a cache mount that has what it needs, and that no conflicting step is using.
 import BlobStore
 import Digests
+import Linux
 import Sandbox
 import Stages
 
@@ -67,7 +68,7 @@ struct CopyChooser {
                 mounted.use = try CopyUse(
                     of: mounted.place, mounted.lease, key: request.key, writes: wish.write != nil || mounted.isNew,
                     user: id, in: copies, mounts)
-                if !record.surplus(now: NodeRunner.unixMilliseconds).isEmpty {
+                if !record.surplus(now: FileTime.present.unixMilliseconds).isEmpty {
                     copies.removeSurplus(of: request.key, in: mounts)
                 }
                 return mounted
@@ -87,7 +88,7 @@ struct CopyChooser {
         var flags: CopyUser.Flags = wish.write == nil ? [] : .writes
         if !need.writes.isEmpty { flags.insert(.needsWrites) }
         if wish.runsAlone { flags.insert(.runsAlone) }
-        let now = NodeRunner.unixMilliseconds
+        let now = FileTime.present.unixMilliseconds
         let user = CopyUser(id: id, job: need.job, work: wish.work, flags: flags, startedAt: now)
         guard let mounted = try lease(for: user, of: &record) else { return nil }
         record[mounted.place]?.copy.noteAudience(wish.audience, isNew: mounted.isNew, isWritten: wish.write != nil)

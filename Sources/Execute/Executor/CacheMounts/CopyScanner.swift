@@ -1,6 +1,7 @@
 // Walks the files of a copy for a transfer: to estimate its time, and to list them.
 import BlobStore
 import Layers
+import Linux
 import Mirroring
 import Sandbox
 import Stages
@@ -18,13 +19,13 @@ struct CopyScanner {
 
     /// Milliseconds.
     func moveTime(of entry: CacheCopies.Entry, in key: CacheKey) throws -> Int64 {
-        let start = NodeRunner.unixMilliseconds
+        let start = FileTime.present.unixMilliseconds
         guard entry.measureAt <= start else { return entry.copy.moveTime }
         let usage = copies.store.cacheFolder.usage(of: CopyStore.name(entry.place))
         let time = usage.bytes / Self.bytesPerMillisecond + usage.files / Self.filesPerMillisecond
         try copies.update(key, directory: nil) { record in
             record[entry.place]?.copy.moveTime = time
-            record[entry.place]?.measureAt = start + (NodeRunner.unixMilliseconds - start) * Self.pausesPerWalk
+            record[entry.place]?.measureAt = start + (FileTime.present.unixMilliseconds - start) * Self.pausesPerWalk
         }
         return time
     }

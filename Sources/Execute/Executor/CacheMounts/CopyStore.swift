@@ -51,7 +51,7 @@ final class CopyStore: Sendable {
             {
                 record.copies[entry.place] = Self.damaged(entry.place)
             }
-            record.copies.endReservations(before: NodeRunner.unixMilliseconds)
+            record.copies.endReservations(before: FileTime.present.unixMilliseconds)
             let value = try body(&record.copies)
             if record != stored, stored != nil || !record.copies.entries.isEmpty {
                 try folder.write(key.digest, record.encoded, copies: record.copies.entries.map { Self.name($0.place) })
@@ -66,7 +66,7 @@ final class CopyStore: Sendable {
         for place in (0..<count).map({ Place(directory: directory, number: $0) })
         where copies[place] == nil && folder.contains(Self.name(place)) {
             var copy = CacheCopy()
-            copy.untrackedUntil = marks(place).exist ? nil : NodeRunner.unixMilliseconds
+            copy.untrackedUntil = marks(place).exist ? nil : FileTime.present.unixMilliseconds
             copies[place] = CacheCopies.Entry(place: place, copy: copy, head: .random(), usedAt: 1)
         }
     }
@@ -138,7 +138,7 @@ final class CopyStore: Sendable {
     /// A copy that can't be removed stays until eviction.
     func removeSurplus(of key: CacheKey, in mounts: CacheMounts) {
         let detached = try? update(key, directory: nil) { copies in
-            try copies.surplus(now: NodeRunner.unixMilliseconds).compactMap { place -> FilePath? in
+            try copies.surplus(now: FileTime.present.unixMilliseconds).compactMap { place -> FilePath? in
                 guard let lease = try mounts.lease(Self.name(place), exclusive: true) else { return nil }
                 defer { withExtendedLifetime(lease) {} }
                 copies[place] = nil

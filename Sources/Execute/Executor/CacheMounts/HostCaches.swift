@@ -69,7 +69,7 @@ package final class HostCaches: Sendable {
                 if !copies.isWarm { superseded.insert(item.cache) }
             }
         }
-        let now = NodeRunner.unixMilliseconds
+        let now = FileTime.present.unixMilliseconds
         for (cache, uses) in Dictionary(grouping: query.uses, by: \.cache) where !superseded.contains(cache) {
             guard let history = histories.read(CacheKey(cache: cache, partition: partition).digest) else { continue }
             for use in uses {
@@ -192,7 +192,7 @@ package final class HostCaches: Sendable {
             history = known
         }
         history.record(
-            use.step, at: NodeRunner.unixMilliseconds, duration: duration.map { Int64($0 / .milliseconds(1)) })
+            use.step, at: FileTime.present.unixMilliseconds, duration: duration.map { Int64($0 / .milliseconds(1)) })
         try? histories.write(key, history)
     }
 

@@ -25,7 +25,7 @@ extension RegistryQuery: Message {
     package func write(to fields: inout FieldWriter) {
         fields.text(1, target.text)
         fields.text(2, buildClass)
-        fields.mirrors(3, mirrors)
+        mirrors.write(to: &fields, at: 3)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -33,7 +33,8 @@ extension RegistryQuery: Message {
             throw MessageError("target", .invalid("is no registry or image"))
         }
         self.init(
-            target, buildClass: try fields.text(2, "class", max: WireName.nodeBytesMax), mirrors: try fields.mirrors(3))
+            target, buildClass: try fields.text(2, "class", max: WireName.nodeBytesMax),
+            mirrors: try ClientMirrors(from: &fields, at: 3))
     }
 }
 
@@ -97,18 +98,18 @@ private struct MirrorEntry: Message {
     }
 }
 
-extension FieldWriter {
-    mutating func mirrors(_ tag: Int, _ mirrors: ClientMirrors) {
-        let entries = mirrors.sorted { $0.key.description < $1.key.description }.flatMap { repository, all in
+extension ClientMirrors {
+    func write(to fields: inout FieldWriter, at tag: Int) {
+        let entries = sorted { $0.key.description < $1.key.description }.flatMap { repository, all in
             all.prefix(MirrorEntry.countMax).map { MirrorEntry(repository, $0) }
         }
-        messages(tag, entries)
+        fields.messages(tag, entries)
     }
-}
 
-extension FieldReader {
-    mutating func mirrors(_ tag: Int) throws(MessageError) -> ClientMirrors {
-        Dictionary(grouping: try messages(tag, "mirrors", as: MirrorEntry.self), by: \.repository)
-            .mapValues { $0.prefix(MirrorEntry.countMax).map(\.mirror) }
+    init(from fields: inout FieldReader, at tag: Int) throws(MessageError) {
+        let entries = try fields.messages(tag, "mirrors", as: MirrorEntry.self)
+        self = [RepositoryName: [MirrorEntry]](grouping: entries, by: \.repository).mapValues {
+            $0.prefix(MirrorEntry.countMax).map(\.mirror)
+        }
     }
 }

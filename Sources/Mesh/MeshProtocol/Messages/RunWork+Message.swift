@@ -30,7 +30,7 @@ extension RunWork: Message {
         let script = try fields.optionalData(8, "script", max: MessageLimits.fileBytesMax)
         let scriptName = try fields.optionalText(9, "scriptName")
         self.init(
-            arguments: arguments, environment: environment, proxies: try fields.proxies(10),
+            arguments: arguments, environment: environment, proxies: try Self.proxies(from: &fields, at: 10),
             workingDirectory: workingDirectory, user: user, mounts: mounts, network: network,
             wantsHostNetwork: try fields.flag(11, "wantsHostNetwork"), hosts: hosts,
             script: script, scriptName: scriptName)
@@ -43,16 +43,18 @@ extension RunWork: Message {
     }
 }
 
-extension FieldReader {
+extension RunWork {
     /// Proxies are in no cache key, so no other variable may be among them.
-    mutating func proxies(_ tag: Int) throws(MessageError) -> [String] {
-        let proxies = try texts(tag, "proxies")
+    static func proxies(from fields: inout FieldReader, at tag: Int) throws(MessageError) -> [String] {
+        let proxies = try fields.texts(tag, "proxies")
         guard proxies.allSatisfy(RunWork.isProxy) else {
             throw MessageError("proxies", .invalid("include a variable that is not a proxy setting"))
         }
         return proxies
     }
+}
 
+extension FieldReader {
     /// A case of an enumeration of words that must be there; an unknown one is an error, because it decides what runs.
     mutating func word<Value: RawRepresentable<String>>(
         _ tag: Int, _ name: String

@@ -91,7 +91,7 @@ extension ShippedOrder: Message {
         fields.texts(9, groups)
         fields.message(10, earlier)
         fields.text(11, caller)
-        fields.mirrors(12, mirrors)
+        mirrors.write(to: &fields, at: 12)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -110,7 +110,7 @@ extension ShippedOrder: Message {
         guard groups.allSatisfy(WireName.isBuild) else { throw MessageError("groups", .invalid("has an invalid name")) }
         earlier = try fields.optionalMessage(10, "earlier")
         caller = try fields.text(11, "caller", max: StepTaint.actorBytesMax)
-        mirrors = try fields.mirrors(12)
+        mirrors = try ClientMirrors(from: &fields, at: 12)
     }
 }
 

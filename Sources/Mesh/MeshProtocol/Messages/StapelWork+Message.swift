@@ -107,7 +107,7 @@ extension StapelCommands: Message {
             mounts: try fields.messages(4, "mounts"), network: try fields.word(5, "network"),
             wantsHostNetwork: try fields.flag(6, "wantsHostNetwork"))
         keptMountPoints = try fields.texts(7, "keptMountPoints")
-        proxies = try fields.proxies(8)
+        proxies = try RunWork.proxies(from: &fields, at: 8)
     }
 }
 
