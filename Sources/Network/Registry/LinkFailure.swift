@@ -68,7 +68,8 @@ struct LinkFailure: Error {
         }
         return certificates.mayIdentify
             ? "It did not accept \(path): renew or replace that."
-            : "\(path) is not used for the builds of others, unless a server has --allow-client-certificate."
+            : "Name it as a mirror on this host, or for a server with --allow-client-certificate: otherwise the builds of "
+                + "others do not get \(path)."
     }
 
     /// Sorts what the HTTP client throws; a cancelled task stays a cancellation, a source's error stays its own.
