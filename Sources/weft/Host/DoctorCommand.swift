@@ -80,9 +80,13 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
     }
 
     func run() async throws {
+        lazy var configuration = RegistryConfiguration.ofCommand(
+            dockerConfig: dockerConfig, allowsPlainHTTP: insecureRegistry, skipsTLSVerification: skipTlsVerifyRegistry,
+            warn: Self.warn)
         let report = await Doctor(
-            store: backendStoragePath, node: try config.map(Self.settings), repo: repoCheck(),
-            registries: try registryCheck(),
+            store: backendStoragePath, node: try config.map(Self.settings),
+            repo: repo == ":local" ? nil : RepoCheck(repo: repo, configuration: configuration),
+            registries: registry.isEmpty ? nil : try registryCheck(configuration),
             environment: ProcessInfo.processInfo.environment
         ).run()
         Output.line(json ? try JSONText.of(report) : Self.text(report))
@@ -91,24 +95,13 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
 
     private static func warn(_ text: String) { Failure.note("Warning: " + text) }
 
-    private var registryConfiguration: RegistryConfiguration {
-        RegistryConfiguration.ofCommand(
-            dockerConfig: dockerConfig, allowsPlainHTTP: insecureRegistry, skipsTLSVerification: skipTlsVerifyRegistry,
-            warn: Self.warn)
-    }
-
-    private func repoCheck() -> RepoCheck? {
-        repo == ":local" ? nil : RepoCheck(repo: repo, configuration: registryConfiguration)
-    }
-
-    private func registryCheck() throws -> RegistryCheck? {
-        guard !registry.isEmpty else { return nil }
+    private func registryCheck(_ configuration: RegistryConfiguration) throws -> RegistryCheck {
         let targets = try registry.map { text in
             do { return try RegistryTarget(text) } catch {
                 throw UsageError("--registry=\(text): write HOST[:PORT], or an image as in HOST/REPOSITORY:TAG")
             }
         }
-        var configuration = registryConfiguration.withIdentity(ofMesh: mesh)
+        var configuration = configuration.withIdentity(ofMesh: mesh)
         configuration.hosts.add(flags: containerRegistryMirror, warn: Self.warn)
         var logger = Logger(label: "doctor")
         logger.logLevel = .error

@@ -109,3 +109,13 @@ def test_a_repo_and_its_clock(world):
     clock = doctor(world, f'--repo={proxy.host}/shop')['clock']
     assert clock['status'] == 'warning' and 'behind' in clock['detail'], clock
     assert {request.method for request in proxy.requests} == {'GET'}, proxy.requests
+
+
+def test_a_damaged_registry_setting_is_reported_once(world):
+    host = world.registry().host
+    home = world.path('home-with-settings')
+    os.makedirs(f'{home}/.config/containers')
+    with open(f'{home}/.config/containers/registries.conf', 'w') as file:
+        file.write('[[registry\n')
+    run = run_doctor(world, '--mesh=none', f'--repo={host}/shop', f'--registry={host}', HOME=home)
+    assert run.stderr.count('registries.conf:1') == 1, run
