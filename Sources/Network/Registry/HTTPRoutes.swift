@@ -7,7 +7,7 @@ import TLS
 /// Requests with different routes never share a connection.
 struct Route: Hashable, Sendable {
     /// Who has named the server.
-    enum Role: Hashable, Sendable, CaseIterable {
+    enum Role: Hashable, Sendable {
         /// An image name or a URL.
         case registry
         /// This host's settings.

@@ -1,6 +1,7 @@
 // Files that ADD fetches from the web: each once in a build, for the name of its step and for the step itself.
 package import BlobStore
 package import Digests
+import Layers
 package import Linux
 package import Registry
 import Stages
@@ -168,7 +169,7 @@ extension HTTPSource.File {
 
     /// Earlier releases did not undo a Content-Encoding, so a gzip file counts only with this note.
     private static func mark(of path: FilePath) -> [String] {
-        let start = try? Kernel.readChunk(Handle.open(path: path.string), count: 2)
-        return start == [0x1f, 0x8b] ? ["decoded"] : []
+        let start = try? Kernel.readChunk(Handle.open(path: path.string), count: CompressionSetting.Format.headBytes)
+        return CompressionSetting.Format(head: start ?? []) == .gzip ? ["decoded"] : []
     }
 }

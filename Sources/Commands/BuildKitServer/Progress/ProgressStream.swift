@@ -37,7 +37,7 @@ final class ProgressStream: Sendable {
     func note(_ event: BuildEvent) {
         let isOutput =
             switch event {
-            case .stageOutput, .stageProgress, .transferred: true;
+            case .stageOutput, .stageProgress, .transferred: true
             default: false
             }
         let isDropped = state.withLock { state in
