@@ -18,6 +18,7 @@ package final class StepCache: Sendable {
     let scope: StepScope
     private let requestedAt = FileTime.present.unixMilliseconds
     private let state: Mutex<(sources: [any StepSource], seen: [StepCandidate])>
+    private let producer = Mutex<StepCandidate.Place?>(nil)
 
     init(_ order: StageOrder, contentKey: StageDigest?, store: StepStore, sources: [any StepSource], scope: StepScope) {
         let own = order.isRemembered && order.digest != contentKey ? order.digest : nil
@@ -31,6 +32,9 @@ package final class StepCache: Sendable {
 
     /// Later lookups ask these sources too.
     package func add(_ sources: (any StepSource)?...) { state.withLock { $0.sources += sources.compactMap(\.self) } }
+
+    /// Later lookups prefer the result of this node, which held the step's claim.
+    package func follow(_ node: StepCandidate.Place) { producer.withLock { $0 = node } }
 
     /// The result of an earlier run of the same work on the same layers.
     func result() async -> StageResult? {
@@ -54,7 +58,8 @@ package final class StepCache: Sendable {
         let listing = await StepListing(of: keys, in: state.withLock { $0.sources }, by: scope)
         state.withLock { $0.seen += listing.candidates }
         guard !order.ignoresCache else { return nil }
-        for candidate in choice(among: listing.candidates.filter { keys.contains($0.key) }).ranked {
+        let choice = choice(among: listing.candidates.filter { keys.contains($0.key) })
+        for candidate in choice.ranked(following: producer.withLock { $0 }, for: order.digest) {
             guard candidate.isAvailable, fits(candidate.record), await listing.fetch(candidate) else { continue }
             if ![.store, .client].contains(candidate.place) {
                 try? store.save(candidate.record, as: candidate.key, by: scope)

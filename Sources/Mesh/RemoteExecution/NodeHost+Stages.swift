@@ -102,7 +102,7 @@ extension NodeHost {
         cache.add(peers, order.order.skipsRemoteCache ? nil : surroundings.remoteCache?.source())
         if order.order.hasCacheImports { cache.add(ImportedSteps(host: self, shipped: order, voice: voice)) }
         func cached(at producer: String? = nil) async -> StageOutcome? {
-            if let producer { peers?.note(producer: producer) }
+            if let producer { peers?.follow(producer, in: cache) }
             guard let result = await runner.cached(cache) else { return nil }
             logger.info("stage already built for another build", metadata: ["stage": "\(order.order.title)"])
             return .made(result)

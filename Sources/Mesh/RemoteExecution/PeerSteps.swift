@@ -30,7 +30,10 @@ final class PeerSteps: StepSource {
     }
 
     /// The step's home names this node, whose result gossip may not have spread yet.
-    func note(producer node: String) { producer.withLock { $0 = node } }
+    func follow(_ node: String, in cache: StepCache) {
+        producer.withLock { $0 = node }
+        cache.follow(node == host.facts.name ? .store : .peer(node))
+    }
 
     func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
         var found: [StepCandidate] = []

@@ -24,6 +24,17 @@ package struct StepChoice: Sendable {
         ranked = candidates.filter { $0.record.refreshedAt >= ($0.isReused ? latest : own) }.sorted(by: Self.precedes)
     }
 
+    /// The same candidates, but first those with the layer that `producer` gave to the build that held the step's claim.
+    ///
+    /// Equal steps with different digests have separate claims, so both may run and leave different layers under one content
+    /// key. A build that took the nearer or earlier of them would get another image than the build that it waited for.
+    package func ranked(following producer: StepCandidate.Place?, for digest: StageDigest?) -> [StepCandidate] {
+        let offered = ranked.filter { $0.place == producer }
+        guard let result = offered.first(where: { $0.key == digest }) ?? offered.first else { return ranked }
+        return ranked.filter { $0.record.layer == result.record.layer }
+            + ranked.filter { $0.record.layer != result.record.layer }
+    }
+
     /// The time for a refresh that begins `now`. It is above all known ones, whatever clocks gave those.
     package func nextRefresh(at now: Int64) -> Int64 { max(now, min(refreshedAt, .max - 1) + 1) }
 

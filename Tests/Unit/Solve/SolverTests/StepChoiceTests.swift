@@ -51,6 +51,21 @@ private let places: [StepCandidate.Place] = [.store, .node(Scheduler.NodeID(1)),
         #expect(StepChoice(best.reversed()).ranked == best)
     }
 
+    @Test func `has the layer that the holder of the claim got`() {
+        func key(_ name: String) -> StageDigest { StageDigest(of: [name]) }
+        let nearest = result("c1")
+        let earlier = result("c1", at: .peer("holder"))
+        let held = result("d2", created: 2, at: .peer("holder"))
+        let other = result("c3", created: 3, at: .peer("other"))
+        let copy = StepCandidate(held.record, as: key("c"), at: .remoteCache)
+        let choice = StepChoice([nearest, earlier, held, other, copy])
+        #expect(choice.ranked(following: .peer("holder"), for: key("d")) == [held, copy, nearest, earlier, other])
+        #expect(choice.ranked(following: .peer("other"), for: key("d")).first == other)
+        #expect(choice.ranked(following: .peer("gone"), for: key("d")) == choice.ranked)
+        let refreshed = result("c4", refreshed: 5)
+        #expect(StepChoice([held, refreshed]).ranked(following: .peer("holder"), for: key("d")) == [refreshed])
+    }
+
     @Test func `is one of the build's class before a reused one`() {
         let all = [result("a1"), result("a2", refreshed: 5, for: "other"), result("a3", for: "other")]
         #expect(StepChoice(all).ranked == [all[0], all[1]])
