@@ -136,7 +136,9 @@ def test_a_skipped_submodule_is_an_empty_directory_and_files_have_the_commits_ti
 
 def test_source_date_epoch_may_name_a_context(world):
     steps = 'FROM scratch\nARG SOURCE_DATE_EPOCH\nLABEL at=$SOURCE_DATE_EPOCH\n'
-    project = dated_repository(world, {'Dockerfile': steps, 'Default': f'ARG SOURCE_DATE_EPOCH=context\n{steps}'})
+    project = dated_repository(world, {
+        'Dockerfile': steps, 'Default': f'ARG SOURCE_DATE_EPOCH=context\n{steps}',
+        'Expanded': f'ARG DATED\nARG SOURCE_DATE_EPOCH="${{DATED:-context}}"\n{steps}'})
     url, web = git_servers.Daemon(world).url(project), Files(world)
     files = [entry('Dockerfile', steps.encode()), entry('newer', b'')]
     for (info, _), time in zip(files, (1_000_000_000, 1_100_000_000), strict=True):
@@ -152,5 +154,7 @@ def test_source_date_epoch_may_name_a_context(world):
         flag = '--build-arg=SOURCE_DATE_EPOCH=context'
         assert dates(flag, context=url) == dates('-f', 'Default', context=url) == (str(COMMITTED), '2020-09-13T12:26:40Z')
         assert dates('--build-arg=SOURCE_DATE_EPOCH=other', f'--build-context=other={url}')[0] == str(COMMITTED)
+        assert dates('-f', 'Expanded', context=url)[0] == str(COMMITTED)
+        assert dates('-f', 'Expanded', '--build-arg=DATED=7', context=url)[0] == '7'
         assert dates(flag, context=web.url)[1] == '2020-02-04T05:06:07Z' and dates(flag, context=undated)[0] == '1100000000'
         assert dates(flag)[0] == ''

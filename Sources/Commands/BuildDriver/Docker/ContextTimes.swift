@@ -1,9 +1,13 @@
 // The times of a build's fetched contexts, which `SOURCE_DATE_EPOCH` may name (Dockerfiles.md#source_date_epoch).
 import DockerFlags
+import DockerfileStages
 import Dockerfiles
+import Images
 import Layers
 import Linux
 import Mirroring
+import Projects
+import Stages
 import Synchronization
 import SystemPackage
 
@@ -45,15 +49,16 @@ final class ContextTimes: Sendable {
         return newest.map { max($0, 0) }
     }
 
-    /// The argument, or else the default that the Dockerfile gives it before the first FROM.
-    static func written(in request: DockerBuildRequest, _ source: DockerfileSource) -> String? {
-        if let value = request.argument(argument) { return value }
+    /// The argument, or else the default that the Dockerfile gives it before the first FROM, with variables expanded.
+    /// A Dockerfile with an error gives nil, and fails when it is built.
+    static func written(for image: DockerfileImage, in source: DockerfileSource) -> String? {
+        if let given = image.args.last(where: { $0.name == argument }) { return given.value }
         // Few files need the second parse.
-        guard source.bytes.contains(Array(argument.utf8)),
+        guard source.bytes.contains(Array(argument.utf8)), let target = image.platforms.first,
             let dockerfile = try? Dockerfile.parse(source.bytes, name: source.name)
         else { return nil }
-        return dockerfile.metaArgs.flatMap(\.arguments).last { $0.key == argument }?.value?.filter {
-            !"\"'".contains($0)
-        }
+        let platforms = ImagePlatforms(target: target, build: BuildHost.platform, isExplicit: false)
+        let recipe = ImageRecipe(image: image, dockerfile: dockerfile, platforms: platforms)
+        return try? GlobalArguments(recipe).values[argument]
     }
 }

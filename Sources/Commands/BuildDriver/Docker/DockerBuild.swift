@@ -164,8 +164,10 @@ package struct DockerBuild {
         let contexts = BuildContexts(
             request, main: main, fetcher: fetcher, images: images, report: environment.report, onChange: onChange)
         var image = image(named: sources.dockerfile.name)
+        image.args = request.arguments
+        let sourceDate = ContextTimes.written(for: image, in: sources.dockerfile)
         image.args = try await environment.signals.cancelling { [request] in
-            try await Self.resolvingSourceDate(request, sources.dockerfile, contexts, fetcher.times).arguments
+            try await Self.resolvingSourceDate(sourceDate, in: request, contexts, fetcher.times).arguments
         }
         var project = OpenedProject(
             image, dockerfile: sources.dockerfile.bytes,
@@ -181,9 +183,9 @@ package struct DockerBuild {
 
     /// Replaces the name of a context in `SOURCE_DATE_EPOCH` by that context's time. A directory or an image has none.
     private static func resolvingSourceDate(
-        _ request: DockerBuildRequest, _ dockerfile: DockerfileSource, _ contexts: BuildContexts, _ times: ContextTimes
+        _ name: String?, in request: DockerBuildRequest, _ contexts: BuildContexts, _ times: ContextTimes
     ) async throws -> DockerBuildRequest {
-        guard let name = ContextTimes.written(in: request, dockerfile), Int64(name) == nil,
+        guard let name, Int64(name) == nil,
             name == ContextTimes.mainName || request.namedContexts[name] != nil
         else { return request }
         var seconds: Int64?
