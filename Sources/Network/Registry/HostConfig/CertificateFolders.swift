@@ -62,8 +62,7 @@ struct CertificateFolders: Sendable {
 
     /// The user's directories come before the system's.
     init(environment: [String: String]) {
-        let config = environment.nonEmpty("XDG_CONFIG_HOME") ?? environment.nonEmpty("HOME").map { $0 + "/.config" }
-        let own = config.map { [$0 + "/docker/certs.d", $0 + "/containers/certs.d"] } ?? []
+        let own = ["/docker/certs.d", "/containers/certs.d"].map { environment.configHome + $0 }
         roots = own + [Self.dockerRoot, "/etc/containers/certs.d"]
     }
 

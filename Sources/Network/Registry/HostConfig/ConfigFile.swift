@@ -1,5 +1,6 @@
 // Reads a configuration file of Docker or podman, which need not exist.
 import HTTPClient
+import Linux
 import SystemPackage
 
 enum ConfigFile {
@@ -22,4 +23,9 @@ enum ConfigFile {
 extension [String: String] {
     /// The value of a variable, unless it is empty.
     func nonEmpty(_ name: String) -> String? { self[name].flatMap { $0.isEmpty ? nil : $0 } }
+
+    /// A service may have no HOME. Docker and podman then take that of the account.
+    var home: String { nonEmpty("HOME") ?? UserAccount(id: UserAccount.effectiveID)?.home ?? "/root" }
+
+    var configHome: String { nonEmpty("XDG_CONFIG_HOME") ?? home + "/.config" }
 }

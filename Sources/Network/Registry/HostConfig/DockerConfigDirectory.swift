@@ -12,7 +12,7 @@ package struct DockerConfigDirectory: Sendable {
 
     /// - Parameter written: what `--docker-config` names; nil for the directory in the user's home.
     package init(_ written: String?, environment: [String: String]) {
-        path = FilePath(written ?? (environment.nonEmpty("HOME") ?? "/root") + "/.docker")
+        path = FilePath(written ?? environment.home + "/.docker")
     }
 
     package var file: FilePath { path.appending(Self.fileName) }

@@ -46,8 +46,7 @@ package struct DockerCredentials: CredentialSource {
         directory: String?, environment: [String: String], user: UInt32, caller: UserAccount?,
         warn: @escaping @Sendable (String) -> Void
     ) {
-        let home = environment["HOME"] ?? "/root"
-        self.init(directory: FilePath(directory ?? home + "/.docker"))
+        self.init(directory: DockerConfigDirectory(directory, environment: environment).path)
         warnings = DistinctWarnings(warn)
         let isExclusive = directory != nil && FileSystemCall.exists(FilePath(sources[0].name))
         if let text = environment.nonEmpty(Self.variableName) {
@@ -59,7 +58,7 @@ package struct DockerCredentials: CredentialSource {
             environment.nonEmpty("REGISTRY_AUTH_FILE").map { [$0] } ?? [
                 environment.nonEmpty("XDG_RUNTIME_DIR").map { $0 + "/containers/auth.json" }
                     ?? "/run/containers/\(user)/auth.json",
-                (environment.nonEmpty("XDG_CONFIG_HOME") ?? home + "/.config") + "/containers/auth.json",
+                environment.configHome + "/containers/auth.json",
             ]
         sources += podman.map { Source(name: $0, content: .podmanFile) }
         guard directory == nil, let caller else { return }

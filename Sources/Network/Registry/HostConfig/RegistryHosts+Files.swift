@@ -33,7 +33,7 @@ extension RegistryHosts {
                 .sorted().map { "\(path).d/\($0)" }
         }
         if let named = environment.nonEmpty("CONTAINERS_REGISTRIES_CONF") { return [named] + dropIns(named) }
-        let own = (environment["HOME"] ?? "/root") + "/.config/containers/registries.conf"
+        let own = environment.home + "/.config/containers/registries.conf"
         if FileSystemCall.exists(FilePath(own)) { return [own] + dropIns(own) }
         let shared = system + "/containers/registries.conf"
         return [shared] + dropIns(shared) + dropIns(own)

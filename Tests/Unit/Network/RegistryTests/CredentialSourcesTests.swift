@@ -47,6 +47,13 @@ private final class Host: Sendable {
 }
 
 @Suite struct `Sources of credentials` {
+    @Test(arguments: [[:], ["HOME": "", "XDG_CONFIG_HOME": ""]])
+    func `are in the account's home when HOME has no value`(environment: [String: String]) throws {
+        let home = try #require(UserAccount(id: UserAccount.effectiveID)).home
+        #expect(DockerConfigDirectory(nil, environment: environment).path == FilePath(home + "/.docker"))
+        #expect(environment.configHome == home + "/.config")
+    }
+
     @Test func `count in their order, for each host apart`() async throws {
         try await withFolder { root in
             let host = Host(root)
