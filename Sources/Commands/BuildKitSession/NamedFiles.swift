@@ -35,16 +35,12 @@ enum NamedFiles {
     {
         var (ids, needs) = ([String: Int](), SourceNeeds(list))
         for name in names {
-            guard let path = needs.add(path: name) else {
+            guard let end = needs.add(path: name) else {
                 throw SessionError("\(name) leads through too many symbolic links. Check them for a loop.")
             }
-            if let end = LinkWalk.end(of: LinkWalk.parts(of: name.utf8), linkTarget: list.linkTarget),
-                !end.links.isEmpty,
-                end.escapes || list.node(at: path) == nil
-            {
-                try onBadLink(name, end.escapes)
-            }
-            guard let node = list.node(at: path) else { continue }
+            let node = list.node(at: end.path)
+            if !end.links.isEmpty, end.escapes || node == nil { try onBadLink(name, end.escapes) }
+            guard let node else { continue }
             guard case .file(let id) = node.kind else { throw SessionError("\(name) is not a regular file.") }
             ids[name] = id
         }

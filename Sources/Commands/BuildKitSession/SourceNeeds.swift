@@ -24,19 +24,18 @@ struct SourceNeeds {
     }
 
     /// Where `path` leads; nil when it has too many links or levels.
-    @discardableResult mutating func add(path: String) -> PathBytes? { add(LinkWalk.parts(of: path.utf8)) }
+    @discardableResult mutating func add(path: String) -> LinkWalk.End? { add(LinkWalk.parts(of: path.utf8)) }
 
-    @discardableResult private mutating func add(_ elements: [PathBytes]) -> PathBytes? {
+    @discardableResult private mutating func add(_ elements: [PathBytes]) -> LinkWalk.End? {
         guard let end = follow(elements) else { return nil }
-        let path = GoPath.joined(end)
         // A directory may be listed only for something in it.
-        if list?.node(at: path)?.kind ?? .directory == .directory { patterns.insert(end) }
-        return path
+        if list?.node(at: end.path)?.kind ?? .directory == .directory { patterns.insert(end.parts) }
+        return end
     }
 
     private mutating func add(wildcards text: String) {
         guard let source = try? SourcePattern(text), !source.wildcards.isEmpty,
-            let base = follow(source.base.map { PathBytes($0.utf8) })
+            let base = follow(source.base.map { PathBytes($0.utf8) })?.parts
         else { return }
         patterns.insert(base + LinkWalk.parts(of: text.utf8).suffix(source.wildcards.count))
         guard let list else { return }
@@ -50,15 +49,13 @@ struct SourceNeeds {
     }
 
     /// Where it gives up, the whole directory is needed.
-    private mutating func follow(_ elements: [PathBytes]) -> [PathBytes]? {
-        let end = LinkWalk.end(of: elements) { [list] path in
-            if case .link(let target)? = list?.node(at: path)?.kind { target } else { nil }
-        }
+    private mutating func follow(_ elements: [PathBytes]) -> LinkWalk.End? {
+        let end = LinkWalk.end(of: elements) { [list] in list?.linkTarget(at: $0) }
         guard let end, end.parts.count <= FileTree.depthMax else {
             patterns.insert([])
             return nil
         }
         for path in end.left where list?.node(at: path) == nil { patterns.insert(LinkWalk.parts(of: path)) }
-        return end.parts
+        return end
     }
 }
