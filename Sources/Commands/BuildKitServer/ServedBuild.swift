@@ -68,13 +68,13 @@ final class ServedBuild: Sendable {
     /// - Parameter outcome: nil while the build runs.
     func historyRecord(after outcome: Outcome?) -> HistoryRecord {
         var record = HistoryRecord(ref: ref, createdAt: arrivedAt)
-        let (recorded, provenance) = (progress.recorded, provenance.current?())
+        let provenance = provenance.current?()
         record.attributes = provenance?.attributes ?? [:]
         record.exporterTypes = solve.allExporters.map(\.type)
-        record.steps = recorded.steps
+        record.steps = progress.stepCounts
         guard let outcome else { return record }
         record.completedAt = Clock.milliseconds()
-        record.setLog(recorded.log)
+        record.setLog(progress.recorded.log)
         switch outcome {
         case .success(let response):
             record.response = response

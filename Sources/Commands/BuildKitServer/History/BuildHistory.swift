@@ -150,7 +150,7 @@ final class BuildHistory: Sendable {
     private func follow(_ progress: ProgressStream, over stream: any GRPCStream) async throws {
         var offset = 0
         while true {
-            let (log, _, isFinished) = progress.recorded
+            let (log, isFinished) = progress.recorded
             for batch in log.batches(from: offset) { try await stream.send(batch) }
             if isFinished { return }
             offset = log.bytes.count

@@ -29,10 +29,10 @@ final class ProgressStream: Sendable {
 
     var failedPlace: String? { state.withLock { $0.feed.failedPlace } }
 
-    /// What the build's history has so far.
-    var recorded: (log: HistoryLog, steps: HistoryRecord.StepCounts, isFinished: Bool) {
-        state.withLock { ($0.log, $0.feed.stepCounts, $0.isFinished) }
-    }
+    /// The log is complete once the build has finished, so both are read under one lock.
+    var recorded: (log: HistoryLog, isFinished: Bool) { state.withLock { ($0.log, $0.isFinished) } }
+
+    var stepCounts: HistoryRecord.StepCounts { state.withLock { $0.feed.stepCounts } }
 
     func note(_ event: BuildEvent) {
         let isOutput =
