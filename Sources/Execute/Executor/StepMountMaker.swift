@@ -92,7 +92,7 @@ struct StepMountMaker {
         for (mount, lower) in try await sources.show(shown.times) {
             if let mount { try binds[mount]?.replaceLayers(with: lower) } else { set.lower = lower }
         }
-        set.restoreTimes = { [sources] in try sources.restoreOwnFiles(after: shown.times) }
+        set.restoreTimes = { [sources] in try sources.restoreTimes(after: shown.times) }
         if shown.wait > 0 { try await Task.sleep(until: due) }
     }
 

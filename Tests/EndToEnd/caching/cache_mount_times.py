@@ -1,7 +1,9 @@
 """A step that decides by file times what to rebuild in a cache mount gives what a clean build gives, and rebuilds no more."""
 import collections
 import glob
+import io
 import os
+import tarfile
 
 from images import entry, folder, hard_link, link, tar
 from mesh_world import Mesh
@@ -371,6 +373,45 @@ def test_inputs_keep_their_metadata_and_stay_out_of_the_layer(world):
 def test_inputs_keep_their_metadata_on_a_node(world):
     mesh = Mesh(world, 'a')
     check_metadata(on_nodes(world, mesh, mesh.registry()))
+
+
+def check_layer_times(builder, count):
+    """The overlay copies up the directories above a change or a mount point, and a file whose mode or link count changes."""
+    directory = builder.directory(
+        f'FROM BASE\nCOPY src /src\nARG JOB\n{RUN} touch /kept/$JOB && stat -c %Y /src/deep/mode > /kept/seen'
+        ' && chmod 700 /src/deep/mode && ln /src/deep/linked /src/deep/er/link && touch -d @1000 /src/deep/er\n'
+        f'{RUN} cp /kept/seen /seen\n')
+    seen = []
+    for job in 'cold', 'warm':
+        # Other content makes the files new, and another value of a variable that the command names makes all inputs new.
+        files = {f'src/{path}': job for path in ('deep/mode', 'deep/linked', *(f'deep/er/{n}' for n in range(count)))}
+        directory.write(files)
+        for path in *files, 'src/deep/er', 'src/deep', 'src':
+            os.utime(directory.path(path), (OLD_TIME, OLD_TIME))
+        builder.build(directory, f'--build-arg=JOB={job}', '--push', '-t', builder.name(job))
+        seen.append(int(builder.read(job)['/seen'].data))
+        digests = [layer['digest'] for layer in builder.registry.manifest('app', job)[0]['layers']]
+        times = []
+        for digest in digests[:-1]:
+            with tarfile.open(fileobj=io.BytesIO(unpacked(builder.registry.blob('app', digest)))) as layer:
+                times.append({member.name: member.mtime for member in layer})
+        below = {name: time for layer in times[:-1] for name, time in layer.items()}
+        for name in 'etc', 'src', 'src/deep', 'src/deep/mode', 'src/deep/linked':
+            assert times[-1][name] == below[name], (job, name, times[-1], below[name])
+        assert times[-1]['src/deep/er'] == 1000, times[-1]
+    assert seen[0] == OLD_TIME < seen[1], seen
+
+
+def test_inputs_that_a_step_copies_up_have_their_own_times_in_its_layer(world):
+    """Few inputs get other times in a temporary layer, and many in a mirror."""
+    for count in 1, 300:
+        check_layer_times(Builder(world).with_empty_store(), count)
+
+
+@slow
+def test_inputs_have_their_own_times_in_a_layer_of_a_node(world):
+    mesh = Mesh(world, 'a')
+    check_layer_times(on_nodes(world, mesh, mesh.registry()), 1)
 
 
 @slow

@@ -122,10 +122,12 @@ struct StepSources {
         return lower
     }
 
-    /// Called after the step. Files that it has left alone get their own times back before they become a layer.
-    func restoreOwnFiles(after times: [FileTime]) throws {
+    /// Called after the step. Inputs in its layer that it has not written to get their own times back. Besides a Stapel
+    /// stage's files, those are what the overlay has copied up with the time that was shown: the directories above a
+    /// change or a mount point, and files with a new mode, owner or link.
+    func restoreTimes(after times: [FileTime]) throws {
         let own = TimeWriter(at: try Directory(place.upper))
-        for (index, entry) in tree.entries.enumerated() where times[index] != entry.file.modified && isOwn(index) {
+        for (index, entry) in tree.entries.enumerated() where times[index] != entry.file.modified && entry.source == 0 {
             try own.set(entry.file.modified, of: entry.pathInSource, ifItIs: times[index])
         }
     }
