@@ -16,8 +16,8 @@ extension RegistryConfiguration {
     /// It serves what it fetches to all its clients, so it gets no credentials of a user who started it with sudo.
     static func ofNode(_ settings: NodeSettings, _ logger: Logger) throws -> RegistryConfiguration {
         var configuration = ofHost { logger.warning("\($0)") }
-        let home = ProcessInfo.processInfo.environment["HOME"] ?? "/root"
-        configuration.credentials = DockerCredentials(directory: FilePath(home + "/.docker"))
+        let directory = DockerConfigDirectory(nil, environment: ProcessInfo.processInfo.environment)
+        configuration.credentials = DockerCredentials(directory: directory.path)
         configuration.plainHTTPHosts = try UpstreamRegistries.plainHTTPHosts(of: settings.registry.upstreams)
         if let cache = settings.cache, cache.allowsPlainHTTP {
             configuration.plainHTTPHosts.insert(cache.repository.registry)
