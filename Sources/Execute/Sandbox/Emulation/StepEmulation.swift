@@ -43,16 +43,7 @@ struct StepEmulation {
         defer { withExtendedLifetime(emulator) {} }
         try Self.register(handler(try Kernel.procLink(of: emulator).text, flags: "POCF"), in: table)
         (self.namespace, held) = ((namespace, users), [table])
-        if request.users == nil, case .nat(let network) = request.network { try Self.allowLowPorts(in: network) }
         return true
-    }
-
-    /// A user namespace has no capabilities in a network that was created outside it.
-    private static func allowLowPorts(in network: PooledNetwork) throws {
-        try network.inside {
-            try Kernel.writeAll(
-                Array("0".utf8), to: Kernel.open("/proc/sys/net/ipv4/ip_unprivileged_port_start", flags: O_WRONLY))
-        }
     }
 
     private mutating func useHostTable(for platform: Platform, program: String?, warn: (String) -> Void) throws {

@@ -139,8 +139,9 @@ struct NetworkMaker {
         }
     }
 
-    /// Docker sets both. A step on a node has no capability over its network, which another user namespace owns: without
-    /// them it could neither ping (icmp(7)) nor listen below port 1024. A kernel that lacks a setting only lacks that.
+    /// Docker sets both. A step on a node or under QEMU has no capability over its network, which another user namespace
+    /// owns: without them it could neither ping (icmp(7)) nor listen below port 1024. A kernel that lacks a setting only
+    /// lacks that.
     private func allowPingAndLowPorts() {
         _ = set("ipv4/ping_group_range", to: "0 2147483647")
         _ = set("ipv4/ip_unprivileged_port_start", to: "0")
