@@ -142,9 +142,12 @@ void weft_transfer_pause(weft_transfer *transfer, bool is_download_paused) {
     weft_libcurl.easy_pause(transfer->easy, is_download_paused ? CURLPAUSE_RECV : CURLPAUSE_CONT);
 }
 
-static weft_outcome outcome_after_sending(CURLcode result) {
-    switch (result) {
+static weft_outcome outcome_after_sending(weft_transfer *transfer) {
+    long written = 0;
+    weft_libcurl.easy_getinfo(transfer->easy, CURLINFO_REQUEST_SIZE, &written);
+    switch (transfer->result) {
     case CURLE_OK: return weft_outcome_complete;
+    case CURLE_SEND_ERROR: return written ? weft_outcome_lost : weft_outcome_unwritten;
     case CURLE_PARTIAL_FILE:
     case CURLE_GOT_NOTHING:
     // These come from the repetition that open_socket and before_request refuse.
@@ -156,7 +159,7 @@ static weft_outcome outcome_after_sending(CURLcode result) {
 }
 
 weft_outcome weft_transfer_outcome(weft_transfer *transfer) {
-    if (transfer->is_sent) return outcome_after_sending(transfer->result);
+    if (transfer->is_sent) return outcome_after_sending(transfer);
     long tunnel_status = 0, system_error = 0, socks_error = 0;
     weft_libcurl.easy_getinfo(transfer->easy, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
     weft_libcurl.easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &system_error);

@@ -21,7 +21,7 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
     case handshakeFailed(String)
     case untrusted(String)
     /// The server wants a client certificate, or another one.
-    case clientCertificate(alert: String)
+    case clientCertificate(cause: String)
 
     // The server may have executed the request.
     case shutDown
@@ -37,7 +37,7 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
             "certificate required", "bad certificate", "unknown ca", "certificate expired", "certificate revoked",
             "certificate unknown", "unsupported certificate",
         ]
-        return alerts.first { detail.contains("alert " + $0) }.map(ClientFailure.clientCertificate)
+        return alerts.first { detail.contains("alert " + $0) }.map { .clientCertificate(cause: "TLS alert: " + $0) }
     }
 
     package var description: String {
@@ -59,7 +59,7 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
         case .handshakeFailed(let reason): "the TLS handshake failed: \(reason)"
         case .untrusted(let reason):
             "its certificate isn't trusted (\(reason.trimmingPrefix("SSL certificate problem: ").trimmingPrefix("SSL: ")))"
-        case .clientCertificate(let alert): "it demands a valid client certificate (TLS alert: \(alert))"
+        case .clientCertificate(let cause): "it demands a valid client certificate (\(cause))"
         case .shutDown: "this client was shut down"
         case .readTimeout: "timed out waiting for a response"
         case .writeTimeout: "timed out sending the request"

@@ -59,6 +59,8 @@ import TLS
     private var hasReceived = false
     private var isPaused = false
     private var blockedAddress: String?
+    /// Nil on a connection that an earlier transfer has opened.
+    private var certificateRequest: CertificateRequestWatch?
 
     init(
         _ request: CurlRequest, tls: ClientTLS?, timeouts: Timeouts, upload: Body,
@@ -114,7 +116,11 @@ import TLS
             case .untrusted: isAtProxy ? .proxyHandshakeFailed(detail) : .untrusted(detail)
             case .bad_url: .badURL
             case .closed: .closed
-            case .lost: .ofAlert(in: detail) ?? .lost(detail)
+            // A server that refuses a certificate in TLS 1.3 sends an alert and resets the connection. When the reset
+            // arrives before the request is written, libcurl never reads the alert.
+            case .unwritten where certificateRequest?.wasRequested == true:
+                .clientCertificate(cause: "it asked for one, and reset the connection")
+            case .lost, .unwritten: .ofAlert(in: detail) ?? .lost(detail)
             }
         return found
     }
@@ -222,7 +228,10 @@ import TLS
 
     private func handshake(_ context: OpaquePointer, isFirst: Bool) -> Bool {
         let isWithProxy = isFirst && request.proxyTLS != nil
-        if !isWithProxy { phase = .handshaking }
+        if !isWithProxy {
+            phase = .handshaking
+            certificateRequest = unsafe CertificateRequestWatch(context)
+        }
         let tls = isWithProxy ? request.proxyTLS : tls
         do { try unsafe tls?.configure(context) } catch { failure = ClientFailure.handshakeFailed("\(error)") }
         return failure == nil

@@ -111,6 +111,8 @@ def test_callers_do_not_get_the_client_certificate_of_a_node_or_a_server(world):
 
 
 def test_tls_errors_name_the_host_the_cause_and_the_file(world):
+    # On one core, the registry often resets the connection before the client has sent its request.
+    os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
     network = ClosedNetwork(world)
     network.registry(REGISTRY, demands_certificate=True)
     network.base('base')

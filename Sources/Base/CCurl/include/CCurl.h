@@ -33,6 +33,8 @@ typedef enum __attribute__((enum_extensibility(closed))) {
     weft_outcome_bad_url,
     weft_outcome_closed,
     weft_outcome_lost,
+    /// The connection was made, and lost before a byte of the request could be written.
+    weft_outcome_unwritten,
 } weft_outcome;
 
 enum { WEFT_UPLOAD_LATER = -1, WEFT_UPLOAD_FAILED = -2 };
