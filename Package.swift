@@ -30,7 +30,7 @@ let modules: [Target] = [
     module("BatchHashing", in: .content, uses: ["COpenSSL", "CSHA256", "Digests"]),
     module("Images", in: .content, uses: ["Digests"]),
     module("FileTrees", in: .content, uses: ["BatchHashing", "CLinux", "Digests", "GoCompat", "Linux", .system]),
-    module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
+    module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", "Tasks", .system]),
     module(
         "Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", "Wire", .system]),
     module("Mirroring", in: .content, uses: ["Digests", "Layers", "Linux", "Wire", .system]),

@@ -3,6 +3,7 @@ import FileTrees
 import GoCompat
 import Synchronization
 import SystemPackage
+import Tasks
 
 /// One repository in a commit's tree.
 struct TreeSource: Sendable {
@@ -11,6 +12,8 @@ struct TreeSource: Sendable {
     let objects: ObjectReader
     /// Its paths begin at `path`, and it opens no submodule.
     let tree: FileTree
+    /// Its `.gitmodules`, once a submodule has needed it.
+    private let declared = OnceValue<GitConfig>()
 
     /// `path` with a slash, unless it is empty.
     var prefix: PathBytes { path.isEmpty ? [] : path + [GoPath.slash] }
@@ -113,10 +116,12 @@ extension Repository {
 extension TreeSource {
     /// The name of the submodule at `path`, a path in this repository, and the `.gitmodules` that has it (gitmodules(5)).
     fileprivate func declaration(of path: PathBytes) throws -> (name: String, file: GitConfig) {
-        guard let file = try tree.node(at: Array(".gitmodules".utf8)), file.kind.hasContent else {
-            throw GitError.noSubmoduleURL
+        let declared = try declared.value {
+            guard let file = try tree.node(at: Array(".gitmodules".utf8)), file.kind.hasContent else {
+                throw GitError.noSubmoduleURL
+            }
+            return try GitConfig(objects.git, in: objects.repository, ["--no-includes", "--blob", file.id.hex])
         }
-        let declared = try GitConfig(objects.git, in: objects.repository, ["--no-includes", "--blob", file.id.hex])
         guard let name = declared.subsections(of: "submodule", where: "path", { $0 == GoPath.text(path) }).last else {
             throw GitError.noSubmoduleURL
         }
