@@ -5,6 +5,17 @@ import Reports
 package import Stages
 import Synchronization
 
+/// The node that held a step's claim while a request waited for it. The request's cache and its sources share this value.
+package final class ClaimHolder: Sendable {
+    private let stored = Mutex<StepCandidate.Place?>(nil)
+
+    /// Nil if the request has not waited.
+    package var place: StepCandidate.Place? {
+        get { stored.withLock { $0 } }
+        set { stored.withLock { $0 = newValue } }
+    }
+}
+
 /// One request's access to the step cache. It remembers all records that its lookups have seen, so that its result is
 /// never older than those, and a refresh outdates them all.
 package final class StepCache: Sendable {
@@ -18,7 +29,8 @@ package final class StepCache: Sendable {
     let scope: StepScope
     private let requestedAt = FileTime.present.unixMilliseconds
     private let state: Mutex<(sources: [any StepSource], seen: [StepCandidate])>
-    private let producer = Mutex<StepCandidate.Place?>(nil)
+    /// Lookups prefer its result.
+    package let holder = ClaimHolder()
 
     init(_ order: StageOrder, contentKey: StageDigest?, store: StepStore, sources: [any StepSource], scope: StepScope) {
         let own = order.isRemembered && order.digest != contentKey ? order.digest : nil
@@ -32,9 +44,6 @@ package final class StepCache: Sendable {
 
     /// Later lookups ask these sources too.
     package func add(_ sources: (any StepSource)?...) { state.withLock { $0.sources += sources.compactMap(\.self) } }
-
-    /// Later lookups prefer the result of this node, which held the step's claim.
-    package func follow(_ node: StepCandidate.Place) { producer.withLock { $0 = node } }
 
     /// The result of an earlier run of the same work on the same layers.
     func result() async -> StageResult? {
@@ -59,7 +68,7 @@ package final class StepCache: Sendable {
         state.withLock { $0.seen += listing.candidates }
         guard !order.ignoresCache else { return nil }
         let choice = choice(among: listing.candidates.filter { keys.contains($0.key) })
-        for candidate in choice.ranked(following: producer.withLock { $0 }, for: order.digest) {
+        for candidate in choice.ranked(following: holder.place, for: order.digest) {
             guard candidate.isAvailable, fits(candidate.record), await listing.fetch(candidate) else { continue }
             if ![.store, .client].contains(candidate.place) {
                 try? store.save(candidate.record, as: candidate.key, by: scope)

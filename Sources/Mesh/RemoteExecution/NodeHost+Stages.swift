@@ -98,11 +98,11 @@ extension NodeHost {
             ShippedInputs(order, store: store, gitIDs: gitIDs, voice: voice), under: policy,
             scope: surroundings.scope(order.partition))
         let cache = await runner.cache(for: order.order)
-        let peers = surroundings.claims.map { PeerSteps(host: self, claims: $0, shipped: order, voice: voice) }
+        let peers = PeerSteps(host: self, shipped: order, voice: voice, holder: cache.holder)
         cache.add(peers, order.order.skipsRemoteCache ? nil : surroundings.remoteCache?.source())
         if order.order.hasCacheImports { cache.add(ImportedSteps(host: self, shipped: order, voice: voice)) }
         func cached(at producer: String? = nil) async -> StageOutcome? {
-            if let producer { peers?.follow(producer, in: cache) }
+            if let producer { peers?.follow(producer) }
             guard let result = await runner.cached(cache) else { return nil }
             logger.info("stage already built for another build", metadata: ["stage": "\(order.order.title)"])
             return .made(result)

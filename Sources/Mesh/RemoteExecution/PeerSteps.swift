@@ -9,7 +9,6 @@ import NodeState
 import Reports
 import Solver
 import Stages
-import Synchronization
 import Tasks
 
 final class PeerSteps: StepSource {
@@ -20,19 +19,21 @@ final class PeerSteps: StepSource {
     private let claims: ClaimKeeper
     private let shipped: ShippedOrder
     private let voice: StageVoice
-    private let producer = Mutex<String?>(nil)
+    private let holder: ClaimHolder
 
-    init(host: NodeHost, claims: ClaimKeeper, shipped: ShippedOrder, voice: StageVoice) {
+    /// Nil on a node without peers.
+    init?(host: NodeHost, shipped: ShippedOrder, voice: StageVoice, holder: ClaimHolder) {
+        guard let claims = host.surroundings.claims else { return nil }
         self.host = host
         self.claims = claims
         self.shipped = shipped
         self.voice = voice
+        self.holder = holder
     }
 
     /// The step's home names this node, whose result gossip may not have spread yet.
-    func follow(_ node: String, in cache: StepCache) {
-        producer.withLock { $0 = node }
-        cache.follow(node == host.facts.name ? .store : .peer(node))
+    func follow(_ node: String) {
+        holder.place = node == host.facts.name ? .store : .peer(node)
     }
 
     func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
@@ -42,7 +43,7 @@ final class PeerSteps: StepSource {
     }
 
     private func candidates(for key: StageDigest, by scope: StepScope) async -> [StepCandidate] {
-        var nodes = producer.withLock { $0 }.map { [$0] } ?? []
+        var nodes: [String] = if case .peer(let node) = holder.place { [node] } else { [] }
         for scoped in scope.keys(of: key) {
             nodes += await host.surroundings.availability.holders(of: HeldName(step: scoped)).map(\.text)
         }
