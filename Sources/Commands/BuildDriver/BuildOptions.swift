@@ -45,11 +45,14 @@ package struct BuildOptions: Sendable {
     var nodeLimit: Int? { parallel ? parallelTasksLimit.flatMap { $0 > 0 ? $0 : nil } : 1 }
 
     /// The same on this host, where werf's default applies.
-    var hostLimit: Int? { parallel && parallelTasksLimit == nil ? 5 : nodeLimit }
+    var hostLimit: Int? { parallel && parallelTasksLimit == nil ? Self.usualLimit : nodeLimit }
 
-    /// The slots of this host.
+    private static let usualLimit = 5
+
+    /// The slots of this host. Without a limit there are two for each core, and never fewer than by default.
     var slots: Int {
-        hostLimit ?? max(4, min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max) * 2)
+        let cores = min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max)
+        return hostLimit ?? max(Self.usualLimit, cores * 2)
     }
 
     func publishPatience() throws -> Duration {

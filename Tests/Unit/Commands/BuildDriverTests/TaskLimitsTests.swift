@@ -4,11 +4,15 @@ import Testing
 @testable import BuildDriver
 
 @Suite struct `The limit of parallel tasks` {
-    /// On the host, and on a node.
-    private func limits(_ limit: Int?, parallel: Bool = true) -> [Int?] {
-        let options = BuildOptions(
+    private func options(_ limit: Int?, parallel: Bool = true) -> BuildOptions {
+        BuildOptions(
             parallel: parallel, parallelTasksLimit: limit, keepGoing: false, checkBuiltImages: false,
             finalImagesOnly: false, publishTimeout: "1m")
+    }
+
+    /// On the host, and on a node.
+    private func limits(_ limit: Int?, parallel: Bool = true) -> [Int?] {
+        let options = options(limit, parallel: parallel)
         return [options.hostLimit, options.nodeLimit]
     }
 
@@ -19,6 +23,10 @@ import Testing
     }
 
     @Test(arguments: [0, -1]) func `can be lifted`(limit: Int) { #expect(limits(limit) == [nil, nil]) }
+
+    @Test func `leaves no fewer slots than the default when it is lifted`() {
+        #expect(options(-1).slots >= options(nil).slots)
+    }
 
     @Test(arguments: [nil, 0, 9]) func `is one without parallel builds`(limit: Int?) {
         #expect(limits(limit, parallel: false) == [1, 1])
