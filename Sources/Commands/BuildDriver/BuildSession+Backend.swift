@@ -113,7 +113,7 @@ extension BuildSession {
     ) async throws -> BuildOutcome {
         let (mesh, client, inputs) = (MeshBuild(connection, environment), connection.client, reading.sources.inputs)
         defer { mesh.workers.end() }
-        let durations = mode == .build ? MeshDurations(connection, opened.project, for: mesh.tenant) : nil
+        let durations = mode == .build ? MeshDurations(connection, self, for: mesh.tenant) : nil
         async let books = durations?.read()
         let peers = try environment.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
         let caches = BuildCaches(flags, peers, inputs, mesh: mesh, environment)

@@ -48,6 +48,12 @@ package struct DurationBook: Sendable, Equatable {
         for (key, entry) in measured.oldestFirst { record(key, duration: entry.duration) }
     }
 
+    package func mappingKeys(_ transform: (String) -> String) -> DurationBook {
+        var book = DurationBook()
+        for (key, entry) in oldestFirst { book.record(transform(key), duration: entry.duration) }
+        return book
+    }
+
     private mutating func insert(_ key: String, _ duration: Int64) {
         turns += 1
         entries[key] = Entry(duration: duration, turn: turns)

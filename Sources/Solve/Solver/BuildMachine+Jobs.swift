@@ -111,12 +111,8 @@ extension BuildMachine {
             results[key] = (result.layer, result.record)
         }
         images[index.image].underWay -= 1
-        if !result.isCached {
-            let key = isEmulated(index, on: job.node) ? DurationKey.emulated(runKey(index)) : runKey(index)
-            carryover.measured[key] = result.duration.wholeNanoseconds
-            if result.peakMemory > 0 { carryover.measured[DurationKey.memory(runKey(index))] = result.peakMemory }
-        }
-        if hasOtherNodes { carryover.measured[DurationKey.bytes(runKey(index))] = result.layer?.byteCount ?? 0 }
+        let run = MeasuredRun(key: runKey(index), work: stage.work, result: result)
+        run.add(to: &carryover.measured, isEmulated: isEmulated(index, on: job.node), isOnMesh: hasOtherNodes)
         return [report] + next + finished(job, .done) + closeIfFailed(index.image)
     }
 

@@ -1,27 +1,58 @@
 // How long work took in earlier builds, and what this build measured: by the names of image and stage.
+import Digests
 import Images
 import Reports
 import Scheduling
 import Stages
 
 /// The keys of learned durations: they stay the same when the contents of a stage change.
-enum DurationKey {
+package enum DurationKey {
     static func run(_ title: StageTitle) -> String { key("run", title) }
     static func publish(_ title: StageTitle) -> String { key("publish", title) }
     /// An image that was built, from its opening to its end.
     static func image(_ name: String) -> String { "image \(name)" }
     /// A run on a node that emulates its platform.
     static func emulated(_ run: String) -> String { "emulated \(run)" }
+    /// A run with the commands of `work`. On another branch, the same name may stand for other commands.
+    static func exact(_ run: String, _ work: StageWork) -> String {
+        let words: [String] =
+            if case .stapel(let stapel) = work { stapel.commands?.items ?? [] } else { work.process?.arguments ?? [] }
+        let hash = Mixing.hash(words.flatMap { $0.utf8 + [0] } + (work.process?.script ?? []))
+        return "\(run) as \(String(UInt32(truncatingIfNeeded: hash), radix: 16))"
+    }
     /// Not a duration but bytes: those of the layer that a run made.
     static func bytes(_ run: String) -> String { "bytes of \(run)" }
     /// Bytes, too: the peak memory of a run.
     static func memory(_ run: String) -> String { "memory of \(run)" }
+
+    /// The same key for an image with another name.
+    package static func renamed(_ key: String, from old: String, to new: String) -> String {
+        let starts = ["run ", "publish ", "image "].compactMap { key.firstRange(of: $0)?.upperBound }
+        guard let start = starts.min(), key[start...].hasPrefix(old) else { return key }
+        return key[..<start] + new + key[start...].dropFirst(old.count)
+    }
 
     /// The stored form of `app/COPY1.2` is `app/COPY1 #2`.
     private static func key(_ word: String, _ title: StageTitle) -> String {
         guard let dot = title.name.lastIndex(of: ".") else { return "\(word) \(title)" }
         let suffix = title.name[dot...]
         return "\(word) \(title.description.dropLast(suffix.count)) #\(suffix.dropFirst())"
+    }
+}
+
+/// What later builds learn from one step's result.
+struct MeasuredRun {
+    let key: String
+    let work: StageWork
+    let result: StageResult
+
+    func add(to measured: inout [String: Int64], isEmulated: Bool, isOnMesh: Bool) {
+        if isOnMesh { measured[DurationKey.bytes(key)] = result.layer?.byteCount ?? 0 }
+        guard !result.isCached else { return }
+        let run = isEmulated ? DurationKey.emulated(key) : key
+        measured[run] = result.duration.wholeNanoseconds
+        if isOnMesh { measured[DurationKey.exact(run, work)] = result.duration.wholeNanoseconds }
+        if result.peakMemory > 0 { measured[DurationKey.memory(key)] = result.peakMemory }
     }
 }
 
@@ -37,12 +68,16 @@ struct ExpectedDurations: Sendable {
     mutating func expected(_ key: String) -> Int64 { known(key) ?? 0 }
 
     /// Adds what matters only on a mesh.
-    mutating func complete(_ work: inout Scheduler.StageWork, of run: String, runsProgram: Bool) {
-        if runsProgram { work.memory = expected(DurationKey.memory(run)) }
-        // Another client may have measured another branch, in which the same name stands for a different step.
-        work.isCopiedWhenOverdue = [run, DurationKey.emulated(run)].contains {
-            known($0) != nil && books[0].expected($0) != nil
-        }
+    mutating func complete(_ work: inout Scheduler.StageWork, of run: String, _ step: StageWork) {
+        if step.process != nil { work.memory = expected(DurationKey.memory(run)) }
+        let native = known(DurationKey.exact(run, step))
+        let emulated = known(DurationKey.exact(DurationKey.emulated(run), step))
+        work.expected = native ?? work.expected
+        work.expectedEmulated = emulated ?? work.expectedEmulated
+        // What another client measured counts only for the same commands.
+        work.isCopiedWhenOverdue =
+            native != nil || emulated != nil
+            || [run, DurationKey.emulated(run)].contains { books.first?.expected($0) != nil }
     }
 
     /// A book that cannot be read is ignored.
@@ -73,7 +108,7 @@ extension BuildMachine {
             version: stage.protocolVersion,
             capabilities: capabilities(for: stage.work, in: index.image).rawValue)
         (work.platforms, work.expectedEmulated) = (platformBits(of: index), emulated)
-        if hasOtherNodes { durations.complete(&work, of: runKey(index), runsProgram: stage.work.process != nil) }
+        if hasOtherNodes { durations.complete(&work, of: runKey(index), stage.work) }
         // No vertex publishes it yet.
         if images[index.image].early != nil { work.after = expectedAfterImages[index.image] }
         return work

@@ -26,7 +26,7 @@ import Testing
         "RemoteExecution.NodeHost": 426,
         "Sandbox.Runtime": 392,
         "Scheduling.Scheduler": 1017,
-        "Solver.BuildMachine": 1755,
+        "Solver.BuildMachine": 1751,
         "StapelFrontend.ImageExpansion": 321,
         "Templates.BuiltinFunctions": 1398,
         "Templates.TemplateEvaluator": 401,

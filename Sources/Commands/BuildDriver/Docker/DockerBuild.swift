@@ -16,6 +16,7 @@ import Solver
 package import Stages
 import Synchronization
 import SystemPackage
+import Tasks
 
 package struct DockerBuild {
     /// May be called again if the build starts over.
@@ -173,10 +174,14 @@ package struct DockerBuild {
             image, dockerfile: sources.dockerfile.bytes,
             directories: main.map { [ContentSource.mainDirectory: $0] } ?? [:], sshAgents: git.agents,
             clones: git.clones, caller: caller, docker: contexts)
+        let identity = OnceValue<ImageIdentity>()
         project.dockerIdentity = { [request, facts, repository, text = sources.dockerfile.bytes, name = caller?.name] in
-            ImageIdentity(
-                request, options: facts.finished.options, repository: repository, dockerfile: text, caller: name ?? "",
-                commit: facts.finished.revision.commit)
+            identity.value {
+                ImageIdentity(
+                    request, options: facts.finished.options, repository: repository, dockerfile: text,
+                    caller: name ?? "",
+                    commit: facts.finished.revision.commit)
+            }
         }
         return (project, sources.dockerfile)
     }
