@@ -16,5 +16,5 @@ package func say(_ line: String) { FileHandle.standardOutput.write(Data((line + 
 package var residentMegabytes: Int {
     let text = (try? String(contentsOfFile: "/proc/self/statm", encoding: .utf8)) ?? ""
     let pages = text.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
-    return pages * 4096 / 1_000_000
+    return pages * Int(getpagesize()) / 1_000_000
 }

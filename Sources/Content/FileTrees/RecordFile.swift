@@ -65,7 +65,7 @@ struct RecordFile: Sendable {
         unsafe madvise(aligned, buffer.count * 8 - Int(pageBytes), MADV_HUGEPAGE)
     }
 
-    private static let pageBytes: UInt = 4_096
+    private static let pageBytes = UInt(getpagesize())
     private static let hugePageBytes = 2 << 20
 
     /// Adds whole records, made for this shape.
