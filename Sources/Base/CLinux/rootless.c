@@ -6,6 +6,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -34,3 +35,17 @@ void linux_end_namespace_holder(int holder) {
 }
 
 int linux_enter_user_namespace(int namespace) { return setns(namespace, CLONE_NEWUSER) ? -errno : 0; }
+
+int linux_become_root(void) {
+    if (setresgid(0, 0, 0) || setresuid(0, 0, 0)) return -errno;
+    // The change has made /proc/self the host's root's, and runtimes open this process's descriptors there.
+    return prctl(PR_SET_DUMPABLE, 1) ? -errno : 0;
+}
+
+int linux_kill_as(uint32_t user, int process, int number) {
+    // glibc's setresuid would change all threads.
+    if (syscall(SYS_setresuid, user, -1, -1)) return -errno;
+    int code = kill(process, number) ? -errno : 0;
+    syscall(SYS_setresuid, 0, -1, -1);
+    return code;
+}

@@ -49,7 +49,8 @@ void linux_become(const char *const arguments[], const char *const environment[]
     struct sigaction none = {.sa_handler = SIG_DFL};
     for (int number = 1; number < NSIG; number++) sigaction(number, &none, NULL);
     // A ctrl-C on the terminal is for the parent alone.
-    if (own_group) setpgid(0, 0);
+    if (own_group == 1) setpgid(0, 0);
+    if (own_group == 2 && (setsid() < 0 || chdir("/"))) code = errno;
     for (int i = 0; i < 3 && !code; i++) {
         int stream = streams[i] >= 0 ? streams[i] : open("/dev/null", (i ? O_WRONLY : O_RDONLY) | O_CLOEXEC);
         if (stream < 0 || dup2(stream, i) < 0) code = errno;

@@ -1,5 +1,4 @@
 // Runs all checks of a host, in an order in which one failure does not hide an unrelated one.
-import Linux
 import MeshAccess
 import Sandbox
 package import Settings
@@ -43,7 +42,7 @@ package struct Doctor: Sendable {
         build.append(ProgramChecks.https(environment: environment))
         build += await repo?.run() ?? []
         return HostReport(
-            build: build, node: await node.run(trial: Rootless.isActive ? nil : trial),
+            build: build, node: await node.run(trial: trial),
             registries: await registries?.run() ?? [])
     }
 

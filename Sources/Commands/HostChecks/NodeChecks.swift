@@ -1,5 +1,7 @@
 // What a node needs beyond a build. Without a config the defaults are checked, and a miss is a warning.
+import Linux
 import MeshAccess
+import NodeDaemon
 import Sandbox
 import Settings
 
@@ -20,11 +22,12 @@ struct NodeChecks {
             if settings.tls != nil { results.append(await certificates(settings)) }
             results.append(ListenCheck.run(settings))
         }
-        if runsSteps, settings?.classes.contains(where: { $0.users != .host }) ?? true {
-            results.append(trial.map(userNamespaces) ?? .skipped("user namespaces", needs: "root and a usable store"))
+        if runsSteps, settings?.classes.contains(where: { NodeUsers.mode(of: $0) != .host }) ?? true {
+            results.append(
+                trial.map(userNamespaces) ?? .skipped("user namespaces", needs: "privileges and a usable store"))
         }
         if runsSteps {
-            results.append(trial == nil ? .skipped("cgroups", needs: "root and a usable store") : cgroups())
+            results.append(trial == nil ? .skipped("cgroups", needs: "privileges and a usable store") : cgroups())
         }
         if settings == nil || isVoter { results.append(await ProgramChecks.etcd(isRequired: isVoter)) }
         return results
@@ -42,8 +45,10 @@ struct NodeChecks {
     }
 
     private func userNamespaces(_ trial: TrialContainer) -> CheckResult {
-        let isRequired = settings?.classes.contains { $0.users == .own } ?? false
-        if let problem = HostProbes.mountSetattr() { return .problem("user namespaces", problem, isFatal: isRequired) }
+        let isRequired = settings?.classes.contains { NodeUsers.mode(of: $0) == .own } ?? false
+        if !Rootless.isActive, let problem = HostProbes.mountSetattr() {
+            return .problem("user namespaces", problem, isFatal: isRequired)
+        }
         do {
             let first = settings?.capacity.users ?? CapacitySettings.defaultUsers
             try StepUsers.trial(UserMap(root: UInt32(clamping: first)), in: trial.path)
@@ -61,6 +66,8 @@ struct NodeChecks {
         guard !missing.isEmpty else { return .ok("cgroups", "memory and pids controllers") }
         return .warning(
             "cgroups", "no \(missing.joined(separator: " and no ")) controller, so these limits are not enforced",
-            fix: "boot without cgroup_disable, or delegate the controllers to the container")
+            fix: Rootless.isActive
+                ? "on cgroup v2, the systemd user unit of `weft mesh join` gives the node a cgroup of its own"
+                : "boot without cgroup_disable, or delegate the controllers to the container")
     }
 }

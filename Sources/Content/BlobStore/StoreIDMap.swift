@@ -19,7 +19,9 @@ struct StoreIDMap: Equatable {
     /// Containers get another range at each start, and their volumes are ID-mapped to it. A single range follows from its
     /// root, who must own the store, so its place on the host is left out.
     private init(_ namespace: UserNamespace) {
-        func words(_ map: IDMap) -> [String] { map.extents.count > 1 ? map.words : ["0", "0", "\(map.count)"] }
+        func words(_ map: IDMap) -> [String] {
+            namespace.isInherited && map.extents.count == 1 ? ["0", "0", "\(map.count)"] : map.words
+        }
         self.init(users: words(namespace.users), groups: words(namespace.groups))
     }
 

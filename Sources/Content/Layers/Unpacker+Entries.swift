@@ -18,7 +18,7 @@ extension Unpacker {
         let path = EntryPath.joined(names)
         if isSkippedDevice(entry) {
             if skippedDevices.insert(path).inserted { try countPending(path.count, at: path) }
-            return try makeRoom(name, in: directory)
+            return try omitDevice(names, in: directory, makingRoom: makeRoom)
         }
         if !skippedDevices.isEmpty { skippedDevices.remove(path) }
         switch entry.kind {
@@ -168,4 +168,19 @@ extension Unpacker {
         }
         return FileOwner(uid: UInt32(entry.owner), gid: UInt32(entry.group))
     }
+}
+
+/// A step has its own /dev, so only a copy could tell that a device there is missing. A node leaves a mark for that case, and
+/// refuses a layer with devices elsewhere.
+private func omitDevice(_ names: [[UInt8]], in directory: Directory, makingRoom: ([UInt8], Directory) throws -> Void)
+    throws
+{
+    guard let name = names.last else { return }
+    try makingRoom(name, directory)
+    guard UserNamespace.holdsNode else { return }
+    guard names.count > 1, names[0].elementsEqual("dev".utf8) else {
+        let path = PathText.printable(EntryPath.joined(names))
+        throw LayerError.rootless(action: "create the device", path: path, limit: UserNamespace.deviceLimit)
+    }
+    try directory.makeNode(name, .socket, permissions: FileStatus.omittedDevicePermissions, device: .whiteout)
 }

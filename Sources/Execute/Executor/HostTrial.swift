@@ -54,7 +54,9 @@ package struct HostTrial: Sendable {
     private func run(_ policy: StepPolicy) async throws {
         let runtime = try await runner.warmRuntime()
         var limits = policy.limits
-        (limits.memory, limits.processes, limits.time) = (Self.memoryBytes, Self.processes, nil)
+        limits.memory = limits.memory.map { _ in Self.memoryBytes }
+        limits.processes = limits.processes.map { _ in Self.processes }
+        limits.time = nil
         let network: RunRequest.Network =
             switch policy.network {
             case .own(let pool): try await pool.takeForStep()

@@ -12,7 +12,10 @@ package enum RuntimeState {
 
     /// Only root can list it, and what is in it is private to root. Steps with users of their own begin below it.
     package static func makeDirectory() throws {
-        if let rootless = Rootless.current { return try rootless.makeStateDirectory() }
+        if let rootless = Rootless.current {
+            try rootless.makeStateDirectory()
+            guard rootless.root == .subordinate else { return }
+        }
         try Kernel.ensureDirectoryAndParents(FilePath(directory), mode: 0o711)
         try HostFolder.setMode(FilePath(directory), 0o711)
     }

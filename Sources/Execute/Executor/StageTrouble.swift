@@ -4,6 +4,7 @@ import Fetching
 import Layers
 import Linux
 import Registry
+import Sandbox
 import Stages
 import SystemPackage
 
@@ -25,6 +26,8 @@ package struct StageTrouble: Error, CustomStringConvertible {
         case missedLayer
         /// The network or the disk of the host failed.
         case host
+        /// The step needs IDs or devices that this user namespace lacks.
+        case rootless
     }
 
     package let cause: Cause
@@ -40,6 +43,8 @@ package struct StageTrouble: Error, CustomStringConvertible {
         case is HostFault, StoreError.system(_, _, .ioError), StoreError.system(_, _, .readOnlyFileSystem):
             cause = .host
         case let error as SystemError where error.reason == .ioError: cause = .host
+        case is NamespaceLimit, LayerError.rootless: cause = .rootless
+        case let error as SystemError where error.limit != nil: cause = .rootless
         case is any RetryableFailure: cause = .missedLayer
         default: return nil
         }

@@ -1,5 +1,6 @@
 // The errors for the ways in which the command of a step can end.
 import Fetching
+import Linux
 import Reports
 import Sandbox
 import Stages
@@ -15,7 +16,9 @@ extension RunOutcome {
             : outOfProcesses
                 ? "ran out of processes"
                 : signal.map { "was killed by signal \($0)" } ?? "ended with exit code \(exitCode)"
-        throw BuildingError("the command \(reason): \(order.title.text)\(hint())")
+        let text = "the command \(reason): \(order.title.text)\(hint())"
+        if let limit = UserNamespace.current?.idLimit, text.hasSuffix("(\(limit))") { throw NamespaceLimit(text) }
+        throw BuildingError(text)
     }
 }
 

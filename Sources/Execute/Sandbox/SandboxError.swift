@@ -31,3 +31,10 @@ package enum SandboxError: Error, CustomStringConvertible, Equatable {
         return parts.filter { $0.0 > 0 }.map { "\($0.0)\($0.1)" }.joined()
     }
 }
+
+/// A step needs what this user namespace lacks. Another host may be able to run it.
+package struct NamespaceLimit: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}

@@ -29,6 +29,8 @@ package struct NodeStatus: Encodable, Sendable {
     /// Its own first.
     package let nativePlatforms: [String]
     package let emulatedPlatforms: [String]
+    /// The limits of a class that it cannot enforce.
+    package let unenforced: [String]
 
     /// - Parameter card: nil for a node that did not answer.
     package init(_ member: MemberRow, _ card: NodeCard?, isLedgerShort: Bool = false, protocolVersion: UInt32?) {
@@ -42,6 +44,7 @@ package struct NodeStatus: Encodable, Sendable {
         platform = card?.platforms?.host.description ?? ""
         nativePlatforms = card?.platforms?.withoutEmulation.all.map(\.description) ?? []
         emulatedPlatforms = card?.platforms?.emulated.map(\.description) ?? []
+        unenforced = card?.unenforced ?? []
     }
 
     package var summary: String {

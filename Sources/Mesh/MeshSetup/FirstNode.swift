@@ -22,10 +22,12 @@ package struct FirstNode {
 
     /// - Parameter directory: that of `weft mesh init`; nil: the default.
     package init(directory: String?) throws {
+        let own = NodeInstallation.defaultDirectory.appending(NodeInstallation.configName)
+        let named = (directory ?? SettingsFile.nodeDirectory()).map { FilePath($0) }
         let config =
-            ((directory ?? SettingsFile.nodeDirectory()).map { FilePath($0) } ?? NodeInstallation.usualDirectory)
-            .appending(NodeInstallation.configName)
-        let advice = "run this as root on the host where `weft mesh init` ran, with the same --dir"
+            named == nil && CertificateFiles.exists(own)
+            ? own : (named ?? NodeInstallation.usualDirectory).appending(NodeInstallation.configName)
+        let advice = "run this on the host where `weft mesh init` ran, as the same user and with the same --dir"
         guard CertificateFiles.exists(config) else { throw UsageError("cannot read \(config): \(advice)") }
         settings = try NodePolicy(stored: SettingsFile.node(config.string)).settings
         guard let path = settings.tls?.enrollment, let peers = settings.peers else {
@@ -79,10 +81,9 @@ package struct FirstNode {
     package static func create(
         _ options: NodeOptions, meshName: String, buildClass: String
     ) async throws -> (node: FirstNode, service: NodeService) {
-        try NodeInstallation.requireRoot()
         let name = options.name ?? HostNetwork.hostName
         let node = try NodeInstallation(
-            options, host: options.address.map(HostAddress.init) ?? HostNetwork.defaultAddress())
+            options.forCaller, host: options.address.map(HostAddress.init) ?? HostNetwork.defaultAddress())
         let text = try node.configText(name: name, isVoter: true, configValues(administrators: [name]))
         let settings = try await node.check(text)
         if settings.policyMode != .required { try require(buildClass, in: settings) }

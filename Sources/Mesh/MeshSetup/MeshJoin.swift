@@ -73,10 +73,9 @@ package struct MeshJoin {
     package func asNode(
         _ options: NodeOptions
     ) async throws -> (peer: CertifiedPeer, address: String, service: NodeService) {
-        try NodeInstallation.requireRoot()
         let given = try options.address.map(HostAddress.init)
         let client = try await JoinClient(node, token)
-        let host = try NodeInstallation(options, host: given ?? Self.ownAddress(seenAs: client.ownAddress))
+        let host = try NodeInstallation(options.forCaller, host: given ?? Self.ownAddress(seenAs: client.ownAddress))
         let (wanted, isVoter) = (options.name ?? HostNetwork.hostName, token.role == .voter)
         let planned = try await host.check(host.configText(name: wanted, isVoter: isVoter, [:]))
         try await requireReachable(host, planned, client)
@@ -97,7 +96,7 @@ package struct MeshJoin {
             throw UsageError(
                 "\(error)\nThis host has joined as \(name) and needs no other token. Correct the cause, then run "
                     + (service.kind == .systemd
-                        ? "`systemctl restart weft-node`" : "`weft node --config \(host.config)`"))
+                        ? "`\(SystemdUnit.control) restart weft-node`" : "`weft node --config \(host.config)`"))
         }
         return (enrolled.issued.peer, host.address, service)
     }

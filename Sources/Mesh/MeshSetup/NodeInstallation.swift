@@ -23,10 +23,21 @@ package struct NodeOptions {
     package var service: NodeService.Kind?
 
     package init() {}
+
+    /// With the defaults of a user other than root. The node's store is not that of the user's builds, whose IDs differ.
+    var forCaller: NodeOptions {
+        var options = self
+        if NodeInstallation.isOfUser { options.store = store ?? NodeInstallation.user.data + "/weft-node" }
+        return options
+    }
 }
 
 struct NodeInstallation {
     static let usualDirectory: FilePath = "/etc/weft"
+    /// Of `weft mesh init` and `join`. A user's is where that user's builds look for their mesh.
+    static var defaultDirectory: FilePath { isOfUser ? absolute(user.home + "/.weft") : usualDirectory }
+    static var user: UserDirectories { UserDirectories(ProcessInfo.processInfo.environment) }
+    static var isOfUser: Bool { UserAccount.effectiveID != 0 }
     static let configName = "node.yaml"
     /// Within the first node's directory.
     static let authorityName = "ca"
@@ -39,7 +50,7 @@ struct NodeInstallation {
     private let extra: ExtraConfig?
 
     init(_ options: NodeOptions, host: HostAddress) throws {
-        directory = options.directory.map(Self.absolute) ?? Self.usualDirectory
+        directory = options.directory.map(Self.absolute) ?? Self.defaultDirectory
         (self.host, port) = (host, options.port ?? MeshPorts.peers)
         store = options.store.map(Self.absolute)
         extra = try options.extraConfig.map(ExtraConfig.init)
@@ -51,11 +62,6 @@ struct NodeInstallation {
 
     static func absolute(_ path: String) -> FilePath {
         FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(path)).lexicallyNormalized()
-    }
-
-    static func requireRoot() throws {
-        guard UserAccount.effectiveID != 0 else { return }
-        throw UsageError("setting up a node needs root: use sudo. Any user can join with a client token")
     }
 
     var address: String { host.endpoint(port: port) }

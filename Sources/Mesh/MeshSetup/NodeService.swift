@@ -22,23 +22,30 @@ package struct NodeService: Sendable {
     private let pidFile: FilePath
     private var process: DetachedProcess?
 
-    /// - Parameter kind: nil: systemd, where it runs the host and the node is the one of /etc/weft.
+    /// - Parameter kind: nil: systemd, where it runs the host and the node is in its default directory.
     init(_ kind: Kind?, config: FilePath) throws {
         let directory = config.removingLastComponent()
-        let isUsual = directory == NodeInstallation.usualDirectory
-        self.kind = kind ?? (isUsual && SystemdUnit.isSystemdRunning ? .systemd : .process)
+        let isDefault = directory == NodeInstallation.defaultDirectory
+        let isUsual = isDefault && !NodeInstallation.isOfUser
+        self.kind = kind ?? (isDefault && SystemdUnit.isSystemdRunning ? .systemd : .process)
         self.config = config
         log = isUsual ? "/var/log/weft-node.log" : directory.appending("node.log")
         pidFile = isUsual ? "/run/weft-node.pid" : directory.appending("node.pid")
         guard self.kind != .systemd || SystemdUnit.isSystemdRunning else {
-            throw UsageError("--service=systemd: systemd does not run this host. Use --service process")
+            let problem =
+                NodeInstallation.isOfUser
+                ? "this session has no systemd user manager, as after su. Log in as the user, or use"
+                : "systemd does not run this host. Use"
+            throw UsageError("--service=systemd: \(problem) --service process")
         }
     }
 
     /// How to follow, stop and start the node.
     package var instructions: [String] {
         switch kind {
-        case .systemd: ["log:   journalctl -u weft-node", "stop:  systemctl disable --now weft-node"]
+        case .systemd:
+            ["log:   \(SystemdUnit.log)", "stop:  \(SystemdUnit.control) disable --now weft-node"]
+                + (NodeInstallation.isOfUser ? ["to keep it running after you log out: loginctl enable-linger"] : [])
         case .process:
             [
                 "log:   \(log)", "stop:  kill $(cat \(pidFile))",
@@ -77,7 +84,7 @@ package struct NodeService: Sendable {
 
     /// With the end of the log, where there is a file.
     func failure(_ what: String) -> UsageError {
-        guard kind == .process else { return UsageError("\(what): see `journalctl -u weft-node`") }
+        guard kind == .process else { return UsageError("\(what): see `\(SystemdUnit.log)`") }
         let lines = ((try? CertificateFiles.read(log)) ?? "").split(separator: "\n").suffix(Self.tailLines)
         return UsageError("\(what). The end of \(log):" + lines.map { "\n  " + $0 }.joined())
     }

@@ -5,7 +5,6 @@ import Claims
 import CommandSupport
 import Digests
 import Executor
-import FoundationEssentials
 import Gossip
 import Images
 import Ledgers
@@ -61,10 +60,9 @@ package struct NodeProcess {
         if settings.runsSteps { try HostProbes.requireForSteps(store: settings.store) }
         var facts = try Self.facts(settings, peers)
         facts.unpacksLayers = HostMounts.hasOwnNamespace
-        try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)
+        store = try NodeStore.open(settings.store, logger)
         let trust = try NodeTrust(settings, tls, logger)
         self.trust = trust
-        store = try Store(root: FilePath(settings.store)) { logger.info("\($0)") }
         threads = BlockingThreads()
         if settings.runsSteps { try RuntimeState.makeDirectory() }
         try RuntimeState.reapDead(of: store) { event in
@@ -92,6 +90,7 @@ package struct NodeProcess {
 
         cleaning = StoreEvictor.ofNode(store, settings, logger)
         bounds = try StepBounds(trust.policy, store, threads, cleaning, logger)
+        facts.unenforced = bounds.unenforced.keys
         let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)

@@ -2,6 +2,7 @@
 import CommandSupport
 import Etcd
 import Images
+import Linux
 import Sandbox
 package import Settings
 import Stages
@@ -12,7 +13,23 @@ package enum NodeRequirements {
 
     /// While the process has one thread, and so before the config says whether the node needs one.
     package static func enterMountNamespace() {
-        do { try HostMounts.enterOwn() } catch { namespaceFailure.withLock { $0 = error } }
+        UserNamespace.noteNode()
+        namespaceFailure.withLock { failure in
+            failure = nil
+            do { try HostMounts.enterOwn() } catch { failure = error }
+        }
+    }
+
+    /// The same for a user other than root. A mesh node without slots stays as it is, unless its store is from a time with slots.
+    ///
+    /// - Parameter settings: nil where they are not known yet.
+    package static func enterRootless(_ settings: NodeSettings?) {
+        if let settings, !settings.runsSteps, settings.peers != nil {
+            let owner = (try? Kernel.status(FileName(settings.store + "/"), at: Kernel.workingDirectory))?.owner
+            guard let owner, owner != UserAccount.effectiveID, owner != 0 else { return }
+        }
+        Rootless.enter(root: .subordinate)
+        enterMountNamespace()
     }
 
     /// A mesh node without slots needs none.

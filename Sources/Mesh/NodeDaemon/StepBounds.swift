@@ -27,6 +27,7 @@ final class StepBounds: Sendable {
     /// Nil where the host's control groups can't hold it.
     let memory: StepsGroup?
     let room: RoomKeeper
+    let unenforced: UnenforcedLimits
 
     init(
         _ classes: PolicyKeeper, _ store: Store, _ threads: BlockingThreads, _ cleaning: StoreEvictor, _ logger: Logger
@@ -41,10 +42,12 @@ final class StepBounds: Sendable {
                 await cleaning.makeSpace(for: 0)
                 return cleaning.isStalled
             })
+        unenforced = UnenforcedLimits(of: config)
+        if let warning = unenforced.warning { logger.warning("\(warning)") }
         var group: StepsGroup?
         do {
             let (root, bytes) = (RuntimeState.root(of: store.work.path), Int64(config.capacity.memory))
-            if config.runsSteps { group = try StepsGroup(stateRoot: root, memory: bytes) }
+            if config.runsSteps, !unenforced.hasMemory { group = try StepsGroup(stateRoot: root, memory: bytes) }
         } catch { logger.warning("cannot enforce `capacity.memory` across stages", metadata: ["reason": "\(error)"]) }
         memory = group
         do { try classes.follow { [weak self] in self?.prepare(for: $0, store, logger) ?? [] } } catch {
@@ -105,8 +108,9 @@ final class StepBounds: Sendable {
     /// Nil where the host lacks the isolation that the class requires.
     private func policy(of limits: BuildClass) -> StepPolicy? {
         let host = isolation.withLock { $0 }
-        let isLacking = limits.users == .own && host.users == nil || limits.network == .nat && host.networks == nil
-        if isLacking, config.runsSteps { return nil }
+        let isLacking =
+            NodeUsers.mode(of: limits) == .own && host.users == nil || limits.network == .nat && host.networks == nil
+        if isLacking || unenforced.excludes(limits), config.runsSteps { return nil }
         let network: StepPolicy.Network =
             switch limits.network {
             case .host: .host
@@ -116,8 +120,9 @@ final class StepBounds: Sendable {
         var policy = StepPolicy(
             network: network,
             limits: StepLimits(
-                memory: Int64(limits.memory), processes: Int64(limits.processes), time: limits.time, within: memory),
-            users: limits.users == .host ? nil : host.users, room: room)
+                memory: unenforced.hasMemory ? nil : Int64(limits.memory),
+                processes: unenforced.hasProcesses ? nil : Int64(limits.processes), time: limits.time, within: memory),
+            users: NodeUsers.mode(of: limits) == .host ? nil : host.users, room: room)
         policy.shellTime = limits.shellTime
         return policy
     }

@@ -38,6 +38,8 @@ package final class NodeHost: NodeServices {
         package let dashboardURL: String
         /// False for an unprivileged node: it cannot give files their owners, and so must hold no layer.
         package var unpacksLayers = true
+        /// As `NodeCard.unenforced`.
+        package var unenforced: [String] = []
 
         package init(
             name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,
@@ -198,18 +200,17 @@ package final class NodeHost: NodeServices {
     package func card() -> NodeCard {
         let counts = admission.counts
         let fault = health.history.fault
-        // Clients of earlier releases do not read `fault`.
-        let slots = surroundings.classSlots().map { fault == nil ? $0 : .init(buildClass: $0.buildClass, slots: 0) }
         var card = NodeCard(
             name: facts.name, version: facts.version, zone: facts.zone, peerAddress: facts.peerAddress,
             registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
             memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: store.isFull,
             running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
-            classSlots: slots, locksAddress: facts.locksAddress)
+            classSlots: surroundings.classSlots(isHealthy: fault == nil), locksAddress: facts.locksAddress)
         (card.interpreters, card.platforms) = (interpreters, facts.platforms)
         card.successor = clients.successorForCaller()
         (card.fault, card.dashboardURL) = (fault ?? "", facts.dashboardURL)
         card.hasRemoteCache = surroundings.remoteCache != nil
+        card.unenforced = facts.unenforced
         return card
     }
 
@@ -255,5 +256,12 @@ package final class NodeHost: NodeServices {
 
     @concurrent package func remembered(_ query: StepQuery) async -> RememberedSteps {
         await StepQueries(host: self).answer(query, from: IncomingCall.current?.peer)
+    }
+}
+
+extension NodeHost.Surroundings {
+    /// An unhealthy node offers none, since clients of earlier releases do not read `NodeCard.fault`.
+    fileprivate func classSlots(isHealthy: Bool) -> [ClassSlots] {
+        classSlots().map { isHealthy ? $0 : ClassSlots(buildClass: $0.buildClass, slots: 0) }
     }
 }

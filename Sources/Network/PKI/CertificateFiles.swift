@@ -54,6 +54,9 @@ package enum CertificateFiles {
             above.append(component)
             let code = unsafe mkdir(above.string, above.components.count == path.components.count ? folderMode : 0o755)
             guard code == 0 || errno == EEXIST || errno == EISDIR else { throw failure("create the directory", above) }
+            if code == 0, let user = Rootless.fileOwner, unsafe lchown(above.string, user.uid, user.gid) != 0 {
+                throw failure("create the directory", above)
+            }
         }
     }
 
@@ -69,7 +72,9 @@ package enum CertificateFiles {
         do throws(SystemError) {
             let file = try AtomicFile(path, mode: mode, durability: .content)
             let raw = file.descriptor.rawValue
-            if let owner { try Kernel.check(fchown(raw, owner.st_uid, owner.st_gid), "write", path.string) }
+            if let ids = Rootless.fileOwner ?? owner.map({ FileOwner(uid: $0.st_uid, gid: $0.st_gid) }) {
+                try Kernel.check(fchown(raw, ids.uid, ids.gid), "write", path.string)
+            }
             // The user's mask took bits away.
             try Kernel.check(fchmod(raw, mode), "write", path.string)
             try file.append(Array(text.utf8))

@@ -33,8 +33,10 @@ enum MemberProcess {
     private static func live(
         _ arguments: [String], _ stop: StopSignal, started: (Int32) -> Void, log: (String) -> Void
     ) throws -> MemberEnd {
-        let child = try ChildProcess(
-            Command(arguments, environment: environment, .boundToThread), output: .pipe, errors: nil)
+        var command = Command(arguments, environment: environment, .boundToThread)
+        // Outside the namespace of a rootless node, it could not open the store.
+        command.sharesNamespaces = true
+        let child = try ChildProcess(command, output: .pipe, errors: nil)
         started(child.id)
         var cutter = LineCutter(bytesMax: lineBytesMax)
         var isAsked = false

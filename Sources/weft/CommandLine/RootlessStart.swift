@@ -2,6 +2,8 @@
 import ArgumentParser
 import BuildDriver
 import Linux
+import MeshAccess
+import NodeDaemon
 import Sandbox
 
 enum RootlessStart {
@@ -17,9 +19,17 @@ enum RootlessStart {
         case is RunCommand:
             Rootless.enter()
             try HostMounts.enterOwn()
-        // A node needs root. A failure is one of the findings.
-        case let command as DoctorCommand where command.config == nil:
+        case let command as NodeCommand:
+            // The command reports a config that cannot be read.
+            guard let config = command.config else { return NodeRequirements.enterRootless(nil) }
+            if let settings = try? SettingsFile.node(config) { NodeRequirements.enterRootless(settings) }
+        // They probe the host for a node, and write the user's own files.
+        case is MeshInitCommand, is MeshJoinCommand:
             Rootless.enter()
+            NodeRequirements.enterMountNamespace()
+        // A failure is one of the findings.
+        case let command as DoctorCommand:
+            Rootless.enter(root: command.config == nil ? .user : .subordinate)
             try? HostMounts.enterOwn()
         // Only in the namespace can the files of subordinate IDs be read and removed.
         case is HostCleanupCommand: Rootless.enter()

@@ -103,6 +103,9 @@ struct MeshStatusCommand: AsyncParsableCommand {
         ]
         Output.line(TextTable.lines([heads] + table).joined(separator: "\n"))
         for row in rows where !row.fault.isEmpty { Failure.note("Warning: \(row.name) is unhealthy: \(row.fault)") }
+        for row in rows where !row.unenforced.isEmpty {
+            Failure.note("Note: \(row.name) cannot limit \(row.unenforced.joined(separator: " and ")).")
+        }
     }
 
     private static func row(_ member: MemberRow, _ client: MeshClient) async -> NodeStatus {

@@ -21,11 +21,12 @@ struct NodeSetupFlags: ParsableArguments {
     var port: Int?
 
     @Option(
-        name: .customLong("dir"), help: "Directory for config and keys. (default: /etc/weft, or ~/.weft for a client)",
+        name: .customLong("dir"),
+        help: "Directory for config and keys. (default: /etc/weft for root's node, else ~/.weft)",
         completion: .directory)
     var directory: String?
 
-    @Option(help: "The node's store. (default: /var/lib/weft)", completion: .directory)
+    @Option(help: "The node's store. (default: /var/lib/weft, or ~/.local/share/weft-node)", completion: .directory)
     var store: String?
 
     @Option(
@@ -33,7 +34,7 @@ struct NodeSetupFlags: ParsableArguments {
         completion: .file())
     var extraConfig: String?
 
-    @Option(help: "How the node runs. (default: systemd if it runs this host and --dir is /etc/weft, else process)")
+    @Option(help: "How the node runs. (default: systemd if it runs and --dir is the default, else process)")
     var service: NodeService.Kind?
 
     func validate() throws {
@@ -56,7 +57,8 @@ struct MeshInitCommand: AsyncParsableCommand {
         commandName: "init", abstract: "Start a new mesh with this host as its first node.",
         discussion: """
             Creates the mesh's CA and ledger, starts a node, and prints the commands with which two more voters and \
-            a client join. Needs root and etcd (Debian: etcd-server). The CA key stays on this host.
+            a client join. Needs etcd (Debian: etcd-server), and root or subordinate IDs. \
+            The CA key stays on this host.
 
             EXAMPLES
               weft mesh init

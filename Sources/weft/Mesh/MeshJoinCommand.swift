@@ -9,8 +9,9 @@ struct MeshJoinCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "join", abstract: "Join a mesh as a node or client, with a token.",
         discussion: """
-            The token decides the role and the class. A node needs root, and is started. A client needs no \
-            privileges, and its config goes to ~/.weft. The private keys are created on this host and never sent.
+            The token decides the role and the class. A node needs root or subordinate IDs, and is started. A \
+            client needs no privileges, and its config goes to ~/.weft. \
+            The private keys are created on this host and never sent.
 
             EXAMPLES
               weft mesh join 10.0.0.1:5090 weft-voter-…

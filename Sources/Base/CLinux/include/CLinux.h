@@ -180,6 +180,12 @@ void linux_end_namespace_holder(int holder);
 /// setns(2). The caller has one thread.
 int linux_enter_user_namespace(int namespace);
 
+/// Takes the user and group ID 0 of the namespace. The caller has one thread.
+int linux_become_root(void);
+
+/// kill(2) by the namespace's root, with `user` as its real ID. It reaches that user's processes outside the namespace.
+int linux_kill_as(uint32_t user, int process, int number);
+
 /// Starts a process that keeps the caller's present namespaces, directory, umask and process group, and gives a socket to it.
 /// It ends when the socket is closed. The caller has one thread.
 int linux_start_spawn_server(void);

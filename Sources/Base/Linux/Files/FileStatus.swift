@@ -108,6 +108,15 @@ package struct FileStatus: Sendable {
     /// True for overlayfs's mark of a removed file.
     package var isWhiteout: Bool { kind == .character && device == .whiteout }
 
+    /// A node in a user namespace can create no device file. It unpacks one of /dev as a socket with this mode.
+    package static let omittedDevicePermissions: UInt32 = 0o1000
+
+    /// Throws for such a socket, whose copy would not be that of other nodes.
+    package func requireNoOmittedDevice(_ name: FileName) throws(SystemError) {
+        guard kind == .socket, permissions == Self.omittedDevicePermissions, UserNamespace.isActive else { return }
+        throw SystemError(call: "copy the device", name: name, code: EPERM).limited(by: UserNamespace.deviceLimit)
+    }
+
     init?(_ status: stat) {
         guard let kind = Kind(mode: status.st_mode) else { return nil }
         self.kind = kind

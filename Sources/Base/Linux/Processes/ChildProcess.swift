@@ -51,7 +51,7 @@ package final class ChildProcess: Sendable {
         let id = try Self.spawn(command, streams: [input, output.theirs, (errors ?? output).theirs])
         let exit = linux_pidfd(id)
         guard exit >= 0 else {
-            kill(id, SIGKILL)
+            Rootless.signal(SIGKILL, to: id)
             _ = try? Self.reap(id)
             throw SystemError(call: "watch", path: command.arguments[0], code: -exit)
         }
@@ -86,7 +86,7 @@ package final class ChildProcess: Sendable {
 
     /// Does nothing once it is reaped.
     package func signal(_ number: CInt) {
-        status.withLock { if $0 == nil { kill(id, number) } }
+        status.withLock { if $0 == nil { Rootless.signal(number, to: id) } }
     }
 
     /// For a child in our own process group, whose helpers would outlive it. Does nothing once it is reaped.
@@ -96,12 +96,12 @@ package final class ChildProcess: Sendable {
 
     /// A stopped process starts and reaps no child, so the ids that it lists stay its children's.
     private static func killTree(_ id: pid_t) {
-        kill(id, SIGSTOP)
+        Rootless.signal(SIGSTOP, to: id)
         let list = try? Kernel.readAll(Handle.open(path: "/proc/\(id)/task/\(id)/children"), limit: 1 << 20)
         for child in String(decoding: list ?? [], as: UTF8.self).split(separator: " ").compactMap({ pid_t($0) }) {
             killTree(child)
         }
-        kill(id, SIGKILL)
+        Rootless.signal(SIGKILL, to: id)
     }
 
     /// Blocks until it has ended, and reaps it.

@@ -11,7 +11,13 @@ package struct DetachedProcess: Sendable {
     package init(_ arguments: [String], log: Handle) throws(SystemError) {
         let (words, environment) = (try CStrings(arguments), try CStrings(Command.inheritedEnvironment()))
         defer { withExtendedLifetime((log, words, environment)) {} }
-        let id = unsafe linux_spawn(words.pointers, environment.pointers, [-1, log.raw, log.raw], 2)
+        let streams = [-1, log.raw, log.raw]
+        let id =
+            if let rootless = Rootless.current {
+                rootless.spawnOutside(words, environment, streams: streams, nil)
+            } else {
+                unsafe linux_spawn(words.pointers, environment.pointers, streams, 2)
+            }
         self.id = try Kernel.checkShim(id, "start", arguments.first ?? "")
     }
 

@@ -47,6 +47,13 @@ package struct IDMap: Equatable, Sendable {
             cure: "write \(user.name):FIRST:COUNT with decimal numbers, in a range that does not contain \(own)")
     }
 
+    /// The same without the user's own ID, so that the subordinate IDs begin at 0.
+    var subordinate: IDMap {
+        var map = self
+        map.extents = extents.dropFirst().map { Extent(inside: $0.inside - 1, outside: $0.outside, count: $0.count) }
+        return map
+    }
+
     /// Reads `/proc/self/uid_map` or `gid_map`, up to the first ID that it leaves out.
     init(ofKernel text: String) {
         let lines = text.split(separator: "\n").map { $0.split(separator: " ").compactMap { UInt32($0) } }

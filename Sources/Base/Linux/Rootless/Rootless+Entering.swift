@@ -9,32 +9,42 @@ extension Rootless {
 
     /// Makes this process root of a new user namespace. It must have one thread. After a failure, which `problem` gives,
     /// the process is as it was.
-    package static func enter() {
-        let result = Result { () throws(HostProblem) in try createAndEnter() }
+    package static func enter(root: Root = .user) {
+        let result = Result { () throws(HostProblem) in try createAndEnter(root) }
         state.withLock { $0 = result }
     }
 
-    private static func createAndEnter() throws(HostProblem) -> Rootless {
+    private static func createAndEnter(_ root: Root) throws(HostProblem) -> Rootless {
         guard let user = UserAccount(id: geteuid()) else {
             throw HostProblem(
                 cause: "the user \(geteuid()) has no account, and so no subordinate IDs",
                 cure: "create one with useradd, which assigns them")
         }
-        let users = try IDMap(own: user.id, user: user, text: text(of: "/etc/subuid"), path: "/etc/subuid")
-        let groups = try IDMap(own: getegid(), user: user, text: text(of: "/etc/subgid"), path: "/etc/subgid")
+        func map(own: UInt32, _ path: String) throws(HostProblem) -> (ids: IDMap, words: [String]) {
+            let all = try IDMap(own: own, user: user, text: text(of: path), path: path)
+            guard root == .subordinate else { return (all, all.words) }
+            return (all.subordinate, all.subordinate.words + ["\(asideID)", "\(own)", "1"])
+        }
+        let users = try map(own: user.id, "/etc/subuid")
+        let groups = try map(own: getegid(), "/etc/subgid")
         let programs = (users: try program("newuidmap"), groups: try program("newgidmap"))
         let holder = linux_start_namespace_holder()
         guard holder > 0 else { throw namespaceProblem(-holder) }
         defer { linux_end_namespace_holder(holder) }
-        try write(users, to: holder, with: programs.users)
-        try write(groups, to: holder, with: programs.groups)
+        try write(users.words, to: holder, with: programs.users)
+        try write(groups.words, to: holder, with: programs.groups)
         do {
             let namespace = try Kernel.open(try FileName("/proc/\(holder)/ns/user"), flags: O_RDONLY)
             defer { withExtendedLifetime(namespace) {} }
-            let state = stateDirectory(of: user)
+            // Steps must pass through a node's directory, which the user's runtime directory does not allow.
+            let state = root == .user ? stateDirectory(of: user) : "/dev/shm/weft-\(users.ids.extents[0].outside)"
             let server = Handle(owning: try Kernel.checkShim(linux_start_spawn_server(), "start", "a process"))
             try Kernel.checkShim(linux_enter_user_namespace(namespace.raw), "enter", "the user namespace")
-            return Rootless(user: user, users: users, groups: groups, stateDirectory: state, spawnServer: server)
+            if root == .subordinate {
+                try Kernel.checkShim(linux_become_root(), "become root of", "the user namespace")
+            }
+            return Rootless(
+                root, user: user, users: users.ids, groups: groups.ids, stateDirectory: state, spawnServer: server)
         } catch {
             throw HostProblem(cause: "\(error)", cure: "check that /proc is mounted, and the limit on processes")
         }
@@ -62,10 +72,10 @@ extension Rootless {
         return path
     }
 
-    private static func write(_ map: IDMap, to holder: pid_t, with program: String) throws(HostProblem) {
+    private static func write(_ words: [String], to holder: pid_t, with program: String) throws(HostProblem) {
         var output: [UInt8] = []
         do {
-            let command = Command([program, "\(holder)"] + map.words, environment: [], .sameGroup)
+            let command = Command([program, "\(holder)"] + words, environment: [], .sameGroup)
             let end = try ChildProcess(command, output: .pipe, errors: nil).watch(timeout: mapTimeout) { _, bytes in
                 output = (output + bytes).suffix(1_024)
             }

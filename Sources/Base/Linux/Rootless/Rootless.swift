@@ -6,6 +6,19 @@ import Synchronization
 // Safety: argument arrays live until the child is started.
 
 package final class Rootless: Sendable {
+    /// Who the namespace's root is on the host.
+    package enum Root: Sendable {
+        /// For the user's own builds.
+        case user
+        /// For a node, which runs other people's steps. Their IDs leave out the user's, so they have no right to the
+        /// user's files, and yet files in the store have their plain owners. ID-mapped mounts would need the host's root.
+        case subordinate
+    }
+
+    /// The user's UID and GID in a namespace whose root is `subordinate`. No image is likely to have it.
+    static let asideID: UInt32 = 0xFFFF_EFF7
+
+    package let root: Root
     /// Who runs this process, as the host sees it.
     package let user: UserAccount
     package let namespace: UserNamespace
@@ -26,8 +39,15 @@ package final class Rootless: Sendable {
         state.withLock { if case .failure(let problem) = $0 { problem } else { nil } }
     }
 
-    init(user: UserAccount, users: IDMap, groups: IDMap, stateDirectory: String, spawnServer: Handle) {
-        (self.user, self.stateDirectory) = (user, stateDirectory)
+    /// Who must own a new file for the user to have it. Nil where that takes nothing.
+    package static var fileOwner: FileOwner? {
+        current?.root == .subordinate ? FileOwner(uid: asideID, gid: asideID) : nil
+    }
+
+    init(_ root: Root, user: UserAccount, users: IDMap, groups: IDMap, stateDirectory: String, spawnServer: Handle) {
+        self.root = root
+        self.user = user
+        self.stateDirectory = stateDirectory
         namespace = UserNamespace(users: users, groups: groups, userName: user.name)
         self.spawnServer = Mutex(spawnServer)
     }
@@ -41,19 +61,27 @@ package final class Rootless: Sendable {
         guard let status, status.kind == .directory, status.owner == 0, status.permissions & 0o022 == 0 else {
             throw HostProblem(
                 cause: "\(stateDirectory) is not a directory that only \(user.name) can write to",
-                cure: "set XDG_RUNTIME_DIR to one that is")
+                cure: root == .user ? "set XDG_RUNTIME_DIR to one that is" : "have its owner or root remove it")
         }
     }
 
     /// Starts a child of this process with the user's own IDs and mounts. Inside the namespace, ssh would read root's
     /// home, root's files would belong to nobody, and setuid programs would gain nothing. Gives its ID, or -errno.
+    ///
+    /// - Parameter attachment: nil for a session of its own.
     func spawnOutside(
-        _ arguments: CStrings, _ environment: CStrings, streams: [CInt], _ attachment: Command.Attachment
+        _ arguments: CStrings, _ environment: CStrings, streams: [CInt], _ attachment: Command.Attachment?
     ) -> CInt {
-        spawnServer.withLock { server in
+        let group: CInt = attachment.map { $0 == .sameGroup ? 0 : 1 } ?? 2
+        return spawnServer.withLock { server in
             unsafe linux_spawn_through(
-                server.raw, arguments.pointers, environment.pointers, streams, attachment == .sameGroup ? 0 : 1,
+                server.raw, arguments.pointers, environment.pointers, streams, group,
                 attachment == .boundToThread ? 1 : 0)
         }
+    }
+
+    /// kill(2) for a child, which may be one of `spawnOutside` and so have another UID than this process.
+    static func signal(_ number: CInt, to child: pid_t) {
+        _ = fileOwner.map { linux_kill_as($0.uid, child, number) } ?? kill(child, number)
     }
 }

@@ -1,5 +1,6 @@
 // The user namespace that this process runs in, unless that is the host's.
 import Glibc
+import Synchronization
 
 /// Its root may set no `trusted.*` attribute, create no device file, and use only the IDs that are mapped.
 package struct UserNamespace: Sendable {
@@ -12,6 +13,14 @@ package struct UserNamespace: Sendable {
     package static var current: UserNamespace? { Rootless.current?.namespace ?? inherited }
 
     package static var isActive: Bool { current != nil }
+
+    private static let isNode = Atomic(false)
+
+    /// Whether this process is a node in a user namespace. Its results stand for those of every other node, so it must
+    /// refuse what it cannot do as they do.
+    package static var holdsNode: Bool { isNode.load(ordering: .relaxed) && isActive }
+
+    package static func noteNode() { isNode.store(true, ordering: .relaxed) }
 
     package var isInherited: Bool { userName == nil }
 

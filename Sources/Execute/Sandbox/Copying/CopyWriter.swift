@@ -184,6 +184,7 @@ struct CopyWriter {
 
     /// Devices and fifos as they are; a socket becomes an empty file, as in BuildKit.
     private func makeSpecial(_ name: FileName, in parent: Handle, at path: FileName, like status: FileStatus) throws {
+        try status.requireNoOmittedDevice(path)
         let kind = [.fifo, .character, .block].contains(status.kind) ? status.kind : .regular
         try Kernel.makeNode(name, at: parent, kind, mode: 0o600, device: status.device)
         try Kernel.chown(name, at: parent, owner(for: status))

@@ -137,7 +137,9 @@ package struct ImportTree {
         for entry in try Kernel.entries(in: directory.handle) {
             let name = try FileName(bytes: entry.name)
             if directory.isImageRoot, Self.systemDirectories.contains(name) { continue }
-            guard let status = try Kernel.status(name, at: directory.handle), status.kind != .socket else { continue }
+            guard let status = try Kernel.status(name, at: directory.handle) else { continue }
+            try status.requireNoOmittedDevice(name)
+            guard status.kind != .socket else { continue }
             found.append((status.kind == .directory ? entry.name + [GoPath.slash] : entry.name, name, status))
         }
         return found.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map { ($0.name, $0.status) }

@@ -37,7 +37,10 @@ struct Cgroup {
 
     /// Controllers that the runtime sees and uses itself.
     static func controllers() -> [String] {
-        if let text = text(root + "/cgroup.controllers") {
+        guard CgroupParents.isWritable else { return [] }
+        // A user has only those that were delegated.
+        let group = Rootless.isActive ? CgroupParents.own.parent(in: CgroupParents.unified) : ""
+        if let text = text(root + group + "/cgroup.controllers") {
             return text.split { $0 == " " || $0 == "\n" }.map(String.init)
         }
         return ["memory", "pids", "cpu"].filter { unsafe access(root + "/" + $0, F_OK) == 0 }

@@ -16,11 +16,22 @@ struct CgroupParents: Sendable {
 
     /// Only for a process that runs steps: on cgroup v2 the first use may move processes to `leaf`.
     static let own: CgroupParents = {
-        guard !Rootless.isActive else { return CgroupParents(paths: [:]) }
-        var paths = ownPaths.filter { LegacyGroups.used.contains($0.key) && !$0.value.isEmpty }
+        guard Rootless.current?.root != .user else { return CgroupParents(paths: [:]) }
+        var paths = ownPaths.filter {
+            LegacyGroups.areUsable && LegacyGroups.used.contains($0.key) && !$0.value.isEmpty
+        }
         paths[unified] = claimUnified()
         return CgroupParents(paths: paths)
     }()
+
+    /// False where this process can create no cgroup: in a user namespace without a delegated one.
+    static let isWritable: Bool = {
+        guard UserNamespace.isActive else { return true }
+        let parent = own.parent(in: unified)
+        return !parent.isEmpty || !Rootless.isActive && isWritable(Cgroup.root)
+    }()
+
+    private static func isWritable(_ path: String) -> Bool { unsafe access(path, W_OK) == 0 }
 
     /// By controller; absent for the root.
     private let paths: [String: String]
@@ -78,10 +89,12 @@ struct CgroupParents: Sendable {
     }
 
     /// A group that passes controllers on accepts no more processes, which its manager may not expect. systemd says which
-    /// groups are delegated. Without it, weft takes that of a container, and one whose limits steps would otherwise escape.
+    /// groups are delegated. Without it, weft takes that of a container, one whose limits steps would otherwise escape,
+    /// and one that was given to a rootless user.
     private static func mayManage(_ group: String) -> Bool {
+        guard isWritable(Cgroup.root + group) else { return false }
         guard unsafe access("/run/systemd/system", F_OK) == 0 else {
-            return CgroupLimits.own.memory != nil || CgroupLimits.own.cores != nil
+            return Rootless.isActive || CgroupLimits.own.memory != nil || CgroupLimits.own.cores != nil
                 || unifiedGroup(of: paths(in: Cgroup.text("/proc/1/cgroup") ?? "")) == group
         }
         // Older versions of systemd set no attribute; weft's own unit has Delegate=yes.

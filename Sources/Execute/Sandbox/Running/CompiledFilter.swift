@@ -84,7 +84,7 @@ extension Runtime {
         // It names a cgroup of the host, where a process ID repeats in each PID namespace.
         let id = "filter-\(UInt64.random(in: .min ... .max))"
         let spec = RuntimeSpec.unstarted(
-            rootfs: folder + "/rootfs", cgroup: Rootless.isActive ? "" : Cgroup(id: id).path, filter: profile)
+            rootfs: folder + "/rootfs", cgroup: CgroupParents.isWritable ? Cgroup(id: id).path : "", filter: profile)
         try Kernel.writeFile(try FileName(folder + "/config.json"), spec.bytes, mode: 0o600)
         try Kernel.ensureDirectory(stateRoot)
         let command = command(stateRoot: stateRoot)

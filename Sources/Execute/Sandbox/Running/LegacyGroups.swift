@@ -26,9 +26,14 @@ struct LegacyGroups {
     /// Trees by controller, opened once; they are mounted nowhere.
     private static let trees = Mutex<[String: Handle]>([:])
 
+    /// A user namespace cannot mount the trees.
+    static var areUsable: Bool { !UserNamespace.isActive }
+
     /// Controllers that sit in v1 trees here, each with those it shares its tree with (proc_cgroups, cgroups(7)).
     static func controllers() -> [String: [String]] {
-        guard let text = try? RootDirectory(path: "/proc").read("self/cgroup", limit: fileBytesMax) else { return [:] }
+        guard areUsable, let text = try? RootDirectory(path: "/proc").read("self/cgroup", limit: fileBytesMax) else {
+            return [:]
+        }
         return controllers(in: String(decoding: text, as: UTF8.self))
     }
 

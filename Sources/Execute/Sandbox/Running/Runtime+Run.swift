@@ -68,7 +68,7 @@ extension Runtime {
         for group in [user.gid] + user.allGroups {
             let owner = FileOwner(uid: user.uid, gid: group)
             guard let limit = UserNamespace.current?.limit(for: owner) else { continue }
-            throw SandboxError.host("cannot run as the user \(request.user): \(limit)")
+            throw NamespaceLimit("cannot run as the user \(request.user): \(limit)")
         }
         let directory = try StepDirectory.prepare(
             request.workingDirectory, in: root, owner: try request.onHost(user.owner))
@@ -76,16 +76,16 @@ extension Runtime {
         try StepProgram.check(
             request.arguments[0], environment: environment, directory: directory, in: root,
             hidden: request.mounts.map(\.target))
-        let cgroup = Cgroup(id: request.group).path + (control.watched == nil ? "" : "/step")
         var spec = RuntimeSpec(
             rootfs: request.rootfs, readOnlyRoot: request.readOnlyRoot, arguments: request.arguments,
             environment: environment, workingDirectory: directory, user: user, hostname: request.hostname,
-            network: request.network, cgroup: cgroup, ownCgroupNamespace: Cgroup.isUnified, mounts: [],
+            network: request.network, cgroup: control.path, ownCgroupNamespace: Cgroup.isUnified, mounts: [],
             resources: control.resources, filtersDevices: filtersDevices,
             compiledFilter: filters.text(devices: filtersDevices),
             users: request.userMap,
             userNamespace: request.userNamespace.map { "/proc/\(getpid())/fd/\($0.handle.raw)" })
-        (spec.isRootless, spec.ulimits) = (Rootless.isActive, request.limits.ulimits)
+        spec.isRootless = Rootless.isActive
+        spec.ulimits = request.limits.ulimits
         spec.terminalSize = request.terminal?.size
         if !filtersDevices { try Overlay.disableDevices(request.rootfs) }
         spec.mounts = try StepMounts.prepare(request, root: root, files: &files, stubs: &stubs)

@@ -78,11 +78,11 @@ package struct Runtime: Sendable {
         var command = [path, "--root", stateRoot + "/" + kind.rawValue]
         // crun takes what precedes the first colon as the type of the log.
         if let log { command += ["--log", kind == .crun ? "file:" + log : log, "--log-format", "json"] }
-        switch (kind, Rootless.isActive) {
-        case (.crun, false): command.append("--cgroup-manager=cgroupfs")
-        case (.crun, true): command.append("--cgroup-manager=disabled")
-        case (.runc, false): break
-        case (.runc, true): command.append("--rootless=true")
+        switch (kind, CgroupParents.isWritable) {
+        case (.crun, true): command.append("--cgroup-manager=cgroupfs")
+        case (.crun, false): command.append("--cgroup-manager=disabled")
+        case (.runc, true): break
+        case (.runc, false): command.append("--rootless=true")
         }
         return command
     }

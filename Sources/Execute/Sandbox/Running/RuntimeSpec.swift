@@ -35,8 +35,7 @@ struct RuntimeSpec {
     var userNamespace: String?
     /// A sysfs that is mounted already, in place of one that the runtime mounts.
     var devices: String?
-    /// The step gets no cgroup, and in the host's network the host's /sys: a user namespace mounts only the sysfs of a
-    /// network of its own.
+    /// In the host's network the step gets the host's /sys: a user namespace mounts only the sysfs of its own network.
     var isRootless = false
     var ulimits: [Ulimit] = []
     var terminalSize: StepTerminal.Size?
@@ -192,7 +191,7 @@ struct RuntimeSpec {
         return .object(
             (ids.map { [("uidMappings", $0), ("gidMappings", $0)] } ?? []) + [
                 ("namespaces", .list(namespaces.map { Self.namespace($0) } + user + networkNamespace)),
-                ("cgroupsPath", .text(isRootless ? "" : cgroup)),
+                ("cgroupsPath", .text(cgroup)),
                 ("resources", .object((filtersDevices ? [("devices", noDevices)] : []) + resources)),
                 ("seccomp", SeccompProfile.json(devices: filtersDevices)),
                 ("maskedPaths", .texts(Self.maskedPaths)),

@@ -6,6 +6,8 @@ struct StepControl {
     private(set) var groups: LegacyGroups
     /// The group above the container's own, whose counters outlive it; nil where v2 has nothing to count.
     let watched: Cgroup?
+    /// The container's own group, for the runtime; empty where it gets none.
+    let path: String
     private let limits: StepLimits
 
     private static var parent: String { CgroupParents.own.parent(in: CgroupParents.unified) }
@@ -14,7 +16,8 @@ struct StepControl {
         limits = request.limits
         groups = LegacyGroups(id: request.group)
         let counts = limits.memory != nil || limits.processes != nil
-        watched = counts && Cgroup.isUnified ? Cgroup(id: request.group) : nil
+        watched = counts && Cgroup.isUnified && CgroupParents.isWritable ? Cgroup(id: request.group) : nil
+        path = CgroupParents.isWritable ? Cgroup(id: request.group).path + (watched == nil ? "" : "/step") : ""
         let hasLimits = counts || limits.processors != nil
         if hasLimits || !Self.parent.isEmpty { try CgroupParents.own.record(in: request.stateRoot) }
         guard hasLimits else { return }
@@ -90,7 +93,7 @@ struct StepControl {
 }
 
 extension StepLimits {
-    /// The cgroup controllers that this host has, in v2 or in a v1 tree.
+    /// The cgroup controllers that this process can use, in v2 or in a v1 tree.
     package static var hostControllers: Set<String> { Set(Cgroup.controllers() + LegacyGroups.controllers().keys) }
 
     /// CPU time is given out per tenth of a second, the kernel's default.

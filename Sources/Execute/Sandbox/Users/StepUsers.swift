@@ -9,10 +9,13 @@ import Synchronization
 /// Shows the files of one folder with other owners (idmapped mounts, mount_setattr(2)). A
 /// process in a user namespace of the same map then works on them as its own root, and what it makes is on disk as if no
 /// namespace had been there: layers are the same with and without.
+///
+/// A rootless process can map no mount, and has no need to: its own IDs are subordinate ones already. Its steps get the
+/// same IDs in a nested namespace, which lacks the user's.
 package final class StepUsers: Sendable {
     let map: UserMap
-    /// Only maps ids; steps get namespaces of their own.
-    private let namespace: Handle
+    /// Only maps ids; steps get namespaces of their own. Nil in a rootless process.
+    private let namespace: Handle?
     private let folder: String
     /// `folder` with all links resolved.
     private let realFolder: String
@@ -24,22 +27,17 @@ package final class StepUsers: Sendable {
     ///   - place: where it is shown: a path that is made when it is missing. Folders above it must be open to others
     ///     (o+x), as steps are others. The mount goes with this object.
     package init(_ map: UserMap, of folder: String, at place: String) throws {
-        self.map = map
+        self.map = Rootless.isActive ? .identity : map
         self.folder = folder
         self.place = place
-        let code = unsafe linux_user_namespace(map.text)
-        guard code >= 0 else {
-            throw SandboxError.host(
-                "cannot create a user namespace with root mapped to \(map.root): \(SystemError.text(-code)) (see "
-                    + "/proc/sys/user/max_user_namespaces)")
-        }
-        namespace = Handle(owning: code)
+        namespace = Rootless.isActive ? nil : try Self.namespace(of: map)
         let shown = try Handle.open(path: folder)
         realFolder = try RootDirectory(handle: shown).hostPath(of: "/")
         try Kernel.ensureDirectory(place)
-        let mounted = unsafe linux_bind(shown.raw, place, 0, namespace.raw)
+        let mounted = unsafe linux_bind(shown.raw, place, 0, namespace?.raw ?? -1)
         guard mounted >= 0 else {
             isMounted.withLock { $0 = false }
+            if namespace == nil { try Kernel.checkShim(mounted, "bind the store at", place) }
             if let problem = HostProbes.mountSetattr() { throw problem }
             throw SandboxError.host(
                 "the file system of \(folder) does not support ID-mapped mounts: \(SystemError.text(-mounted)) "
@@ -48,6 +46,16 @@ package final class StepUsers: Sendable {
     }
 
     deinit { end() }
+
+    private static func namespace(of map: UserMap) throws -> Handle {
+        let code = unsafe linux_user_namespace(map.text)
+        guard code >= 0 else {
+            throw SandboxError.host(
+                "cannot create a user namespace with root mapped to \(map.root): \(SystemError.text(-code)) (see "
+                    + "/proc/sys/user/max_user_namespaces)")
+        }
+        return Handle(owning: code)
+    }
 
     /// Takes the mount away; nothing is shown any more.
     package func end() {

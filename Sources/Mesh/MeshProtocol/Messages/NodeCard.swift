@@ -39,6 +39,8 @@ package struct NodeCard: Hashable, Sendable {
     package var dashboardURL = ""
     /// It answers a `StepQuery` that `asksRemoteCache`.
     package var hasRemoteCache = false
+    /// The keys of a class, such as `memory`, that it cannot enforce. It has no slots for a class that sets one.
+    package var unenforced: [String] = []
 
     /// Stages of a class that it runs at once.
     package func slots(of buildClass: String) -> Int {
@@ -59,7 +61,10 @@ package struct NodeCard: Hashable, Sendable {
         if !fault.isEmpty { return "it is unhealthy: \(fault)" }
         if slots == 0 { return "it has no slots" }
         if isFull { return "its disk is full" }
-        return slots(of: buildClass) == 0 ? "it does not build class \(buildClass)" : nil
+        guard slots(of: buildClass) == 0 else { return nil }
+        let isKnown = classSlots.contains { $0.buildClass == buildClass }
+        let cause = isKnown && !unenforced.isEmpty ? ": it cannot limit \(unenforced.joined(separator: " and "))" : ""
+        return "it does not build class \(buildClass)\(cause)"
     }
 
     package init(
@@ -152,6 +157,7 @@ extension NodeCard: Message {
         fields.text(19, fault)
         fields.text(20, dashboardURL)
         fields.flag(21, hasRemoteCache)
+        fields.text(22, unenforced.joined(separator: ","))
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -176,6 +182,8 @@ extension NodeCard: Message {
         fault = try fields.text(19, "fault")
         dashboardURL = try fields.text(20, "dashboardURL")
         hasRemoteCache = try fields.flag(21, "hasRemoteCache")
+        unenforced = try fields.text(22, "unenforced", max: WireName.addressBytesMax).split(separator: ",").map(
+            String.init)
     }
 }
 

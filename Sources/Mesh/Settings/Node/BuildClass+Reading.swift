@@ -48,6 +48,7 @@ extension BuildClass {
         reuse = try section.names("reuse") ?? []
         reusesSecrets = try section.bool("reuseSecrets") ?? false
         shellTime = try section.span("shellTime", in: .zero ... .seconds(12 * 3_600)) ?? shellTime
+        setsMemory = section.value("memory") != nil
         guard memory <= capacity.memory || capacity.slots == 0 || section.value("memory") == nil else {
             throw section.refuse(
                 "memory", section.value("memory") ?? section.node,

@@ -137,6 +137,10 @@ package struct BuildClass: Equatable, Sendable {
     package var shellTime = Self.usualShellTime
     /// Its reviews may use what a secret has touched on the protected refs of their repository.
     package var reusesSecrets = false
+    /// False where `memory` is only what the node has.
+    package internal(set) var setsMemory = false
+
+    package var setsProcesses: Bool { processes != Self.usualProcesses }
 
     /// - Parameter repository: that of the job's scope; empty without one.
     package func mayPublish(to repo: String, from repository: String = "") -> Bool {

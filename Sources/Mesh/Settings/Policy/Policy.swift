@@ -39,7 +39,10 @@ extension NodeSettings {
     package var policy: Policy {
         let portable = classes.map { own in
             var item = own
-            if item.memory == capacity.memory { item.memory = CapacitySettings.unlimited.memory }
+            if item.memory == capacity.memory {
+                item.memory = CapacitySettings.unlimited.memory
+                item.setsMemory = false
+            }
             return item
         }
         return Policy(classes: portable, login: login)
