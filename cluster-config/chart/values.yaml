@@ -87,6 +87,10 @@ workers:
   image: ''
   # Concurrent stages of one worker.
   slots: 2
+  # With false, a worker runs in its pod's user namespace. The manual's "Workers without privileges" has what that needs.
+  privileged: true
+  # Merged over that of the worker's container, such as {appArmorProfile: {type: Unconfined}}.
+  securityContext: {}
   # With a size, the store is a volume that is deleted with its pod. Without one, it is an emptyDir.
   storage:
     size: ''

@@ -19,6 +19,10 @@
 {{- /* Nothing of the policy is in a pod, so a change restarts none. */ -}}
 {{- if not $root.Values.policy -}}
   {{- with $group.login }}{{ $_ = set $config "login" . }}{{ end -}}
+  {{- if and (include "weft.isUnprivileged" $group) (not $config.classes) -}}
+    {{- $network := include "weft.hasTun" $group | empty | ternary "host" "nat" -}}
+    {{- $_ = set $config "classes" (list (dict "name" "default" "publish" (list "**") "users" "auto" "network" $network)) -}}
+  {{- end -}}
 {{- else if or ($root.Values.config).classes ($root.Values.voters.config).classes -}}
   {{- fail "with a policy, move config.classes to policy.classes; only workers may have their own" -}}
 {{- else if not $config.classes -}}

@@ -1,6 +1,12 @@
 {{- range $name, $overrides := .Values.pools }}
 {{- $pool := mergeOverwrite (deepCopy $.Values.workers) $overrides }}
 {{- $node := list $ $pool }}
+{{- $context := dict "privileged" true }}
+{{- if include "weft.isUnprivileged" $pool }}
+{{- include "weft.checkUnprivileged" (list $ $name $pool) }}
+{{- /* With these the node maps its IDs into a nested namespace, where it may mount. A step's /proc needs an unmasked one. */}}
+{{- $context = dict "procMount" "Unmasked" "capabilities" (dict "drop" (list "ALL") "add" (list "SETUID" "SETGID" "SETFCAP")) }}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -30,10 +36,13 @@ spec:
         - name: data
           {{- include "weft.store" $node | nindent 10 }}
       automountServiceAccountToken: false
+      {{- if include "weft.isUnprivileged" $pool }}
+      hostUsers: false
+      {{- end }}
       containers:
         - name: weft
           {{- include "weft.container" $node | nindent 10 }}
-          securityContext: {privileged: true}
+          securityContext: {{ mergeOverwrite $context ($pool.securityContext | default dict) | toJson }}
           ports:
             - {name: peers, containerPort: 5090}
             - {name: metrics, containerPort: 5070}
