@@ -103,8 +103,8 @@ def difference_problem(found):
 
 
 def case_problem(builder, name, done, allowed):
-    if builder.world.user and 'rootless' in allowed:
-        return refusal_problem(builder, done, allowed['rootless'])
+    if builder.world.limit in allowed:
+        return refusal_problem(builder, done, allowed[builder.world.limit])
     if suite.is_refused(name):
         place = PLACE.match(Path(suite.folder(name), 'expected-error').read_text())
         if place and place[0] not in PLACE.findall(builder.error_of(done) or ''):
