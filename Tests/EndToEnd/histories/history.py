@@ -6,7 +6,7 @@ import subprocess
 from services import Deadline
 from tiers import very_long
 
-from histories.history_generator import generate
+from histories.history_generator import ALTERNATING_SETTINGS, generate
 from histories.history_jobs import WAYS
 from histories.history_runs import HISTORIES_PER_SEED, check_history, summary, tool
 
@@ -20,6 +20,8 @@ REQUIRED_IN_LONG = [*REQUIRED, 'imported steps', 'warm cache mounts', 'evicted l
                     'returned nodes', 'listed layers on nodes', 'mirrors on nodes', 'hits above a rebuilt stage', 'hard links',
                     'damaged blobs', 'images after a refresh', 'restored objects', 'restored passed files',
                     'reviews with protected files']
+REQUIRED_BY_SETTING = {'rootless_node': ['steps on a rootless node'],
+                       'moving_node': ['changed addresses', 'steps on a moved node']}
 SPARE_HISTORIES = 3
 
 
@@ -43,7 +45,8 @@ def history_test(index, count, required):
     """Tests take turns at the seeds, so each has its own."""
     def test(world):
         first, step = int(os.environ['WEFT_FIRST_SEED']) * HISTORIES_PER_SEED + index, STANDARD_TESTS + LONG_TESTS
-        check_seeds(world, range(first, first + (count + SPARE_HISTORIES) * step, step), count, required)
+        check_seeds(world, range(first, first + (count + SPARE_HISTORIES) * step, step), count,
+                    [*required, *REQUIRED_BY_SETTING[ALTERNATING_SETTINGS[first % 2]]])
     return test
 
 

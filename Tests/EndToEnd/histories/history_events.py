@@ -17,7 +17,7 @@ from world import RUN_SECONDS_MAX
 
 from histories.history_recipes import IDLE_SCRIPTS, IMAGES, SCRIPTS, SERVICES, STEPS, STORED_PATHS
 from histories.history_sources import DIRECTORY, START_TIME, Checkout, File, filled
-from histories.history_world import NODES
+from histories.history_world import FIRST_NODE, LAPTOP, NODES
 
 # `arguments`: name → a list to draw from, or a function of the generator.
 Event = collections.namedtuple('Event', 'function group weight arguments')
@@ -211,8 +211,9 @@ def evict(play, host, budget, flags):
     world, store = play.hosts.world, play.hosts.store(host)
     if os.path.isdir(f'{store}/layers'):
         before = set(os.listdir(f'{store}/layers'))
-        done = subprocess.run([world.program, 'host', 'cleanup', f'--backend-storage-path={store}', f'--budget={budget}', *flags],
-                              env=world.environment(), capture_output=True, text=True, timeout=RUN_SECONDS_MAX)
+        words = ['host', 'cleanup', f'--backend-storage-path={store}', f'--budget={budget}', *flags]
+        done = subprocess.run([*play.hosts.program(host), *words], env=world.environment(), cwd=world.folder,
+                              capture_output=True, text=True, timeout=RUN_SECONDS_MAX)
         assert done.returncode == 0, f'weft host cleanup: {done.stderr}'
         play.counts['evicted layers'] += len(before - set(os.listdir(f'{store}/layers')))
 
@@ -275,8 +276,10 @@ def replace_server(play, host):
 
 
 def spare_node(play, name):
-    """The node, if it runs and is not the last one that does."""
-    running = play.hosts.running_nodes()
+    """The node, if it runs and is not the last one that does. A laptop that needs the first node is lost in its place."""
+    running, laptop = play.hosts.running_nodes(), play.hosts.laptop
+    if name == FIRST_NODE and laptop and laptop.needs_first:
+        name = LAPTOP
     return next((node for node in running if node.name == name and len(running) > 1), None)
 
 
@@ -299,3 +302,18 @@ def start_nodes(play):
     if play.hosts.has_nodes and len(play.hosts.running_nodes()) < len(play.hosts.mesh.nodes):
         play.hosts.mesh.start()
         play.counts['returned nodes'] += 1
+
+
+@event('node', 0, state=['running', 'running', 'stopped', 'killed'])
+def change_address(play, state):
+    """The laptop is in this state when it gets a new address, unless it is off already. Afterwards it runs."""
+    laptop = play.hosts.laptop
+    if not (play.hosts.has_nodes and laptop and laptop.moves):
+        return
+    if state != 'running':
+        (stop_node if state == 'stopped' else kill_node)(play, LAPTOP)
+    laptop.change_address()
+    if not laptop.is_running:
+        laptop.start()
+    laptop.wait_for_return()
+    play.counts['changed addresses'] += 1

@@ -12,7 +12,10 @@ from histories.history_tenants import LOGINS
 from histories.history_world import NODES
 
 # Setting → the share of the histories that have it.
-SETTINGS = {'three_nodes': 0.3, 'nodes_pull': 0.5, 'cache_repo': 0.2, 'on_disk': 0.25}
+SETTINGS = {'three_nodes': 0.3, 'nodes_pull': 0.5, 'cache_repo': 0.2, 'on_disk': 0.25,
+            'rootless_node': 0.25, 'few_ids': 0.5, 'moving_node': 0.25}
+# Even seeds always have the first of these, and odd ones the second.
+ALTERNATING_SETTINGS = ('rootless_node', 'moving_node')
 # Option of a job → the share of the jobs that have it.
 OPTIONS = {'no_cache': 0.05, 'here': 0.1, 'cache_min': 0.25}
 OTHER_OPTIONS = ['mesh', 'login', 'probe', 'host', 'push', 'cache_from', 'cache_to', 'back', 'during']
@@ -26,6 +29,7 @@ FOCUSES = [('file',), ('file',), ('file',), ('stage',), ('stage',), ('project',)
 class Generator:
     def __init__(self, seed):
         self.random, self.decks, self.usual, self.has_probed = random.Random(seed), {}, {}, False
+        self.settings = [name for name, share in SETTINGS.items() if self.chance(share) or name == ALTERNATING_SETTINGS[seed % 2]]
 
     def chance(self, share):
         return self.random.random() < share
@@ -103,8 +107,8 @@ class Generator:
             jobs.append({key: value for key, value in other.items() if (key, value) != ('cache_to', 'local')}
                         | {'back': self.random.choice([1, 1, 2, 4])})
         is_losing = 'mesh' in self.usual and self.chance(0.08)
-        return {'do': 'build', 'jobs': jobs,
-                **({'during': self.event(self.random.choice(['kill_node', 'stop_node']))} if is_losing else {})}
+        losses = ['kill_node', 'stop_node', *['change_address'] * 2 * ('moving_node' in self.settings)]
+        return {'do': 'build', 'jobs': jobs, **({'during': self.event(self.random.choice(losses))} if is_losing else {})}
 
     def refresh(self):
         """A nightly job for any service. Where it can, it has a host of its own, so the usual one keeps the old results."""
@@ -136,6 +140,8 @@ class Generator:
                 yield {'do': 'replace_server', 'host': self.used_server()}
             if 'mesh' in self.usual and self.chance(0.3):
                 yield self.drawn_event('node')
+            if number == 1 and on_mesh and 'moving_node' in self.settings and self.deal('moves', [True, False]):
+                yield self.event('change_address')
             for _ in range(self.random.choice([1, 1, 2, 3]) if number else 0):
                 yield self.drawn_event(*(focus if self.chance(0.8) else EDITS))
             if number == SERIES_BUILDS // 2 and way != 'werf' and self.chance(0.6):
@@ -150,7 +156,7 @@ def generate(seed):
     generator = Generator(seed)
     places = [(way, on_mesh) for way in WAYS for on_mesh in (False, True)]
     generator.random.shuffle(places)
-    return {'recipes': generator.recipes(), 'settings': [name for name, share in SETTINGS.items() if generator.chance(share)],
+    return {'recipes': generator.recipes(), 'settings': generator.settings,
             'events': [generator.event('touch_all'), *(event for place in places for event in generator.series(*place))]}
 
 

@@ -99,4 +99,5 @@ def play(parent, history, clean, counts, keeps=False, trace=lambda line: None):
             if complaint:
                 return Failure(complaint[0], index, '\n'.join(complaint[1]))
         counts['steps on nodes'] += len(commands_run(state.hosts.mesh))
+        counts.update(state.hosts.laptop.counts() if state.hosts.laptop else {})
     return None

@@ -17,9 +17,11 @@ from support.scope_world import RULES, Tenant, builder_flags, claims
 from world import RUN_SECONDS_MAX, World
 
 from histories.history_images import Images
+from histories.history_laptop import Laptop
 from histories.history_recipes import push_base
 
 NODES = ['n1', 'n2', 'n3']
+FIRST_NODE, LAPTOP = NODES[:2]
 # The same in every play, so that the base has one name and a shrinking run can reuse clean builds.
 REGISTRY_PORT, CACHE_PORT, SERVER_PORT = 5001, 5002, 5003
 PROJECT_IDS = {'shop': 20, 'cart': 21}
@@ -64,6 +66,9 @@ class Hosts:
     def __init__(self, world, settings):
         self.world, self.settings, self.images = world, settings, Images()
         self.mesh = Mesh(world, NODES[:3 if 'three_nodes' in settings else 2], start=False)
+        self.laptop = None
+        if {'rootless_node', 'moving_node'} & set(settings):
+            self.laptop = self.mesh.nodes[LAPTOP] = Laptop(self.mesh[LAPTOP], self.mesh[FIRST_NODE], settings)
         self.registry = self.mesh.registry(port=REGISTRY_PORT)
         self.base = push_base(self.registry)
         self.servers, self.builders, self.has_nodes = {}, {}, False
@@ -73,6 +78,10 @@ class Hosts:
 
     def store(self, host):
         return self.world.path('nodes' if host in NODES else 'stores', host)
+
+    def program(self, host):
+        """Begins a command line of the user who owns the host's store."""
+        return self.laptop.program if self.laptop and host == LAPTOP else [self.world.program]
 
     @functools.cached_property
     def cache_registry(self):
@@ -99,7 +108,11 @@ class Hosts:
         # One class for all, so that only their scopes keep the jobs apart.
         rules = [rule | {'class': 'default'} for rule in RULES]
         self.gitlab = GitLab(self.mesh)
-        self.variables = accept_logins(self.mesh, list(self.mesh.nodes), {'issuers': [self.gitlab.config(*rules)]})
+        moves = 'moving_node' in self.settings
+        with_key = [name for name in self.mesh.nodes if not (moves and name == LAPTOP)]
+        self.variables = accept_logins(self.mesh, with_key, {'issuers': [self.gitlab.config(*rules)]})
+        if moves:
+            self.mesh[FIRST_NODE].settings['tls']['enrollment'] = self.mesh.tls
         self.mesh.start()
 
     def login_variables(self, login, here='never'):
