@@ -81,6 +81,8 @@ package final class Store: Sendable {
     package func close() throws {
         layers.syncs.wait()
         cacheFolder.syncs.wait()
+        // The evictor holds the store.
+        attached.withLock { $0 = nil }
         try work.close()
     }
 

@@ -11,6 +11,7 @@ import PeerConnections
 import RPC
 import RemoteExecution
 import Settings
+import Synchronization
 import SystemPackage
 import TLS
 
@@ -32,7 +33,10 @@ struct NodeTrust {
 
     /// Calls `disconnect` at each revocation, and every few seconds for the logins that have expired.
     func enforce(_ disconnect: @escaping @Sendable () -> Void) async {
-        denied.hear(disconnect)
+        // `denied` must not keep `disconnect`, and with it the whole node, once the node has stopped.
+        let current = Mutex(Optional(disconnect))
+        defer { current.withLock { $0 = nil } }
+        denied.hear { current.withLock { $0 }?() }
         repeat { disconnect() } while (try? await Task.sleep(for: Self.expiryInterval)) != nil
     }
 

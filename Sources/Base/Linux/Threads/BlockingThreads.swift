@@ -3,20 +3,51 @@ import Glibc
 import SystemPackage
 
 /// A task executor over a fixed number of threads. Tasks that prefer it may block.
-// Safety: all state is behind one mutex; a condition wakes idle threads.
-package final class BlockingThreads: TaskExecutor, @unchecked Sendable {
-    private let condition = Signal()
-    private var jobs: [UnownedJob] = []
+package final class BlockingThreads: TaskExecutor {
+    // Safety: all state is behind one mutex; a condition wakes idle threads.
+    private final class Queue: @unchecked Sendable {
+        private let condition = Signal()
+        /// A job keeps its executor alive, so the queue is closed only when it is empty.
+        private var jobs: [(job: UnownedJob, executor: BlockingThreads)] = []
+        private var isClosed = false
 
-    /// Starts `count` threads, which live as long as the process.
+        func add(_ job: UnownedJob, of executor: BlockingThreads) {
+            condition.lock()
+            jobs.append((job, executor))
+            condition.unlockAndWakeOne()
+        }
+
+        func close() {
+            condition.lock()
+            isClosed = true
+            condition.unlockAndWake()
+        }
+
+        /// False once the queue is closed.
+        func runNext() -> Bool {
+            condition.lock()
+            while jobs.isEmpty, !isClosed { condition.wait() }
+            let next = jobs.isEmpty ? nil : jobs.removeFirst()
+            condition.unlock()
+            guard let (job, executor) = next else { return false }
+            withExtendedLifetime(executor) { unsafe job.runSynchronously(on: executor.asUnownedTaskExecutor()) }
+            return true
+        }
+    }
+
+    private let queue = Queue()
+
+    /// Starts `count` threads, which end with this object.
     package init(count: Int = 16) {
         for number in 0..<count {
-            WorkerThread.detach(stackBytes: Self.stackBytes) { [self] in
+            WorkerThread.detach(stackBytes: Self.stackBytes) { [queue] in
                 Self.nameThisThread("weft-disk-\(number)")
-                work()
+                while queue.runNext() {}
             }
         }
     }
+
+    deinit { queue.close() }
 
     /// Tar walks and unpackers keep buffers on the heap; what is deep is bounded.
     private static let stackBytes = 1 << 20
@@ -33,20 +64,5 @@ package final class BlockingThreads: TaskExecutor, @unchecked Sendable {
         _ = try? file.closeAfter { try file.writeAll(name.utf8) }
     }
 
-    package func enqueue(_ job: consuming ExecutorJob) {
-        let job = UnownedJob(job)
-        condition.lock()
-        jobs.append(job)
-        condition.unlockAndWakeOne()
-    }
-
-    private func work() {
-        while true {
-            condition.lock()
-            while jobs.isEmpty { condition.wait() }
-            let job = jobs.removeFirst()
-            condition.unlock()
-            unsafe job.runSynchronously(on: asUnownedTaskExecutor())
-        }
-    }
+    package func enqueue(_ job: consuming ExecutorJob) { queue.add(UnownedJob(job), of: self) }
 }
