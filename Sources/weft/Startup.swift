@@ -49,6 +49,7 @@ package enum Startup {
             // They probe the host for a node; a client needs no namespace.
             try? HostMounts.enterOwn()
         } else if arguments.first == DoctorCommand.configuration.commandName {
+            if arguments.contains(where: { $0.hasPrefix("--config") }) { NodeRequirements.enterMountNamespace() }
             // A failure is one of its findings.
             try? HostMounts.enterOwn()
         } else if Self.isCommand(arguments, oneOf: ["build", "export", "helm"]) {

@@ -16,7 +16,17 @@ package enum NodeRequirements {
         UserNamespace.noteNode()
         namespaceFailure.withLock { failure in
             failure = nil
-            do { try HostMounts.enterOwn() } catch { failure = error }
+            do { try HostMounts.enterOwn() } catch {
+                // In a pod's user namespace without CAP_SYS_ADMIN, which Pod Security's baseline level forbids.
+                do {
+                    try UserNamespace.enterNested()
+                    try HostMounts.enterOwn()
+                } catch let nested as SystemError where UserNamespace.current?.isInherited == true {
+                    failure = UsageError(
+                        "the node cannot enter a nested user namespace to mount in (\(nested)): give its container the "
+                            + "capabilities SETUID, SETGID and SETFCAP, and profiles that allow unshare and mount")
+                } catch _ { failure = error }
+            }
         }
     }
 
@@ -24,9 +34,8 @@ package enum NodeRequirements {
     ///
     /// - Parameter settings: nil where they are not known yet.
     package static func enterRootless(_ settings: NodeSettings?) {
-        if let settings, !settings.runsSteps, settings.peers != nil {
-            let owner = (try? Kernel.status(FileName(settings.store + "/"), at: Kernel.workingDirectory))?.owner
-            guard let owner, owner != UserAccount.effectiveID, owner != 0 else { return }
+        if let settings, !settings.runsSteps, settings.peers != nil, Rootless.Root(ofStore: settings.store) == .user {
+            return
         }
         Rootless.enter(root: .subordinate)
         enterMountNamespace()

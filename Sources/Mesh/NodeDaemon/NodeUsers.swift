@@ -35,6 +35,8 @@ package enum NodeUsers {
                 throw UsageError("a rootless node needs user namespaces for its steps: \(error)")
             }
             let root = UserNamespace.isActive ? "the root of the node's own user namespace" : "the host's root"
+            let error =
+                UserNamespace.isActive ? "a node in a user namespace cannot map the IDs of its store" : "\(error)"
             if let strict = classes.first(where: { $0.users == .own }) {
                 throw UsageError(
                     "class `\(strict.name)` requires user namespaces, which are unavailable on this host: \(error). "

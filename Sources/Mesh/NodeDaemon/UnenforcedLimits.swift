@@ -25,6 +25,7 @@ struct UnenforcedLimits: Sendable {
         guard !keys.isEmpty else { return nil }
         return
             "this node has no delegated cgroup to limit \(keys.joined(separator: " and ")) with, and takes no step of "
-            + "a class that sets such a limit. On cgroup v2, run it in a systemd unit with Delegate=yes"
+            + "a class that sets such a limit"
+            + (Rootless.isActive ? ". On cgroup v2, run it in a systemd unit with Delegate=yes" : "")
     }
 }

@@ -32,7 +32,7 @@ enum RootlessStart {
             Rootless.enter(root: command.config == nil ? .user : .subordinate)
             try? HostMounts.enterOwn()
         // Only in the namespace can the files of subordinate IDs be read and removed.
-        case is HostCleanupCommand: Rootless.enter()
+        case let command as HostCleanupCommand: Rootless.enter(root: .init(ofStore: command.backendStoragePath))
         default: break
         }
     }

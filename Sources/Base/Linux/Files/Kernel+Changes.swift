@@ -123,7 +123,7 @@ extension Kernel {
     }
 
     private static func checkChown(_ code: CInt, _ name: FileName, _ owner: FileOwner) throws(SystemError) {
-        do { try check(code, "change the owner of", name: name) } catch {
+        do { try check(Rootless.refusingAside(owner, code), "change the owner of", name: name) } catch {
             throw error.limited(by: error.code == EINVAL ? UserNamespace.current?.limit(for: owner) : nil)
         }
     }

@@ -13,6 +13,12 @@ package final class Rootless: Sendable {
         /// For a node, which runs other people's steps. Their IDs leave out the user's, so they have no right to the
         /// user's files, and yet files in the store have their plain owners. ID-mapped mounts would need the host's root.
         case subordinate
+
+        /// The one in which the files of this store have their owners. The store of a node is not the user's.
+        package init(ofStore path: String) {
+            let owner = (try? Kernel.status(FileName(path + "/"), at: Kernel.workingDirectory))?.owner
+            self = [nil, 0, UserAccount.effectiveID].contains(owner) ? .user : .subordinate
+        }
     }
 
     /// The user's UID and GID in a namespace whose root is `subordinate`. No image is likely to have it.
@@ -42,6 +48,23 @@ package final class Rootless: Sendable {
     /// Who must own a new file for the user to have it. Nil where that takes nothing.
     package static var fileOwner: FileOwner? {
         current?.root == .subordinate ? FileOwner(uid: asideID, gid: asideID) : nil
+    }
+
+    /// Lets a program outside the namespace read the files of `directory`, which lies in `top`.
+    package static func giveToUser(_ directory: String, below top: String) {
+        guard let owner = fileOwner, let files = try? Kernel.names(in: Kernel.openDirectory(FileName(directory))) else {
+            return
+        }
+        let names = directory.dropFirst(top.count).split(separator: "/")
+        let parents = (0...names.count).map { top + names.prefix($0).map { "/" + $0 }.joined() }
+        for path in parents + files.map({ directory + "/" + $0.text }) { _ = unsafe lchown(path, owner.uid, owner.gid) }
+    }
+
+    /// The result of a chown(2) to `owner`, as if `asideID` were not mapped: no file of an image may become the user's.
+    static func refusingAside(_ owner: FileOwner, _ code: CInt) -> CInt {
+        guard owner.uid == asideID || owner.gid == asideID, fileOwner != nil else { return code }
+        errno = EINVAL
+        return -1
     }
 
     init(_ root: Root, user: UserAccount, users: IDMap, groups: IDMap, stateDirectory: String, spawnServer: Handle) {

@@ -1,4 +1,5 @@
 // The user namespace that this process runs in, unless that is the host's.
+import CLinux
 import Glibc
 import Synchronization
 
@@ -40,19 +41,42 @@ package struct UserNamespace: Sendable {
         return UserNamespace(users: users, groups: groups, userName: nil)
     }()
 
+    /// Gives root of an inherited namespace all capabilities, in a child namespace that maps each ID to itself. That takes only
+    /// CAP_SETUID, CAP_SETGID and CAP_SETFCAP, which a container has by default. The process must have one thread.
+    package static func enterNested() throws(SystemError) {
+        guard let own = inherited else {
+            throw SystemError(call: "nest", path: "the host's user namespace", code: EPERM)
+        }
+        let holder = try Kernel.checkShim(linux_start_namespace_holder(), "create", "a user namespace")
+        defer { linux_end_namespace_holder(holder) }
+        for (name, map) in [("uid_map", own.users), ("gid_map", own.groups)] {
+            let text = map.extents.map { "\($0.inside) \($0.inside) \($0.count)\n" }.joined()
+            try Kernel.writeAll(Array(text.utf8), to: Kernel.open(FileName("/proc/\(holder)/\(name)"), flags: O_WRONLY))
+        }
+        let namespace = try Kernel.open(FileName("/proc/\(holder)/ns/user"), flags: O_RDONLY)
+        defer { withExtendedLifetime(namespace) {} }
+        try Kernel.checkShim(linux_enter_user_namespace(namespace.raw), "enter", "a user namespace")
+    }
+
     // MARK: What the kernel forbids, as clauses for errors
 
-    package static let deviceLimit =
-        "the kernel does not let a rootless build create device files: build as root"
+    package static var deviceLimit: String {
+        guard holdsNode else { return "the kernel does not let a rootless build create device files: build as root" }
+        return
+            "the kernel does not let a rootless node create device files: the step needs a node that runs as root, and "
+            + "a RUN that creates one needs `users: host`"
+    }
 
     package var idLimit: String {
         let range = "the UIDs up to \(max(users.count, 1) - 1) and the GIDs up to \(max(groups.count, 1) - 1)"
+        let (subject, otherwise) = Self.holdsNode ? ("node", "add a node that runs as") : ("build", "build as")
         guard let userName else {
-            return "the user namespace that weft was started in has only \(range): map more IDs into it, or build as "
+            return
+                "the user namespace that weft was started in has only \(range): map more IDs into it, or \(otherwise) "
                 + "the host's root"
         }
-        return "a rootless build has only \(range): give \(userName) more subordinate IDs in /etc/subuid and "
-            + "/etc/subgid, or build as root"
+        return "a rootless \(subject) has only \(range): give \(userName) more subordinate IDs in /etc/subuid and "
+            + "/etc/subgid, or \(otherwise) root"
     }
 
     /// Nil when both IDs are mapped.

@@ -25,7 +25,7 @@ struct NetworkMaker {
     init(_ programs: NetworkPrograms, stop: StopSignal) throws {
         self.programs = programs
         self.stop = stop
-        visitor = Rootless.isActive ? try NetworkVisitor() : nil
+        visitor = UserNamespace.isActive ? try NetworkVisitor() : nil
         host = try Kernel.open("/proc/thread-self/ns/net", flags: O_RDONLY)
     }
 
@@ -143,7 +143,10 @@ struct NetworkMaker {
     /// owns: without them it could neither ping (icmp(7)) nor listen below port 1024. A kernel that lacks a setting only
     /// lacks that.
     private func allowPingAndLowPorts() {
-        _ = set("ipv4/ping_group_range", to: "0 2147483647")
+        // The kernel takes only groups that are mapped.
+        let last =
+            UserNamespace.current.map { min(max($0.groups.count, 1) - 1, UInt32(Int32.max)) } ?? UInt32(Int32.max)
+        _ = set("ipv4/ping_group_range", to: "0 \(last)")
         _ = set("ipv4/ip_unprivileged_port_start", to: "0")
     }
 

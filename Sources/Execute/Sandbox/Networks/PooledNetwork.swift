@@ -79,13 +79,15 @@ package final class PooledNetwork: Sendable {
     /// What a runtime opens to join. No mount and no process is needed for it.
     var path: String { "/proc/\(getpid())/fd/\(namespace.raw)" }
 
-    /// Runs `body` with the calling thread in the network. A thread that can't come back must end. A rootless one has
+    /// Runs `body` with the calling thread in the network. A thread that can't come back must end. In a user namespace it may have
     /// no right to, and stays there: only the thread of a run, which needs no network, may call this.
     func inside<Result>(_ body: () throws -> Result) throws -> Result {
         let host = try Kernel.open("/proc/thread-self/ns/net", flags: O_RDONLY)
         try Kernel.checkShim(linux_enter_network(namespace.raw), "enter", "a step's network")
         let result = Swift.Result { try body() }
-        if !Rootless.isActive { try Kernel.checkShim(linux_enter_network(host.raw), "return to", "the host's network") }
+        if !UserNamespace.isActive {
+            try Kernel.checkShim(linux_enter_network(host.raw), "return to", "the host's network")
+        }
         return try result.get()
     }
 

@@ -59,6 +59,7 @@ extension Runtime {
     private func reap(_ id: String, stateRoot: String) {
         // Not as a system program: a rootless weft has no right to signal the users of another one's namespace, and its user
         // outside has.
+        Rootless.giveToUser(stateDirectory(of: id, in: stateRoot), below: stateRoot)
         let kill = Command(command(stateRoot: stateRoot) + ["kill", id, "KILL"], environment: [], .ownGroup)
         _ = try? ChildProcess(kill, output: .null, errors: nil).watch(timeout: Self.reapLimit) { _, _ in }
         delete(id, stateRoot: stateRoot)

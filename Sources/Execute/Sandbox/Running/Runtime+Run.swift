@@ -84,7 +84,7 @@ extension Runtime {
             compiledFilter: filters.text(devices: filtersDevices),
             users: request.userMap,
             userNamespace: request.userNamespace.map { "/proc/\(getpid())/fd/\($0.handle.raw)" })
-        spec.isRootless = Rootless.isActive
+        spec.isRootless = UserNamespace.isActive
         spec.ulimits = request.limits.ulimits
         spec.terminalSize = request.terminal?.size
         if !filtersDevices { try Overlay.disableDevices(request.rootfs) }

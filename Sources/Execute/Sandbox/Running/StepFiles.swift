@@ -82,7 +82,7 @@ struct StepFiles {
     /// (nil then). On a thread that is the run's own.
     mutating func mountDevices(of network: RunRequest.Network) throws -> String? {
         if case .none = network { return nil }
-        if case .host = network, Rootless.isActive { return nil }
+        if case .host = network, UserNamespace.isActive { return nil }
         let path = folder + "/sys"
         try Kernel.ensureDirectory(path)
         let flags = UInt(MS_NOSUID | MS_NODEV | MS_NOEXEC)

@@ -27,9 +27,11 @@ package final class StepWatchdog: Sendable {
         try running.withLock { running in
             guard running == nil else { return }
             let (read, write) = try Kernel.pipe()
-            let command = Command(
+            var command = Command(
                 [OwnProgram.pathForChild, Self.argument, stateRoot], environment: Command.inheritedEnvironment(),
                 .ownGroup)
+            // Outside the namespace of a rootless node, it could not read the runtime's state.
+            command.sharesNamespaces = Rootless.current?.root == .subordinate
             running = (try ChildProcess(command, input: read, output: .null, errors: .null), write)
         }
     }

@@ -12,7 +12,8 @@ enum PolicyKeys {
         DocumentedKey(
             "classes[].users", "own",
             "User namespace of stages: own (root is unprivileged on the host; the node does not start without it), "
-                + "auto (own, or else host with a warning), host (root is the host's root)."),
+                + "auto (own, or else host with a warning), host (root is the node's root). A rootless node always uses own."
+        ),
         DocumentedKey(
             "classes[].publish", "['**']",
             "Repos its builds may publish to: shop/** in any registry, or registry.example.com/shop/**. `{repository}` is the path "
