@@ -524,7 +524,8 @@ let modules: [Target] = [
     tests(
         of: "Enrollment", in: .mesh,
         with: [
-            "CommandSupport", "HTTPMessages", "LedgerRPC", "MeshProtocol", "MeshSetup", "NodeState", "PKI", "Settings",
+            "CommandSupport", "Gossip", "HTTPMessages", "LedgerRPC", "MeshProtocol", "MeshSetup", "NodeState", "PKI",
+            "Settings",
             "TLS", "Transport", .httpTypes, .logging,
         ]),
     tests(of: "MeshPolicy", in: .mesh, with: ["PKI", "Settings", .logging, .system]),

@@ -66,15 +66,42 @@ struct Enroller: Sendable {
         }
     }
 
+    func prove(_ request: MoveRequest) throws(JoinRejection) -> (wanted: CertificateRequest, old: CertifiedPeer) {
+        guard let wanted = try? CertificateRequest(der: Hexadecimal.bytes(request.request) ?? []),
+            let old = request.previous.peer(proving: wanted, by: authority.certificate)
+        else { throw JoinRejection(.body, "the request is not signed with the key of a node's certificate") }
+        return (wanted, old)
+    }
+
+    /// Blocks as `enroll` does. A node that joined needs no token for this.
+    func move(_ old: CertifiedPeer, as wanted: CertificateRequest, from caller: String) throws -> IssuedCertificate {
+        try directory.update { state in
+            let members = view.rows.map { row in
+                MoveRule.Member(
+                    name: row.name.text, host: Endpoint(row.card.peerAddress).flatMap { try? HostAddress($0.host) },
+                    state: row.state, isVoter: row.card.isVoter)
+            }
+            let rule = MoveRule(
+                members: members, fixed: Set(state.growth.candidates + [settings.name]), denied: denied.current,
+                now: Clock.seconds)
+            let subject = try rule.subject(
+                wanted.subject, after: old, isEnrolled: directory.isEnrolled(old),
+                from: try? HostAddress(caller: caller))
+            let issued = try authority.issue(
+                subject, to: wanted.publicKey, after: old, seconds: PeerRole.node.lifetime, now: rule.now)
+            try directory.record(issued)
+            return issued
+        }
+    }
+
     /// Nil where the caller has no certificate, or its name has gone to another since.
     private func previous(
         _ request: EnrollRequest, _ wanted: CertificateRequest, _ grant: JoinGrant, _ pool: WorkerPool?
     ) throws -> CertifiedPeer? {
         guard let previous = request.previous, grant.role != .client else { return nil }
-        guard let der = Hexadecimal.bytes(previous.certificate), let old = try? CertifiedPeer(der: der),
-            authority.certificate.hasSigned(der), old.role == .node,
-            wanted.isProven(by: Hexadecimal.bytes(previous.proof) ?? [], of: old)
-        else { throw JoinRejection(.body, "the previous certificate is not this node's") }
+        guard let old = previous.peer(proving: wanted, by: authority.certificate) else {
+            throw JoinRejection(.body, "the previous certificate is not this node's")
+        }
         if let reason = denied.current.isDenied(old) {
             throw JoinRejection(.denied, "`\(old.name)` is revoked: \(reason)")
         }

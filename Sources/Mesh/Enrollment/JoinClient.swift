@@ -67,11 +67,7 @@ package struct JoinClient {
         var request = EnrollRequest(
             token: token.text, request: Hexadecimal.text(signed.der),
             isNameFixed: isNameFixed, address: address, ledgerRequest: ledger.map { Hexadecimal.text($0.der) })
-        request.previous = try previous.map {
-            .init(
-                certificate: Hexadecimal.text($0.certificate.leafDER),
-                proof: Hexadecimal.text(try signed.proof(by: $0.key)))
-        }
+        request.previous = try previous.map { try .init($0, signing: signed) }
         let response: EnrollResponse = try await Self.post(request, to: node, JoinPath.enroll, trusting: authority)
         let granted = try CertificateFile(pem: response.certificate, what: "the new certificate").leaf.subject
         guard granted.role == subject.role, (ledger == nil) == (response.ledger == nil), !response.nodes.isEmpty,

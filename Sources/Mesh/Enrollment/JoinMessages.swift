@@ -1,4 +1,5 @@
 // What a joining host and the first node say to each other, as JSON over `TLSSettings.joinProtocol`.
+import Digests
 import PKI
 package import TLS
 
@@ -7,6 +8,7 @@ enum JoinPath {
     static let authority = "/weft/join/authority"
     static let probe = "/weft/join/probe"
     static let enroll = "/weft/join/enroll"
+    static let move = "/weft/join/move"
     /// Like `authority`, but only nodes with `login` have it.
     static let loginAuthority = "/weft/login/authority"
     static let login = "/weft/login"
@@ -25,6 +27,8 @@ struct AuthorityResponse: Codable {
     let caller: String
     /// Whether the node has `JoinPath.probe`; nil from older ones.
     var probes: Bool?
+    /// The same for `JoinPath.move`.
+    var moves: Bool?
 
     /// Nil unless the certificate has this fingerprint: the connection that brought it was not verified.
     func certificate(pinnedBy fingerprint: String) -> AuthorityCertificate? {
@@ -64,7 +68,33 @@ struct EnrollRequest: Codable {
     struct Previous: Codable {
         let certificate: String
         let proof: String
+
+        init(_ pair: PeerPair, signing request: CertificateRequest) throws {
+            certificate = Hexadecimal.text(pair.certificate.leafDER)
+            proof = Hexadecimal.text(try request.proof(by: pair.key))
+        }
+
+        /// Nil unless that is a node's certificate of this CA, whose key has signed `request`.
+        func peer(proving request: CertificateRequest, by authority: AuthorityCertificate) -> CertifiedPeer? {
+            guard let der = Hexadecimal.bytes(certificate), let old = try? CertifiedPeer(der: der),
+                authority.hasSigned(der),
+                old.role == .node, request.isProven(by: Hexadecimal.bytes(proof) ?? [], of: old)
+            else { return nil }
+            return old
+        }
     }
+}
+
+/// A node asks for a certificate for the address that this request comes from.
+struct MoveRequest: Codable {
+    /// PKCS#10 in hexadecimal, with that address and a new key.
+    let request: String
+    let previous: EnrollRequest.Previous
+}
+
+struct MoveResponse: Codable {
+    /// PEM, followed by the CA's.
+    let certificate: String
 }
 
 package struct EnrollResponse: Codable, Sendable {

@@ -41,6 +41,7 @@ package struct JoinService: HTTPService {
                 return try authority(await JoinTransport.body(of: request), request.caller)
             case (.post, JoinPath.probe): return try await probe(JoinTransport.body(of: request))
             case (.post, JoinPath.enroll): return try await enroll(JoinTransport.body(of: request), request.caller)
+            case (.post, JoinPath.move): return try await move(JoinTransport.body(of: request), request.caller)
             default: throw JoinRejection(.certificateMissing, Self.unknownPathText)
             }
         } catch let rejection as JoinRejection {
@@ -55,7 +56,8 @@ package struct JoinService: HTTPService {
     private func authority(_ query: AuthorityQuery, _ caller: Caller) throws -> ServedResponse {
         try requireOwn(query.fingerprint)
         return try JoinTransport.json(
-            AuthorityResponse(authority: enroller.authority.certificate.pem, caller: caller.host, probes: true))
+            AuthorityResponse(
+                authority: enroller.authority.certificate.pem, caller: caller.host, probes: true, moves: true))
     }
 
     private func check(_ text: String) throws -> (token: JoinToken, record: TokenRecord) {
@@ -85,6 +87,16 @@ package struct JoinService: HTTPService {
                 "token": "\(record.id)", "from": "\(caller.host)", "serial": "\(peer.serial)",
             ])
         return try JoinTransport.json(response)
+    }
+
+    private func move(_ request: MoveRequest, _ caller: Caller) async throws -> ServedResponse {
+        // As for a token: only the holder of a node's key gets a thread.
+        let (wanted, old) = try enroller.prove(request)
+        let issued = try await onOwnThread { [enroller] _ in try enroller.move(old, as: wanted, from: caller.host) }
+        logger.notice(
+            "a node has a new address",
+            metadata: ["peer": "\(old.name)", "address": "\(caller.host)", "serial": "\(issued.peer.serial)"])
+        return try JoinTransport.json(MoveResponse(certificate: issued.pem))
     }
 
     private func requireOwn(_ fingerprint: String) throws(JoinRejection) {

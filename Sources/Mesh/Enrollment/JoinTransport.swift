@@ -22,7 +22,7 @@ enum JoinTransport {
     ///   - failure: the start of an error's text.
     static func post<Value: Decodable>(
         _ message: some Encodable, to node: PeerAddress, named name: TLSPeerName, _ path: String,
-        trusting authority: AuthorityCertificate?, failure: String
+        trusting authority: AuthorityCertificate?, failure: String, timeout: Duration = timeout
     ) async throws -> Value {
         var tls = TLSSettings(
             side: .client, protocols: [TLSSettings.joinProtocol], identity: nil,

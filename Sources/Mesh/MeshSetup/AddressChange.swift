@@ -42,7 +42,10 @@ package struct AddressChange: Error, CustomStringConvertible {
                 settings, tls, for: ([advertised] + certified.filter { !stale.contains($0) }).map(\.description))
             if stale.count == 1 { steps += Self.replace("\(stale[0])", by: "\(advertised)", beside: config) }
         }
-        description = ([problem] + steps).joined(separator: "\n  ") + "\nThen start the node again."
+        description =
+            ([problem] + steps).joined(separator: "\n  ") + "\nThen start the node again."
+            + (NodeMove(settings, config: config.string) == nil
+                ? "" : " A node that joined with a token tries that by itself when it starts.")
     }
 
     private static func isGone(_ listen: Endpoint) -> Bool {
@@ -74,7 +77,7 @@ package struct AddressChange: Error, CustomStringConvertible {
     }
 
     /// A voter that was added later has them in its store.
-    private static func ledgerFiles(_ settings: NodeSettings) -> LedgerFiles? {
+    static func ledgerFiles(_ settings: NodeSettings) -> LedgerFiles? {
         if case .voters(_, let voter?) = settings.ledger { return voter.files }
         guard let files = settings.peers.map({ VoterSettings(of: $0, store: settings.store).files }) else { return nil }
         return CertificateFiles.exists(FilePath(files.certificate)) ? files : nil

@@ -123,7 +123,7 @@ package struct MeshJoin {
 
     /// The text is from a connection that was not verified: it only chooses among this host's own addresses.
     static func ownAddress(seenAs text: String, option: String = "--address") throws -> HostAddress {
-        guard let address = try? HostAddress(String(text.trimmingPrefix("::ffff:"))), HostNetwork.isOwn(address) else {
+        guard let address = try? HostAddress(caller: text), HostNetwork.isOwn(address) else {
             throw UsageError("this host is behind NAT: pass the address at which other nodes reach it with \(option)")
         }
         return address

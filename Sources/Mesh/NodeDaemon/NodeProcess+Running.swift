@@ -3,7 +3,7 @@ import BlobExchange
 import BlobStore
 import BuildRecords
 import Claims
-import CommandSupport
+package import CommandSupport
 import Enrollment
 import Executor
 import FoundationEssentials
@@ -28,14 +28,16 @@ import VoterSupervisor
 
 extension NodeProcess {
     /// Runs until a signal asks for the end, and until what runs then has ended or its time is over.
-    package func run() async throws {
+    ///
+    /// - Parameter moved: returns when the node has lost its address. It then stops at once, since no peer can reach it.
+    package func run(until signals: StopSignals, or moved: @escaping @Sendable () async -> Void) async throws {
         let watchdog = StepWatchdog(stateRoot: RuntimeState.root(of: store.work.path))
         if settings.runsSteps { try watchdog.start() }
         defer { watchdog.stop() }
         let listeners = try await listen()
         // Before it is said to be up: who reads that may send a signal at once.
         let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
+        let reloads = ReloadSignals()
         signals.call { stop.finish() }
         let certificates = CertificateUpkeep(of: self)
         await withDiscardingTaskGroup { group in
@@ -79,13 +81,17 @@ extension NodeProcess {
             group.addTask { await transfers.dropIdleUploads() }
             group.addTask { await certificates.renewWhenDue() }
             group.addTask { await runEnrollment() }
+            group.addTask {
+                await moved()
+                stop.finish()
+            }
             for await _ in stopped {}
-            await NodeShutdown(of: self).run(closing: listeners)
+            await NodeShutdown(of: self).run(closing: listeners, drains: signals.isStopped)
             group.cancelAll()
         }
         await transfers.shutdown()
         try? FileManager.default.removeItem(atPath: RuntimeState.root(of: store.work.path))
-        bounds.memory?.remove()
+        bounds.end()
         try? store.close()
         logger.notice("weft node \(settings.name) has stopped")
     }

@@ -64,16 +64,20 @@ struct NodeShutdown {
         await handover.announce(successor: successor.name)
     }
 
-    /// The shutdown takes at most `drainTimeout`, plus 20 s for the handover and for leaving the mesh.
-    func run(closing listeners: NodeListeners) async {
-        host.end("it is shutting down")
-        let deadline = ContinuousClock.now.advanced(by: drainTimeout)
+    private func drain(until deadline: ContinuousClock.Instant) async {
         await finishAndHandOver(until: deadline)
         let left = max(ContinuousClock.now.duration(to: deadline), Self.answerTime)
         async let mounts: Void = caches.handOver(within: left)
         await handover.saveRecentSteps(to: view.nearest, until: .now + left)
         await mounts
         while isNeeded, ContinuousClock.now < deadline { try? await Task.sleep(for: Self.endInterval) }
+    }
+
+    /// The shutdown takes at most `drainTimeout`, plus 20 s for the handover and for leaving the mesh.
+    func run(closing listeners: NodeListeners, drains: Bool) async {
+        host.end("it is shutting down")
+        let deadline = ContinuousClock.now.advanced(by: drains ? drainTimeout : .zero)
+        if drains { await drain(until: deadline) }
         gossip.member.tell(.leave)
         try? await Task.sleep(for: Self.goodbyeTime)
         links.system.leave("it is shutting down")

@@ -78,6 +78,12 @@ final class StepBounds: Sendable {
         return errors
     }
 
+    /// After the last step. The process may start the node again.
+    func end() {
+        memory?.remove()
+        isolation.withLock { $0.users?.end() }
+    }
+
     /// True once after each change of the policy, whose classes may need what no trial step has used yet.
     func takeChange() -> Bool { isUntried.exchange(false, ordering: .relaxed) }
 

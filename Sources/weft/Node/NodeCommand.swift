@@ -61,9 +61,9 @@ struct NodeCommand: AsyncParsableCommand {
         let log = settings.log
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
         if reap { return try NodeReaping.run(settings, logger) }
-        let moved = AddressChange(settings, config: config)
         for rule in settings.login?.deadRules ?? [] { logger.warning("\(rule)") }
         if check {
+            let moved = AddressChange(settings, config: config)
             if let moved, !moved.preventsStart { throw moved }
             try await NodeCertificates.check(settings)
             try NodeRequirements.check(settings)
@@ -85,11 +85,7 @@ struct NodeCommand: AsyncParsableCommand {
                     + "stages run \(own ? "in user namespaces" : "without user namespaces")")
             return
         }
-        if let moved {
-            guard !moved.preventsStart else { throw moved }
-            logger.error("\(moved)")
-        }
         async let _: Void? = managed?.run(logger)
-        try await NodeMain.run(settings, logger)
+        try await NodeLifetime(config: config, logger).run(settings)
     }
 }

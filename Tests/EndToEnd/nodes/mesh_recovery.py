@@ -307,16 +307,16 @@ def wait_for_addresses(team, voters):
 
 
 @slow
-def test_a_node_with_a_new_address_prints_what_to_run(world):
+def test_a_voter_with_a_new_address_prints_what_to_run(world):
     team = Team(world, voters='a', nodes='b')
     follow_the_node(team, 'a', f'{NET}.101')
     wait_for_addresses(team, 'a')
-    team.join('c', team.token('node', '--class', 'trial'))
+    team.join('c', team.token('voter', '--class', 'trial'))
     team.running.add('c')
     follow_the_node(team, 'c', f'{NET}.102')
     team.check('a')
     shown = json.loads(team.ok('c', 'ca', 'show', team.directory('c') / 'c.pem', '--json').output)
-    assert shown['classes'] == ['trial'] and not (team.directory('c') / 'ledger.pem').exists(), shown
+    assert shown['classes'] == ['trial'], shown
 
 
 @long

@@ -33,7 +33,11 @@ def test_a_worker_joins_once_and_keeps_its_name_at_a_new_address(world):
     hosts.kill('b')
     hosts.up('b', **pool)
     hosts.move('b', 98)
-    hosts.refuses('b', f'b has to join again, as its address is no longer {NET}.99', **pool)
+    hosts.up('b', **pool)
+    hosts.wait_alive('b', 'b')
+    hosts.ok('a', 'ca', 'deny', 'b', '--dir', hosts.directory('a') / 'ca')
+    hosts.move('b', 97)
+    hosts.refuses('b', f'b has to join again, as its address is no longer {NET}.98', **pool)
 
 
 @long

@@ -24,10 +24,17 @@ struct JoiningNode {
     }
 
     private func renew(_ known: SetupState.Membership?) async throws -> SetupState.Membership {
-        guard let known else { return try await enroll(nil, nil) }
-        let pair = try PeerFiles(folder: variables.directory, name: known.name).readPair()
+        guard var known else { return try await enroll(nil, nil) }
+        let files = PeerFiles(folder: variables.directory, name: known.name)
+        let pair = try files.readPair()
+        let certified = pair.certificate.leaf.subject.addresses
+        // A node that moved while it ran has the new address only in its certificate.
+        if !certified.contains(try HostAddress(known.host)), let moved = certified.first(where: HostNetwork.isOwn) {
+            known.host = moved.description
+        }
         if let reason = try staleness(known, pair.certificate.leaf) {
             do { return try await enroll(known, pair) } catch let error as UsageError {
+                if let moved = try await move(known, files) { return moved }
                 throw UsageError("\(known.name) has to join again, as \(reason): \(error)")
             }
         }
@@ -37,6 +44,22 @@ struct JoiningNode {
             logger.warning("starting with the stored certificate", metadata: ["reason": "\(error)"])
             return known
         }
+    }
+
+    /// Takes the host's new address without a token. Nil where the node may not.
+    private func move(_ known: SetupState.Membership, _ files: PeerFiles) async throws -> SetupState.Membership? {
+        guard !known.isVoter else { return nil }
+        let authority = try AuthorityCertificate(file: variables.directory.appending(AuthorityCertificate.fileName))
+        let client = MoveClient(first, authority)
+        do {
+            let address = try await client.ownAddress()
+            guard try variables.address().map({ $0 == address }) ?? HostNetwork.isOwn(address) else { return nil }
+            try await client.certify(address, in: files)
+            var moved = known
+            moved.host = address.description
+            try SetupState(moved).write(to: variables.directory)
+            return moved
+        } catch is UsageError { return nil }
     }
 
     /// Nil while the certificate fits.

@@ -7,7 +7,7 @@ import SystemPackage
 struct SetupState: Codable {
     struct Membership: Codable {
         let name: String
-        let host: String
+        var host: String
         let isVoter: Bool
         let isPool: Bool
         let nodes: [String]
