@@ -124,7 +124,8 @@ capacity:
 #     # Stage network: nat (outbound, no access to this host), host (all), none.
 #     network: nat
 #     # User namespace of stages: own (root is unprivileged on the host; the node does not start
-#     # without it), auto (own, or else host with a warning), host (root is the host's root).
+#     # without it), auto (own, or else host with a warning), host (root is the node's root). A
+#     # rootless node always uses own.
 #     users: own
 #     # Repos its builds may publish to: shop/** in any registry, or registry.example.com/shop/**.
 #     # `{repository}` is the path of a job's repository. Default: none.

@@ -40,6 +40,7 @@ package final class Store: Sendable {
         }
         work = try WorkArea.make(in: root.appending("run"))
         try idMap?.write(in: root, work: work)
+        if form == .unpacked { try NodeMark.apply(to: root, work: work) }
         let verified = BoundedRecords(path: root.appending("verified-blobs"), kind: "verified-blob", work: work) { _ in
         }
         blobs = BlobFolder(

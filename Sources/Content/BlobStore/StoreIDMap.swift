@@ -89,7 +89,7 @@ struct StoreIDMap: Equatable {
             durability: .contentAndName)
     }
 
-    private static func hasFilesWithOwners(_ root: FilePath) -> Bool {
+    static func hasFilesWithOwners(_ root: FilePath) -> Bool {
         func entries(_ name: String) -> [FilePath] {
             let directory = root.appending(name)
             let names = try? Kernel.names(in: Kernel.openDirectory(FileName(directory.string)))

@@ -21,7 +21,7 @@ struct MoveRule {
 
     /// - Parameters:
     ///   - old: the certificate whose key has signed the request.
-    ///   - isEnrolled: whether it is the current one of a host that joined with a token.
+    ///   - isEnrolled: whether it stems from the last join under its name.
     ///   - caller: the source address of the request.
     func subject(
         _ wanted: CertificateSubject, after old: CertifiedPeer, isEnrolled: Bool, from caller: HostAddress?
@@ -44,7 +44,7 @@ struct MoveRule {
         }
         for member in members {
             // A copy of a running node's directory must not take its place.
-            if member.name == name, member.state == .alive, member.host != caller {
+            if member.name == name, member.state.isPresent, member.host != caller {
                 throw JoinRejection(.name, "`\(name)` still runs at another address", isTransient: true)
             }
             if member.name != name, member.host == caller, member.state.isPresent || member.isVoter {

@@ -48,7 +48,7 @@ package struct AddressChange: Error, CustomStringConvertible {
                 ? "" : " A node that joined with a token tries that by itself when it starts.")
     }
 
-    private static func isGone(_ listen: Endpoint) -> Bool {
+    static func isGone(_ listen: Endpoint) -> Bool {
         guard !listen.isWildcard, let host = try? HostAddress(listen.host), case .ip = host, !HostNetwork.isOwn(host),
             case .unavailable = ListenProbe.tryBinding(listen)
         else { return false }

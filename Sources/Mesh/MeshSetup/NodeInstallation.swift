@@ -47,12 +47,14 @@ struct NodeInstallation {
     let port: Int
     let service: NodeService
     private let store: FilePath?
+    private let isAddressGiven: Bool
     private let extra: ExtraConfig?
 
     init(_ options: NodeOptions, host: HostAddress) throws {
         directory = options.directory.map(Self.absolute) ?? Self.defaultDirectory
         (self.host, port) = (host, options.port ?? MeshPorts.peers)
         store = options.store.map(Self.absolute)
+        isAddressGiven = options.address != nil
         extra = try options.extraConfig.map(ExtraConfig.init)
         service = try NodeService(options.service, config: directory.appending(Self.configName))
         guard host != .ip([0, 0, 0, 0]), host != .ip(Array(repeating: 0, count: 16)) else {
@@ -75,6 +77,8 @@ struct NodeInstallation {
         var values = try plan.values(of: node).merging(more) { $1 }
         if isVoter { values["ledger.bootstrap"] = "false" }
         if let store { values["store"] = "'" + store.string.replacing("'", with: "''") + "'" }
+        // A node with this key does not follow its host's address.
+        if isAddressGiven, !isVoter, case .ip = host { values["peers.advertise"] = "'\(address)'" }
         if case .ip(let bytes) = host, !HostNetwork.isOwn(host) {
             // Behind NAT, as with the public address of a cloud host.
             values["peers.listen"] = bytes.count == 4 ? "0.0.0.0:\(port)" : "'[::]:\(port)'"

@@ -1,6 +1,7 @@
 // Runs a node until a signal stops it. When its host's IP address changes, the node stops, moves and starts again.
 import CommandSupport
 import Enrollment
+import Glibc
 import Linux
 package import Logging
 import MeshAccess
@@ -11,6 +12,8 @@ package import Settings
 package struct NodeLifetime: Sendable {
     /// Between two checks of the host's addresses, and two attempts to move.
     private static let interval = Duration.seconds(1)
+    /// Before a move that was refused is tried again.
+    private static let refusalInterval = Duration.seconds(300)
 
     private let config: String
     private let logger: Logger
@@ -26,15 +29,30 @@ package struct NodeLifetime: Sendable {
         DescriptorLimit.raise()
         guard first.tls != nil || first.peers != nil else { return try await SoleNode(first, logger).run() }
         let signals = StopSignals(hangsUp: false)
+        // It asks for a reload, also while the node waits for an address.
+        signal(SIGHUP, SIG_IGN)
         var known = first
+        var hasRun = false
         while !signals.isStopped {
             do {
-                known = try await signals.cancelling { [known] in try await settle(known) }
-            } catch is CancellationError {
-                return
-            }
+                known = try await signals.cancelling { [known, hasRun] in
+                    hasRun ? try await resettle(known) : try await settle(known)
+                }
+            } catch is CancellationError { return }
             let move = NodeMove(known, config: config)
             try await NodeProcess(known, logger).run(until: signals) { await waitForNewAddress(move) }
+            hasRun = true
+        }
+    }
+
+    /// A node that ran does not exit when its move is refused: its address may come back.
+    private func resettle(_ settings: NodeSettings) async throws -> NodeSettings {
+        while true {
+            do { return try await settle(settings) } catch let change as AddressChange { logger.error("\(change)") }
+            let deadline = ContinuousClock.now + Self.refusalInterval
+            while .now < deadline, NodeMove(settings, config: config)?.isGone == true {
+                try await Task.sleep(for: Self.interval)
+            }
         }
     }
 
@@ -60,9 +78,9 @@ package struct NodeLifetime: Sendable {
     private func waitForNewAddress(_ move: NodeMove?) async {
         var isReported = false
         while (try? await Task.sleep(for: Self.interval)) != nil {
-            guard let move, !HostNetwork.isOwn(move.host) else { continue }
+            guard let move, move.isGone else { continue }
             do {
-                if try await retry(while: { !HostNetwork.isOwn(move.host) }, move.target) != nil { return }
+                if try await retry(while: { move.isGone }, move.target) != nil { return }
             } catch {
                 if !isReported, !Task.isCancelled {
                     logger.error("this host has lost the node's address", metadata: ["reason": "\(error)"])

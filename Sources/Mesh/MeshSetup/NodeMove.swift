@@ -11,26 +11,30 @@ import SystemPackage
 struct NodeMove: Sendable {
     /// That of the config.
     let host: HostAddress
+    private let listen: Endpoint
     private let files: PeerFiles
     private let client: MoveClient
     private let config: FilePath
 
-    /// Nil for a node that keeps its address: a voter, a node with the CA key, and one with a DNS name or behind NAT.
+    /// Nil for a node that keeps its address: a voter, a node with the CA key, and one whose address was chosen.
     init?(_ settings: NodeSettings, config: String) {
         guard let peers = settings.peers, let tls = settings.tls, tls.authorityKey == nil,
-            AddressChange.ledgerFiles(settings) == nil, peers.listen.host == peers.advertise.host,
+            AddressChange.ledgerFiles(settings) == nil, !peers.setsAdvertise,
             let host = try? HostAddress(peers.listen.host), case .ip = host, !host.isLoopback,
             let first = peers.join.first,
             let authority = try? AuthorityCertificate(file: FilePath(tls.authority))
         else { return nil }
         self.host = host
+        listen = peers.listen
         self.config = NodeInstallation.absolute(config)
         files = PeerFiles(certificate: FilePath(tls.certificate), key: FilePath(tls.key))
         client = MoveClient(PeerAddress(host: first.host, port: first.port), authority)
     }
 
+    var isGone: Bool { AddressChange.isGone(listen) }
+
     /// The certificate is for another address after a crash in the middle of `run`.
-    var isDue: Bool { !HostNetwork.isOwn(host) || (try? files.read())?.subject.addresses.contains(host) == false }
+    var isDue: Bool { isGone || (try? files.read())?.subject.addresses.contains(host) == false }
 
     /// The address to change to. Throws `TransientError` while the host has none that the mesh can reach.
     func target() async throws -> HostAddress {
@@ -38,7 +42,7 @@ struct NodeMove: Sendable {
         guard HostNetwork.isOwn(seen) else {
             throw TransientError("this host reaches the mesh through NAT, as \(seen)")
         }
-        guard seen == host || !HostNetwork.isOwn(host) else {
+        guard seen == host || isGone else {
             throw UsageError("the first node sees this host as \(seen), and not as \(host)")
         }
         return seen

@@ -31,10 +31,8 @@ package enum NodeRequirements {
     }
 
     /// The same for a user other than root. A mesh node without slots stays as it is, unless its store is from a time with slots.
-    ///
-    /// - Parameter settings: nil where they are not known yet.
-    package static func enterRootless(_ settings: NodeSettings?) {
-        if let settings, !settings.runsSteps, settings.peers != nil, Rootless.Root(ofStore: settings.store) == .user {
+    package static func enterRootless(_ settings: NodeSettings) {
+        if !settings.runsSteps, settings.peers != nil, Rootless.Root(ofStore: settings.store) == .user {
             return
         }
         Rootless.enter(root: .subordinate)

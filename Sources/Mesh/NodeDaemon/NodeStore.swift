@@ -21,7 +21,7 @@ enum NodeStore {
         return store
     }
 
-    /// Steps pass through the store's top directories, as their owner. The user has them in a new store, and in that of a node
+    /// Steps pass through the store's top directories, as their owner. The user owns them in a new store, and in that of a node
     /// that had no slots.
     private static func take(_ path: String, from user: FileOwner) throws {
         let root = try Kernel.openDirectory(FileName(path + "/."))

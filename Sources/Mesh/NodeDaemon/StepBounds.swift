@@ -47,7 +47,7 @@ final class StepBounds: Sendable {
         var group: StepsGroup?
         do {
             let (root, bytes) = (RuntimeState.root(of: store.work.path), Int64(config.capacity.memory))
-            if config.runsSteps, !unenforced.hasMemory { group = try StepsGroup(stateRoot: root, memory: bytes) }
+            if config.runsSteps, !unenforced.lacksMemory { group = try StepsGroup(stateRoot: root, memory: bytes) }
         } catch { logger.warning("cannot enforce `capacity.memory` across stages", metadata: ["reason": "\(error)"]) }
         memory = group
         do { try classes.follow { [weak self] in self?.prepare(for: $0, store, logger) ?? [] } } catch {
@@ -126,8 +126,8 @@ final class StepBounds: Sendable {
         var policy = StepPolicy(
             network: network,
             limits: StepLimits(
-                memory: unenforced.hasMemory ? nil : Int64(limits.memory),
-                processes: unenforced.hasProcesses ? nil : Int64(limits.processes), time: limits.time, within: memory),
+                memory: unenforced.lacksMemory ? nil : Int64(limits.memory),
+                processes: unenforced.lacksProcesses ? nil : Int64(limits.processes), time: limits.time, within: memory),
             users: NodeUsers.mode(of: limits) == .host ? nil : host.users, room: room)
         policy.shellTime = limits.shellTime
         return policy

@@ -4,21 +4,21 @@ import Sandbox
 import Settings
 
 struct UnenforcedLimits: Sendable {
-    let hasMemory: Bool
-    let hasProcesses: Bool
+    let lacksMemory: Bool
+    let lacksProcesses: Bool
 
     /// Only for a node in a user namespace. On other hosts each step warns of a missing controller, and runs.
     init(of settings: NodeSettings) {
         let usable = settings.runsSteps && UserNamespace.isActive ? StepLimits.hostControllers : ["memory", "pids"]
-        hasMemory = !usable.contains("memory")
-        hasProcesses = !usable.contains("pids")
+        lacksMemory = !usable.contains("memory")
+        lacksProcesses = !usable.contains("pids")
     }
 
     /// Their keys in a class.
-    var keys: [String] { (hasMemory ? ["memory"] : []) + (hasProcesses ? ["processes"] : []) }
+    var keys: [String] { (lacksMemory ? ["memory"] : []) + (lacksProcesses ? ["processes"] : []) }
 
     func excludes(_ buildClass: BuildClass) -> Bool {
-        hasMemory && buildClass.setsMemory || hasProcesses && buildClass.setsProcesses
+        lacksMemory && buildClass.setsMemory || lacksProcesses && buildClass.setsProcesses
     }
 
     var warning: String? {

@@ -1,8 +1,10 @@
 // Which commands of a user other than root enter a user namespace.
 import ArgumentParser
 import BuildDriver
+import FoundationEssentials
 import Linux
 import MeshAccess
+import MeshSetup
 import NodeDaemon
 import Sandbox
 
@@ -21,8 +23,11 @@ enum RootlessStart {
             try HostMounts.enterOwn()
         case let command as NodeCommand:
             // The command reports a config that cannot be read.
-            guard let config = command.config else { return NodeRequirements.enterRootless(nil) }
-            if let settings = try? SettingsFile.node(config) { NodeRequirements.enterRootless(settings) }
+            let settings =
+                if let config = command.config { try? SettingsFile.node(config) } else {
+                    EnvironmentNode.plannedSettings(ProcessInfo.processInfo.environment)
+                }
+            if let settings { NodeRequirements.enterRootless(settings) }
         // They probe the host for a node, and write the user's own files.
         case is MeshInitCommand, is MeshJoinCommand:
             Rootless.enter()

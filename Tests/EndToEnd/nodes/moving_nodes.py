@@ -1,6 +1,8 @@
 """A node that joined with a `node` token follows its host's IP address."""
 import json
+import os
 import shutil
+import signal
 from pathlib import Path
 
 from mesh_world import NET, built_by
@@ -92,6 +94,25 @@ def test_a_copy_of_a_running_node_and_a_revoked_node_stay_out(world):
     assert hosts.restart('b').wait(SECONDS_MAX) == 1 and '`b` is revoked' in hosts.log('b'), hosts.log('b')
 
 
+@slow
+def test_a_node_that_may_not_move_works_again_when_its_address_is_back(world):
+    """b has a chosen address. c is unknown to the CA's directory, as after a restore, so its move is refused."""
+    hosts = Workstations(world)
+    hosts.ok('b', '--version')
+    hosts.join('b', [*hosts.command, '--address', hosts.addresses['b']])
+    hosts.join('c', hosts.command)
+    shutil.rmtree(hosts.directory('a') / 'ca/nodes/c')
+    old = dict(hosts.addresses)
+    for number, host in enumerate('bc'):
+        hosts.plug(host, f'{NET}.{101 + number}')
+    wait_until(lambda: 'did not join with a token' in hosts.log('c'), 'c is refused', SECONDS_MAX)
+    os.kill(hosts.pid('c'), signal.SIGHUP)
+    for host in 'bc':
+        hosts.plug(host, old[host])
+        hosts.wait_alive(host)
+    assert hosts.log('b').count('is up') == 1
+
+
 @long
 def test_a_node_waits_for_a_network_and_for_the_first_node(world):
     hosts = Workstations(world)
@@ -101,6 +122,7 @@ def test_a_node_waits_for_a_network_and_for_the_first_node(world):
     hosts.unplug('b')
     hosts.restart('b')
     wait_until(lambda: 'waiting for a new one' in hosts.log('b'), 'b waits')
+    os.kill(hosts.pid('b'), signal.SIGHUP)
     hosts.plug('b', f'{NET}.101')
     hosts.restart('a')
     hosts.wait_alive('b')

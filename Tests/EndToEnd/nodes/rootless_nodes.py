@@ -8,15 +8,16 @@ import tarfile
 from pathlib import Path
 
 from images import HandMade, entry, files, folder, shell_layer, tar
-from mesh_world import built_by
+from mesh_world import Mesh, built_by
 from services import wait_until
+from support.joined_hosts import SMALL
 from support.kernel_probes import ordinary_project
-from support.rootless_user import FIRST_ID, ID, NAME
+from support.rootless_user import FIRST_ID, ID, NAME, as_namespace_root
 from support.slot_jobs import GATE, SECONDS_MAX, blocked, finish_jobs
 from support.virtual_machine import VirtualMachine
-from support.workstations import Workstations
+from support.workstations import NO_SLOTS, Workstations
 from tiers import long, slow
-from world import SHELL, busybox, need
+from world import SHELL, busybox, finish, image, need, werf
 
 OWNERS = '''RUN mkdir -m 700 /private && touch /private/file /suid && chown -R 1000:65534 /private && chmod 4755 /suid
 RUN ls /sys/class/net > /interfaces && httpd -p 80 && rm -r /private/file
@@ -135,6 +136,39 @@ def test_a_user_runs_a_whole_mesh_and_changes_its_slots(world):
         wait_until(lambda: hosts.voters('u') == {'u': 'leader'}, 'the ledger is back', SECONDS_MAX, pause=0.3)
     hosts.build('RUN echo again\n', f'--repo={registry.host}/shop', mesh=hosts.directory('u') / 'mesh.yaml')
     assert {path.stat().st_uid for path in hosts.directory('u').rglob('*')} == {ID}
+
+
+def test_a_node_from_the_environment_takes_subordinate_ids_only_for_slots(world):
+    hosts = Workstations(world)
+    extra = hosts.make_rootless('b')[-1]
+    variables = {'JOIN': hosts.command[2], 'TOKEN': hosts.command[3], 'NAME': 'b', 'DIR': hosts.directory('b'),
+                 'STORE': hosts.home / 'store', 'EXTRA_CONFIG': extra}
+    for config, owner in (NO_SLOTS, ID), (SMALL, FIRST_ID):
+        extra.write_text(config)
+        node = hosts.start('b', 'node', '--from-env', **{f'WEFT_NODE_{name}': str(value) for name, value in variables.items()})
+        hosts.wait_alive('b')
+        assert (hosts.home / 'store').stat().st_uid == owner
+        if config == SMALL:
+            hosts.build(OWNERS)
+        node.terminate()
+        assert finish(node).code == 0
+    assert {path.stat().st_uid for path in hosts.directory('b').iterdir()} == {ID}
+
+
+def test_builds_and_a_node_in_one_user_namespace_share_no_layer_without_its_devices(world):
+    mesh = Mesh(world, 'a', start=False, classes=[{'name': 'default', 'users': 'auto', 'network': 'none'}])
+    base = HandMade([shell_layer(busybox()), tar([entry('null', kind=tarfile.CHRTYPE, device=(1, 3))])])
+    project = world.project({'Dockerfile': f'FROM {base.push(mesh.registry(), "base", "1")}\nRUN true\n',
+                             'werf.yaml': werf(image('app', network='none'))})
+    inside, as_root = mesh.inside, as_namespace_root(world)
+    mesh.inside = lambda name: inside(name) + as_root
+    world.prefix, node = mesh.inside('me'), mesh['a']
+    world.build(project, '--insecure-registry', store=node.store)
+    node.start(waits=False)
+    assert node.process.wait(SECONDS_MAX) == 1 and 'was filled by builds' in node.log, node.log
+    shutil.rmtree(node.store)
+    node.start()
+    world.fails(project, 'build', '--insecure-registry', store=node.store, says='create device files')
 
 
 def test_a_user_without_subordinate_ids_is_told_what_to_add(world):

@@ -24,7 +24,7 @@ import Testing
         "Registry.RegistryClient": 1008,
         "RegistryServer.RegistryService": 569,
         "RemoteExecution.NodeHost": 426,
-        "Sandbox.Runtime": 392,
+        "Sandbox.Runtime": 388,
         "Scheduling.Scheduler": 1017,
         "Solver.BuildMachine": 1751,
         "StapelFrontend.ImageExpansion": 321,

@@ -10,11 +10,11 @@ package final class Rootless: Sendable {
     package enum Root: Sendable {
         /// For the user's own builds.
         case user
-        /// For a node, which runs other people's steps. Their IDs leave out the user's, so they have no right to the
+        /// For a node, which runs other people's steps. Their IDs leave out the user's, so they cannot open the
         /// user's files, and yet files in the store have their plain owners. ID-mapped mounts would need the host's root.
         case subordinate
 
-        /// The one in which the files of this store have their owners. The store of a node is not the user's.
+        /// The mapping that a store was filled under. A node's store belongs to a subordinate ID, and not to the user.
         package init(ofStore path: String) {
             let owner = (try? Kernel.status(FileName(path + "/"), at: Kernel.workingDirectory))?.owner
             self = [nil, 0, UserAccount.effectiveID].contains(owner) ? .user : .subordinate
@@ -45,7 +45,7 @@ package final class Rootless: Sendable {
         state.withLock { if case .failure(let problem) = $0 { problem } else { nil } }
     }
 
-    /// Who must own a new file for the user to have it. Nil where that takes nothing.
+    /// The user's IDs inside a node's namespace, for files that the user must own. Nil in other processes.
     package static var fileOwner: FileOwner? {
         current?.root == .subordinate ? FileOwner(uid: asideID, gid: asideID) : nil
     }

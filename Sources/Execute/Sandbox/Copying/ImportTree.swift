@@ -84,6 +84,7 @@ package struct ImportTree {
     func walk(_ visitor: inout some ImportVisitor) throws {
         if let leaf = start.leaf {
             guard let status = try Kernel.status(leaf, at: start.deepest) else { throw Self.missing(add) }
+            try status.requireNoOmittedDevice(leaf)
             return try visitor.visit(File(path: [], name: leaf, parent: start.deepest, status: status))
         }
         let top = Directory(

@@ -67,12 +67,6 @@ package struct Runtime: Sendable {
         return Runtime(kind: kind, path: path, version: words[2], filtersDevices: filters)
     }
 
-    private static var canRaiseLimits: Bool {
-        var limit = rlimit()
-        if unsafe getrlimit(__rlimit_resource_t(8), &limit) == 0, limit.rlim_max == rlim_t.max { return true }
-        return linux_may_raise_limits() > 0
-    }
-
     /// The runtime's command line up to its verb.
     func command(stateRoot: String, log: String? = nil) -> [String] {
         var command = [path, "--root", stateRoot + "/" + kind.rawValue]
@@ -86,4 +80,11 @@ package struct Runtime: Sendable {
         }
         return command
     }
+}
+
+/// Whether crun can lift RLIMIT_MEMLOCK, resource 8.
+private var canRaiseLimits: Bool {
+    var limit = rlimit()
+    if unsafe getrlimit(__rlimit_resource_t(8), &limit) == 0, limit.rlim_max == rlim_t.max { return true }
+    return linux_may_raise_limits() > 0
 }

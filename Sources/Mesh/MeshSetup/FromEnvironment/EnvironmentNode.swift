@@ -3,7 +3,9 @@ import CommandSupport
 import Enrollment
 import Linux
 package import Logging
+import MeshAccess
 import PKI
+package import Settings
 import SystemPackage
 
 package struct EnvironmentNode: Sendable {
@@ -51,6 +53,17 @@ package struct EnvironmentNode: Sendable {
             try prepare(node)
         case .voter(let voters): try await prepareVoter(variables, voters, logger)
         }
+    }
+
+    /// The store and capacity that the node will have, before it has joined or started a thread. Nil for faulty variables.
+    package static func plannedSettings(_ environment: [String: String]) -> NodeSettings? {
+        let variables = NodeVariables(environment: environment)
+        let config = variables.directory.appending(NodeInstallation.configName)
+        if CertificateFiles.exists(config), (try? SetupState.read(in: variables.directory)) == nil {
+            return try? SettingsFile.node(config.string)
+        }
+        guard let node = try? variables.installation(at: .ip([127, 0, 0, 1])) else { return nil }
+        return try? node.parse(node.configText(name: variables.name, isVoter: false, [:]))
     }
 
     private mutating func prepare(_ node: AuthorityNode) throws {

@@ -72,6 +72,7 @@ struct NodeVariables: Sendable {
         var options = NodeOptions()
         (options.directory, options.store) = (self["DIR"], self["STORE"])
         (options.extraConfig, options.service) = (self["EXTRA_CONFIG"], .manual)
+        options.address = self["ADDRESS"]
         options.port = try value("PEER_PORT") { text in
             guard let port = Int(text), (1...65_535).contains(port) else { throw UsageError("write 1 to 65535") }
             return port

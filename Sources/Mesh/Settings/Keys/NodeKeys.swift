@@ -33,7 +33,8 @@ extension KeyTable {
         DocumentedKey("peers.listen", "10.0.0.1:5090", "Address to listen on."),
         DocumentedKey(
             "peers.advertise", "10.0.0.1:5090",
-            "Address that peers connect to. Default: `listen`, or the node's name if that is 0.0.0.0 or [::]."),
+            "Address that peers connect to. Default: `listen`, or the node's name if that is 0.0.0.0 or [::]. With it, a node does not follow its host's address."
+        ),
         DocumentedKey(
             "peers.join", "[10.0.0.2:5090, 10.0.0.3:5090]",
             "Seed nodes; the rest are discovered from the first that responds. Empty: this node starts a new mesh."),

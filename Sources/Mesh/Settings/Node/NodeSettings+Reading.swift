@@ -125,6 +125,7 @@ extension PeerSettings {
         }
         self.listen = listen
         self.advertise = advertise
+        setsAdvertise = section.value("advertise") != nil
         join = try section.endpoints("join") ?? []
     }
 }

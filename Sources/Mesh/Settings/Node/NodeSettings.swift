@@ -73,6 +73,8 @@ package struct TLSFiles: Equatable, Sendable {
 package struct PeerSettings: Equatable, Sendable {
     package let listen: Endpoint
     package let advertise: Endpoint
+    /// False where `advertise` is the default.
+    package let setsAdvertise: Bool
     package let join: [Endpoint]
 }
 

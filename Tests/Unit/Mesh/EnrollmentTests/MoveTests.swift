@@ -39,7 +39,7 @@ import Transport
             from: HostAddress(caller: caller))
     }
 
-    @Test(arguments: ["gone", "left", "silent", "unknown"]) func `keeps its name and classes`(name: String) throws {
+    @Test(arguments: ["gone", "left", "unknown"]) func `keeps its name and classes`(name: String) throws {
         #expect(try move(name) == Self.subject(name, "10.0.0.9"))
     }
 
@@ -66,8 +66,8 @@ import Transport
         #expect(try move(to: "10.0.0.6") == Self.subject("gone", "10.0.0.6"))
     }
 
-    @Test func `waits while it runs at its old address`() {
-        #expect(#expect(throws: JoinRejection.self) { try move("running") }?.isTransient == true)
+    @Test(arguments: ["running", "silent"]) func `waits while it runs at its old address`(name: String) {
+        #expect(#expect(throws: JoinRejection.self) { try move(name) }?.isTransient == true)
     }
 
     @Test(arguments: ["first", "voter", "spare"]) func `is refused as a voter`(name: String) {

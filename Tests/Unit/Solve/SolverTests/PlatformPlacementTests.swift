@@ -61,20 +61,23 @@ import Testing
     }
 
     private func runKeys(_ outcome: BuildOutcome) -> [String] {
-        outcome.durations.keys.filter { $0.contains("RUN") && !$0.hasPrefix("bytes") }
+        outcome.durations.keys.filter { $0.contains("RUN") && !$0.hasPrefix("bytes") }.sorted()
     }
 
     @Test func `are built and verified on the native node`() throws {
         let (outcome, ran) = try build(on: Self.emulating, Self.emulating, nil, PlatformSupport(host: .arm64))
         #expect(outcome.failure == nil)
         #expect(ran == [[], [], [], [.arm64, .arm64]])
-        #expect(runKeys(outcome) == ["run app/RUN1 for linux/arm64"])
+        #expect(runKeys(outcome) == ["run app/RUN1 for linux/arm64", "run app/RUN1 for linux/arm64 as a83fcb83"])
     }
 
     @Test func `are emulated without one, and their durations are kept apart`() throws {
         let (outcome, ran) = try build(on: Self.plain, Self.plain, Self.emulating)
         #expect(ran == [[], [], [.arm64, .arm64]])
-        #expect(runKeys(outcome) == ["emulated run app/RUN1 for linux/arm64"])
+        #expect(
+            runKeys(outcome) == [
+                "emulated run app/RUN1 for linux/arm64", "emulated run app/RUN1 for linux/arm64 as a83fcb83",
+            ])
     }
 
     @Test func `that start no program run on any node that announces platforms`() throws {
