@@ -23,7 +23,7 @@ peers:
   # Address to listen on.
   listen: 0.0.0.0:5090
   # Address that peers connect to. Default: `listen`, or the node's name if that is 0.0.0.0 or
-  # [::].
+  # [::]. With it, a node does not follow its host's address.
   advertise: 10.0.0.4:5090
   # Seed nodes; the rest are discovered from the first that responds. Empty: this node starts a
   # new mesh.
