@@ -16,11 +16,12 @@ extension Unpacker {
         let owner = try owner(of: entry)
         let directory = try parent(of: names, for: entry)
         let path = EntryPath.joined(names)
-        if isSkippedDevice(entry) {
-            if skippedDevices.insert(path).inserted { try countPending(path.count, at: path) }
-            return try omitDevice(names, in: directory, makingRoom: makeRoom)
+        if isLayer, omittedDevices.mustOmit(entry) {
+            if omittedDevices.insert(path) { try countPending(path.count, at: path) }
+            try makeRoom(name, in: directory)
+            return try OmittedDevices.mark(name, at: names, in: directory)
         }
-        if !skippedDevices.isEmpty { skippedDevices.remove(path) }
+        omittedDevices.remove(path)
         switch entry.kind {
         case .directory: try placeDirectory(entry, owner, name, in: directory, path: path)
         case .regular: try placeFile(entry, owner, name, in: directory, reader)
@@ -36,16 +37,6 @@ extension Unpacker {
         case .character(let device):
             guard device != .whiteout else { throw refused(entry, "device 0/0 is reserved for whiteouts") }
             try placeNode(entry, .character, device, owner, name, in: directory)
-        }
-    }
-
-    /// As containerd in a user namespace. Not for ADD, whose layer would then depend on who built it.
-    private func isSkippedDevice(_ entry: TarEntry) -> Bool {
-        switch entry.kind {
-        case .character(let device): isLayer && UserNamespace.isActive && device != .whiteout
-        case .block: isLayer && UserNamespace.isActive
-        case .hardLink(let target): skippedDevices.contains(EntryPath.joined(EntryPath.names(target) ?? []))
-        default: false
         }
     }
 
@@ -168,19 +159,4 @@ extension Unpacker {
         }
         return FileOwner(uid: UInt32(entry.owner), gid: UInt32(entry.group))
     }
-}
-
-/// A step has its own /dev, so only a copy could tell that a device there is missing. A node leaves a mark for that case, and
-/// refuses a layer with devices elsewhere.
-private func omitDevice(_ names: [[UInt8]], in directory: Directory, makingRoom: ([UInt8], Directory) throws -> Void)
-    throws
-{
-    guard let name = names.last else { return }
-    try makingRoom(name, directory)
-    guard UserNamespace.holdsNode else { return }
-    guard names.count > 1, names[0].elementsEqual("dev".utf8) else {
-        let path = PathText.printable(EntryPath.joined(names))
-        throw LayerError.rootless(action: "create the device", path: path, limit: UserNamespace.deviceLimit)
-    }
-    try directory.makeNode(name, .socket, permissions: FileStatus.omittedDevicePermissions, device: .whiteout)
 }

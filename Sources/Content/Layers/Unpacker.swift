@@ -33,8 +33,7 @@ final class Unpacker {
     var lastParent: (path: [UInt8], directory: Directory)?
     /// Directories that entries lie in and no entry describes.
     var implied: Set<[UInt8]> = []
-    /// Paths of a layer's devices that a rootless process left out, and of hard links to them.
-    var skippedDevices: Set<[UInt8]> = []
+    var omittedDevices = OmittedDevices()
     private var pendingTimes: [[UInt8]: PendingTime] = [:]
     private var pendingACLs: [[UInt8]: ExtendedAttribute] = [:]
     private var pendingBytes: Int64 = 0

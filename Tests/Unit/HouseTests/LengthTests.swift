@@ -15,7 +15,7 @@ import Testing
         "Git.Repository": 426,
         "Gossip.Swim": 621,
         "HTTP2.HTTP2Session": 349,
-        "Layers.Unpacker": 327,
+        "Layers.Unpacker": 320,
         "Linux.Kernel": 367,
         "Publishing.Agreement": 465,
         "Publishing.RegistryRepo": 372,
