@@ -49,9 +49,12 @@ package enum Startup {
             // They probe the host for a node; a client needs no namespace.
             try? HostMounts.enterOwn()
         } else if arguments.first == DoctorCommand.configuration.commandName {
-            if arguments.contains(where: { $0.hasPrefix("--config") }) { NodeRequirements.enterMountNamespace() }
             // A failure is one of its findings.
-            try? HostMounts.enterOwn()
+            if arguments.contains(where: { $0.hasPrefix("--config") }) {
+                NodeRequirements.enterMountNamespace()
+            } else {
+                try? HostMounts.enterOwn()
+            }
         } else if Self.isCommand(arguments, oneOf: ["build", "export", "helm"]) {
             LocalExecution.prepare()
         } else if arguments.first == DockerCommand.configuration.commandName {

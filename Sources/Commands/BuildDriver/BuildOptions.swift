@@ -51,8 +51,9 @@ package struct BuildOptions: Sendable {
 
     /// The slots of this host. Without a limit there are two for each core, and never fewer than by default.
     var slots: Int {
+        if let hostLimit { return hostLimit }
         let cores = min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max)
-        return hostLimit ?? max(Self.usualLimit, cores * 2)
+        return max(Self.usualLimit, cores * 2)
     }
 
     func publishPatience() throws -> Duration {

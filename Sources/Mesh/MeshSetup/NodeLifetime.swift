@@ -47,10 +47,11 @@ package struct NodeLifetime: Sendable {
 
     /// A node that ran does not exit when its move is refused: its address may come back.
     private func resettle(_ settings: NodeSettings) async throws -> NodeSettings {
+        let move = NodeMove(settings, config: config)
         while true {
             do { return try await settle(settings) } catch let change as AddressChange { logger.error("\(change)") }
             let deadline = ContinuousClock.now + Self.refusalInterval
-            while .now < deadline, NodeMove(settings, config: config)?.isGone == true {
+            while .now < deadline, move?.isGone == true {
                 try await Task.sleep(for: Self.interval)
             }
         }

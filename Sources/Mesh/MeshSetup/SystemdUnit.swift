@@ -27,7 +27,7 @@ enum SystemdUnit {
     }
 
     /// The directives of cluster-config/weft-node.service, which explains them.
-    static func text(_ command: [String], isOfUser: Bool = false) -> String {
+    static func text(_ command: [String]) -> String {
         let network = isOfUser ? "" : "Wants=network-online.target\nAfter=network-online.target\n"
         let ofRoot = "OOMScoreAdjust=-500\nLimitNOFILE=1048576\nStateDirectory=weft\nStateDirectoryMode=0700\n"
         return """
@@ -72,7 +72,7 @@ enum SystemdUnit {
         try Kernel.ensureDirectoryAndParents(path.removingLastComponent(), mode: 0o755)
         let text =
             isInstalled
-            ? "[Service]\nExecStart=\nExecStopPost=\n\(execLines(command))\n" : text(command, isOfUser: isOfUser)
+            ? "[Service]\nExecStart=\nExecStopPost=\n\(execLines(command))\n" : text(command)
         try CertificateFiles.write(text, to: path, isSecret: false, replaces: true)
         for arguments in [["daemon-reload"], ["enable", "--now", name]] {
             guard try await !systemctl(arguments) else { continue }

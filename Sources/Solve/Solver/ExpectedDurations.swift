@@ -70,8 +70,9 @@ struct ExpectedDurations: Sendable {
     /// Adds what matters only on a mesh.
     mutating func complete(_ work: inout Scheduler.StageWork, of run: String, _ step: StageWork) {
         if step.process != nil { work.memory = expected(DurationKey.memory(run)) }
-        let native = known(DurationKey.exact(run, step))
-        let emulated = known(DurationKey.exact(DurationKey.emulated(run), step))
+        let exact = DurationKey.exact(run, step)
+        let native = known(exact)
+        let emulated = known(DurationKey.emulated(exact))
         work.expected = native ?? work.expected
         work.expectedEmulated = emulated ?? work.expectedEmulated
         // What another client measured counts only for the same commands.

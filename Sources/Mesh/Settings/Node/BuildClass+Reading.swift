@@ -49,7 +49,7 @@ extension BuildClass {
         reusesSecrets = try section.bool("reuseSecrets") ?? false
         shellTime = try section.span("shellTime", in: .zero ... .seconds(12 * 3_600)) ?? shellTime
         setsMemory = section.value("memory") != nil
-        guard memory <= capacity.memory || capacity.slots == 0 || section.value("memory") == nil else {
+        guard memory <= capacity.memory || capacity.slots == 0 || !setsMemory else {
             throw section.refuse(
                 "memory", section.value("memory") ?? section.node,
                 "exceeds the total of \(ByteSize(bytes: capacity.memory)) for all stages.",
