@@ -5,7 +5,7 @@ import shutil
 import signal
 from pathlib import Path
 
-from mesh_world import NET, ip
+from mesh_world import NET
 from services import wait_until
 from support.guide_runner import MANUAL, path_with_weft
 from support.joined_hosts import CLASSES, Hosts
@@ -85,11 +85,7 @@ class Team(Hosts):
 
     def move(self, host, address):
         self.down(host)
-        space = self.network.space(host)
-        ip('-n', space, 'addr', 'flush', 'dev', 'eth0')
-        ip('-n', space, 'addr', 'add', f'{address}/24', 'dev', 'eth0')
-        ip('-n', space, 'route', 'replace', 'default', 'via', f'{NET}.1')
-        self.addresses[host] = address
+        self.plug(host, address)
 
     def shell(self, host, line):
         line = line.replace('/etc/weft/ca', f'{self.directory("a")}/ca').replace('/etc/weft', str(self.directory(host)))

@@ -7,7 +7,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from mesh_world import CRASH, Mesh
+from mesh_world import CRASH, NET, Mesh, ip
 from services import wait_until
 from world import SHELL, busybox, finish, image, need, werf
 
@@ -93,12 +93,24 @@ class Hosts:
         os.kill(process, number)
         wait_until(lambda: process not in dict(self.network.leftovers()), f'node {host} has ended')
 
-    def restart(self, host):
+    def restart(self, host, prefix=(), program=None, **variables):
         with open(self.directory(host) / 'node.log', 'a') as log:
             process = subprocess.Popen(
-                [*self.network.inside(host), self.world.program, 'node', '--config', self.directory(host) / 'node.yaml'],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.network.environment())
+                [*self.network.inside(host), *prefix, program or self.world.program, 'node', '--config',
+                 self.directory(host) / 'node.yaml'],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.network.environment(**variables))
         (self.directory(host) / 'node.pid').write_text(str(process.pid))
+        return process
+
+    def unplug(self, host):
+        ip('-n', self.network.space(host), 'addr', 'flush', 'dev', 'eth0')
+
+    def plug(self, host, address):
+        """In place of the host's address."""
+        self.unplug(host)
+        ip('-n', self.network.space(host), 'addr', 'add', f'{address}/24', 'dev', 'eth0')
+        ip('-n', self.network.space(host), 'route', 'replace', 'default', 'via', f'{NET}.1')
+        self.addresses[host] = address
 
     def files(self, name):
         return [path for directory in self.directories if (path := directory / name).exists()]

@@ -4,7 +4,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from mesh_world import NET, ip
+from mesh_world import NET
 from services import wait_until
 
 from support.joined_hosts import SMALL, Hosts
@@ -54,10 +54,7 @@ class Containers(Hosts):
 
     def move(self, host, number):
         self.kill(host)
-        self.addresses[host], space = f'{NET}.{number}', self.network.space(host)
-        ip('-n', space, 'addr', 'flush', 'dev', 'eth0')
-        ip('-n', space, 'addr', 'add', f'{self.addresses[host]}/24', 'dev', 'eth0')
-        ip('-n', space, 'route', 'add', 'default', 'via', f'{NET}.1')
+        self.plug(host, f'{NET}.{number}')
 
     def wait_alive(self, name, host):
         wanted = (name, f'{self.addresses[host]}:5090', 'alive')

@@ -2,10 +2,8 @@
 import json
 import os
 import signal
-import subprocess
 from pathlib import Path
 
-from mesh_world import NET, ip
 from services import wait_until
 from world import SHELL, busybox, image, need, werf
 
@@ -54,14 +52,7 @@ class Workstations(Hosts):
         return self.ok(host, *self.command, *self.make_rootless(host))
 
     def restart(self, host):
-        options = dict(self.options.get(host, {}))
-        line = [*options.pop('prefix', ()), options.pop('program', self.world.program)]
-        with open(self.directory(host) / 'node.log', 'a') as log:
-            process = subprocess.Popen(
-                [*self.network.inside(host), *line, 'node', '--config', self.directory(host) / 'node.yaml'],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.network.environment(**options))
-        (self.directory(host) / 'node.pid').write_text(str(process.pid))
-        return process
+        return super().restart(host, **self.options.get(host, {}))
 
     def pid(self, host):
         return int((self.directory(host) / 'node.pid').read_text())
@@ -74,15 +65,6 @@ class Workstations(Hosts):
     def wake(self, host, address):
         os.kill(self.pid(host), signal.SIGCONT)
         self.plug(host, address)
-
-    def unplug(self, host):
-        ip('-n', self.network.space(host), 'addr', 'flush', 'dev', 'eth0')
-
-    def plug(self, host, address):
-        self.unplug(host)
-        ip('-n', self.network.space(host), 'addr', 'add', f'{address}/24', 'dev', 'eth0')
-        ip('-n', self.network.space(host), 'route', 'replace', 'default', 'via', f'{NET}.1')
-        self.addresses[host] = address
 
     def status(self):
         return {row['name']: row for row in json.loads(self.ask('status', '--json').output or '[]')}
