@@ -107,8 +107,8 @@ struct HoldingsMesh {
         tell(.held(things), to: nodes.count - 1)
     }
 
-    private mutating func things(_ count: Int) -> [HeldName] {
-        (0..<count).map { _ in HeldName(.layer, (0..<Self.digestBytes).map { _ in UInt8(choices.below(256)) }) }
+    private mutating func things(_ count: Int) -> [HeldDigest] {
+        (0..<count).map { _ in HeldDigest(.layer, (0..<Self.digestBytes).map { _ in UInt8(choices.below(256)) }) }
     }
 
     /// Membership tells all of all.

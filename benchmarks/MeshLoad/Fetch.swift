@@ -48,7 +48,7 @@ struct Fetch: AsyncParsableCommand {
             let place = NodePlace(name: try await node.links.node(at: node.address).name, address: node.address)
             let layers = PeerLayers(
                 store: store, links: node.links, threads: BlockingThreads(count: 1), nodes: { [place] },
-                beliefs: AskedBeliefs(node.links) { [place] }, distrust: Distrust(logger: node.logger),
+                beliefs: RemoteLocator(node.links) { [place] }, distrust: PeerPenalties(logger: node.logger),
                 logger: node.logger)
             let start = ContinuousClock.now
             guard try await layers.bring(blob: blob, of: blob.digest, report: { _ in }) else {

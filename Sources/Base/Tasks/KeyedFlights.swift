@@ -1,7 +1,7 @@
 // Lets one caller at a time work on a key; others wait for their turn, or for its result.
 import Synchronization
 
-package final class KeyedFlights<Key: Hashable & Sendable>: Sendable {
+package final class SingleFlight<Key: Hashable & Sendable>: Sendable {
     private enum Wakeup: Sendable {
         /// The key is now the waiter's.
         case turn

@@ -25,8 +25,8 @@ struct BuildCaches: Sendable {
     let runner: NodeRunner
     private let stepSources: [any StepSource]
     private let environment: BuildEnvironment
-    private let imports: CacheImports
-    private let exports: [NamedCache]
+    private let imports: RemoteCacheImports
+    private let exports: [NamedRemoteCache]
     private let isRefresh: Bool
     private let caller: (any BuildCaller)?
     private let inputs: InputTable
@@ -40,21 +40,21 @@ struct BuildCaches: Sendable {
     ) {
         let warnings = DistinctWarnings { environment.report(.warning($0)) }
         flags.caches.warnings.forEach(warnings.warn)
-        let host = CacheHost(
+        let host = RemoteCacheHost(
             store: environment.store, threads: environment.threads,
             trust: mesh.map { .client($0.client.verdicts.acceptsCached) } ?? .writers,
             now: { Clock.seconds }, warn: warnings.warn, report: environment.report)
         // An import and an export of one cache in a registry share what they have read.
-        var endpoints: [String: CacheEndpoint] = [:]
-        func open(_ address: CacheAddress, isExport: Bool) -> NamedCache {
+        var endpoints: [String: RemoteCacheEndpoint] = [:]
+        func open(_ address: RemoteCacheAddress, isExport: Bool) -> NamedRemoteCache {
             let storage = Self.storage(address.place, isExport: isExport, flags.cacheOwner, environment.client)
             let endpoint =
-                (storage.repository == nil ? nil : endpoints[storage.name]) ?? CacheEndpoint(storage, on: host)
+                (storage.repository == nil ? nil : endpoints[storage.name]) ?? RemoteCacheEndpoint(storage, on: host)
             if storage.repository != nil {
                 endpoints[storage.name] = endpoint
                 if !isExport { endpoint.beginListing() }
             }
-            var cache = NamedCache(endpoint, partition: mesh?.tenant.partition.name ?? address.buildClass ?? "")
+            var cache = NamedRemoteCache(endpoint, partition: mesh?.tenant.partition.name ?? address.buildClass ?? "")
             (cache.hasAllSteps, cache.hasMounts) = (address.hasAllSteps, address.hasMounts)
             return cache
         }
@@ -62,7 +62,7 @@ struct BuildCaches: Sendable {
         for case .registry(let repository, _) in flags.caches.exports.map(\.place) {
             environment.client.expectPush(to: repository)
         }
-        imports = CacheImports(flags.caches.imports.map { open($0, isExport: false) })
+        imports = RemoteCacheImports(flags.caches.imports.map { open($0, isExport: false) })
         exports = flags.caches.exports.map { open($0, isExport: true) }
         var readers: [any StepSource & CachedLayers] = []
         if let mesh { readers.append(mesh.remoteCache) }
@@ -72,7 +72,7 @@ struct BuildCaches: Sendable {
         var sources: [any StepSource] = readers
         // A refresh must outdate what the caches that it writes hold, whatever the clock of their writer showed.
         let unread = exports.filter { [imports] in !imports.reads($0) }
-        if flags.noCache != .nothing, !unread.isEmpty { sources.append(CacheImports(unread, isImported: false)) }
+        if flags.noCache != .nothing, !unread.isEmpty { sources.append(RemoteCacheImports(unread, isImported: false)) }
         if let build = mesh?.remoteBuild(fetcher, inputs), let signed = build.signedSteps {
             sources.append(signed.source(for: build))
         }
@@ -104,15 +104,15 @@ struct BuildCaches: Sendable {
     private var scope: StepScope { mesh.map { StepScope(partition: $0.tenant.partition.name) } ?? .owner }
 
     private static func storage(
-        _ place: CacheAddress.Place, isExport: Bool, _ owner: (any BuildCaller)?, _ client: RegistryClient
+        _ place: RemoteCacheAddress.Place, isExport: Bool, _ owner: (any BuildCaller)?, _ client: RegistryClient
     )
-        -> any CacheStorage
+        -> any RemoteCacheStorage
     {
         switch place {
         case .registry(let repository, let tag): RegistryStorage(repository, scope: tag, client: client)
         case .directory(let directory):
             LayoutStorage(
-                owner?.cacheLayout(directory) ?? CacheDirectory(FilePath(directory.path), tag: directory.tag),
+                owner?.cacheLayout(directory) ?? RemoteCacheDirectory(FilePath(directory.path), tag: directory.tag),
                 name: directory.path,
                 for: !isExport ? .reading : directory.isReset ? .replacing : .adding)
         }
@@ -127,7 +127,7 @@ struct BuildCaches: Sendable {
             let used = await usedSteps(of: outcome.images)
             let repo = environment.repos.isLocal ? nil : try? environment.repos.repository()
             for target in exports {
-                await CacheExport(to: target, imports: imports, images: environment.export(from: fetcher), repo: repo)
+                await RemoteCacheExport(to: target, imports: imports, images: environment.export(from: fetcher), repo: repo)
                     .run(used, mounts)
             }
         }

@@ -32,7 +32,7 @@ private struct Receiver: ImageReceiver {
     let backend: BuildBackend
     let delivery: BuildDelivery
 
-    func assemble(_ order: AssemblyOrder) throws -> FinishedImage { try assembler.image(of: order) }
+    func assemble(_ order: AssemblyRequest) throws -> FinishedImage { try assembler.image(of: order) }
 
     func deliver(_ images: [FinishedImage]) async throws {
         for (layer, nodes) in images.flatMap(\.holders) { backend.noteHolders(nodes, layer) }

@@ -22,7 +22,7 @@ package struct BuildHost: Sendable {
     package let runtimes: RuntimeChoice
     /// Why this host cannot run steps; nil when it can.
     let obstacle: String?
-    let layerGate = KeyedFlights<BlobDigest>()
+    let layerGate = SingleFlight<BlobDigest>()
     private let networks: BuildNetworks
     private let watchdog: StepWatchdog
     private let runners: NodeRunner.Shared

@@ -9,7 +9,7 @@ import Stages
 package import SystemPackage
 
 /// What a build knew of one image's stages. A file that can't be read counts as none.
-package struct ImageMemory: Codable, Equatable {
+package struct ImageInputs: Codable, Equatable {
     package struct Stage: Codable, Equatable {
         package let stage: String
         /// The instruction; empty for the whole of an unstaged image.
@@ -67,15 +67,15 @@ package struct ImageMemory: Codable, Equatable {
     }
 
     /// Whether it says at least as much: a build that finds a whole image does not look at its steps.
-    func covers(_ other: ImageMemory) -> Bool {
+    func covers(_ other: ImageInputs) -> Bool {
         func key(_ stage: Stage) -> [String] { [stage.stage, stage.text, stage.digest, stage.record ?? ""] }
         return commitLabels == other.commitLabels && Set(stages.map(key)).isSuperset(of: other.stages.map(key))
     }
 }
 
-extension ImageMemory.Stage {
+extension ImageInputs.Stage {
     package init(_ title: String, text: String, _ inputs: DigestInputs) {
-        let words = inputs.bounded.inputs.map { ImageMemory.Input(label: $0.label, words: $0.words) }
+        let words = inputs.bounded.inputs.map { ImageInputs.Input(label: $0.label, words: $0.words) }
         self.init(stage: title, text: text, digest: inputs.digest.hex, inputs: words)
     }
 
@@ -88,7 +88,7 @@ extension ImageMemory.Stage {
 }
 
 /// Nothing is synced: a file that a crash damaged costs one comparison, and a sync would cost every CI job one per image.
-package struct BuildMemory {
+package struct LastBuildInputs {
     private let folder: FilePath
 
     /// Bytes of one image's file: thousands of stages with long commands.
@@ -106,12 +106,12 @@ package struct BuildMemory {
         folder.appending(String(BlobDigest(of: Array(image.utf8)).hex.prefix(32)) + ".json")
     }
 
-    package func read(_ image: String) -> ImageMemory? {
+    package func read(_ image: String) -> ImageInputs? {
         let url = URL(fileURLWithPath: path(image).string)
         guard let size = try? FileManager.default.attributesOfItem(atPath: url.path)[.size] as? UInt,
             size <= Self.fileBytesMax,
-            let data = try? Data(contentsOf: url), let memory = try? JSONDecoder().decode(ImageMemory.self, from: data),
-            memory.version == ImageMemory.currentVersion, memory.image == image
+            let data = try? Data(contentsOf: url), let memory = try? JSONDecoder().decode(ImageInputs.self, from: data),
+            memory.version == ImageInputs.currentVersion, memory.image == image
         else { return nil }
         return memory
     }
@@ -138,7 +138,7 @@ package struct BuildMemory {
     }
 
     /// Replaces what was known in one move; nothing is written when it says nothing new.
-    package func write(_ memory: ImageMemory) throws {
+    package func write(_ memory: ImageInputs) throws {
         guard read(memory.image)?.covers(memory) != true else { return }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

@@ -19,7 +19,7 @@ package struct BuildOptions: Sendable {
     /// As in `BuildRequest`.
     var mountReset: BuildRequest.MountReset?
     package var introspection = IntrospectionOptions()
-    package var caches = CacheOptions()
+    package var caches = RemoteCacheOptions()
     /// Whose directories those of `caches` are; nil for this host's.
     var cacheOwner: (any BuildCaller)?
 

@@ -20,11 +20,11 @@ package struct PreviewedImage: Sendable {
     package let image: ProjectImage
     /// Nil where the build has one platform.
     package let platform: String?
-    /// For `BuildMemory.read`.
+    /// For `LastBuildInputs.read`.
     package let memoryName: String
     package let solved: SolvedImage
     package let state: State
-    package let fates: [StageFate]
+    package let fates: [StageResolution]
     package let titles: [String]
     package let otherVariants: Set<Int>
     /// The image that builds its `dockerfile` stage, too.
@@ -93,7 +93,7 @@ extension BuildSession {
     }
 }
 
-extension StageFate {
+extension StageResolution {
     /// A stage without a digest waits for a new tag, so no repo has it.
     var isBuilt: Bool {
         switch self {

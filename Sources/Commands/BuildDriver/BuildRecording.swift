@@ -146,7 +146,7 @@ struct BuildRecording {
     }
 
     private func finish(failure: String?) async {
-        defer { for path in spools { HostFolder.removeTree(path) } }
+        defer { for path in spools { HostDirectory.removeTree(path) } }
         recorder.finish(
             failure == nil ? .succeeded : mesh.environment.signals.isStopped ? .cancelled : .failed,
             error: failure ?? "")

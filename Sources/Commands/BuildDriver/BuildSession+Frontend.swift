@@ -55,7 +55,7 @@ extension BuildSession {
         settings.isDryRun = mode != .build
         settings.gitResults = reading.sources.gitResults
         settings.lastBuildLabels = { [root = environment.store.root, project = opened.project.name] in
-            (try? BuildMemory(root: root, project: project))?.read(reading.images[$0].memoryName)?.commitLabels ?? [:]
+            (try? LastBuildInputs(root: root, project: project))?.read(reading.images[$0].memoryName)?.commitLabels ?? [:]
         }
         return settings
     }

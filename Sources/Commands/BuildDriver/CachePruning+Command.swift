@@ -4,8 +4,8 @@ import Registry
 package import RegistryCleanup
 package import RemoteCaching
 
-extension CachePruning {
-    package static func run(_ flags: RepoOptions, vendor: VendorOptions, _ limits: CacheLimits, isDryRun: Bool)
+extension RemoteCachePruning {
+    package static func run(_ flags: RepoOptions, vendor: VendorOptions, _ limits: RemoteCacheLimits, isDryRun: Bool)
         async throws -> PrunePlan
     {
         let (repos, configuration) = (
@@ -19,7 +19,7 @@ extension CachePruning {
                 environment: ProcessInfo.processInfo.environment)
             if !isDryRun { try await deleters.authenticate() }
             result = .success(
-                try await CachePruning(repos.primary, client: client).run(limits, deleter: isDryRun ? nil : deleters))
+                try await RemoteCachePruning(repos.primary, client: client).run(limits, deleter: isDryRun ? nil : deleters))
         } catch { result = .failure(error) }
         try? await client.shutdown()
         return try result.get()

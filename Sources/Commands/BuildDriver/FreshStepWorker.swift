@@ -9,7 +9,7 @@ import Tasks
 
 struct FreshStepWorker: WorkerLink {
     /// Brings a layer from the named node to the worker's host.
-    typealias Fetch = @Sendable (LayerName, _ node: String) async throws -> Void
+    typealias Fetch = @Sendable (LayerID, _ node: String) async throws -> Void
 
     let worker: any WorkerLink
     /// Empty for this host.
@@ -23,16 +23,16 @@ struct FreshStepWorker: WorkerLink {
         try await worker.remembered(steps)
     }
 
-    func caches(_ query: CacheQuery) async throws -> CacheReport { try await worker.caches(query) }
+    func caches(_ query: CacheMountQuery) async throws -> CacheMountReport { try await worker.caches(query) }
 
     func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         guard shard.contains(where: \.ignoresCache) else {
             return try await worker.perform(shard, report: report, progress: progress)
         }
-        let layers = Mutex<[StageIndex: LayerName?]>([:])
+        let layers = Mutex<[StageIndex: LayerID?]>([:])
         for (number, order) in shard.enumerated() {
             try await perform(alone: order.filled(by: layers.withLock { $0 }), report) { event in
                 switch event {
@@ -47,7 +47,7 @@ struct FreshStepWorker: WorkerLink {
     }
 
     private func perform(
-        alone order: StageOrder, _ report: @escaping @Sendable (BuildEvent) -> Void,
+        alone order: ExecRequest, _ report: @escaping @Sendable (BuildEvent) -> Void,
         _ progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         // Each build empties its cache mounts for itself, and would not find another build's writes in them. Secrets are

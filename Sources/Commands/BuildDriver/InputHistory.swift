@@ -13,7 +13,7 @@ struct InputHistory {
     func remember(_ outcome: BuildOutcome, _ images: [ImageRequest]) {
         guard outcome.failure == nil, opened.project.hasRepo else { return }
         do {
-            let memory = try BuildMemory(root: environment.store.root, project: opened.project.name)
+            let memory = try LastBuildInputs(root: environment.store.root, project: opened.project.name)
             var tags = memory.tags()
             let before = tags
             for (request, solved) in zip(images, outcome.images) {
@@ -24,7 +24,7 @@ struct InputHistory {
                     continue
                 }
                 tags[name] = tag
-                try memory.write(ImageMemory(image: name, commit: opened.commit, solved: solved))
+                try memory.write(ImageInputs(image: name, commit: opened.commit, solved: solved))
             }
             if tags != before { try memory.write(tags) }
         } catch {

@@ -61,7 +61,7 @@ struct MeshBuild {
         workers = BuildNodes(nodes, build: summary.id, groups: environment.attribution?.slotGroups ?? [])
         layers = PeerLayers(
             store: environment.store, links: client.links, threads: environment.threads, nodes: { nodes.holders },
-            beliefs: AskedBeliefs(client.links) { nodes.holders }, distrust: Distrust(logger: logger), logger: logger)
+            beliefs: RemoteLocator(client.links) { nodes.holders }, distrust: PeerPenalties(logger: logger), logger: logger)
         uploads = MeshUploads(
             layers, buildClass: client.settings.buildClass, tokenRegistries: client.settings.tokenRegistries)
         remoteCache = MeshCacheReader(
@@ -200,7 +200,7 @@ struct MeshBuild {
 
     func patient(_ ledger: LinkLedger, limit: Duration) -> any Ledger {
         let report = environment.report
-        return PatientLedger(ledger, limit: limit, clock: ContinuousClock()) { news in
+        return RetryingLedger(ledger, limit: limit, clock: ContinuousClock()) { news in
             switch news {
             case .waits(let reason, let limit):
                 report(
@@ -269,10 +269,10 @@ private struct NotingWorker: WorkerLink {
         hasSteps ? try await worker.remembered(steps) : [:]
     }
 
-    func caches(_ query: CacheQuery) async throws -> CacheReport { try await worker.caches(query) }
+    func caches(_ query: CacheMountQuery) async throws -> CacheMountReport { try await worker.caches(query) }
 
     func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         for order in shard { note(order.holders) }

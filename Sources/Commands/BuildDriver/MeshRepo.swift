@@ -43,7 +43,7 @@ struct MeshRepo: RejectingRepo {
         try await repo.sweep(records, after: last)
     }
 
-    func publish(_ order: PublishOrder) async throws -> PublishOutcome {
+    func publish(_ order: PublishRequest) async throws -> PublishOutcome {
         note(order.holders)
         // The first publication needs the epoch after its uploads, and meets any error again.
         async let _ = try? ledger?.epoch()

@@ -11,7 +11,7 @@ struct ImageRequest: Sendable {
     let image: ProjectImage
     let target: BuildTarget
 
-    /// Its name in `BuildMemory`, whatever other platforms are built with it.
+    /// Its name in `LastBuildInputs`, whatever other platforms are built with it.
     var memoryName: String {
         target.platform == BuildHost.platform
             ? image.name : ImageRecord.label(image.name, platform: target.platform.description)

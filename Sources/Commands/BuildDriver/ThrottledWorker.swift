@@ -8,8 +8,8 @@ import Tasks
 struct ThrottledWorker: WorkerLink {
     /// By node. Lookups must not wait behind steps, and the rest of the 256 is left to polls, records and layers.
     struct Limits: Sendable {
-        fileprivate let steps = KeyedFlights<String>(width: 128)
-        fileprivate let lookups = KeyedFlights<String>(width: 32)
+        fileprivate let steps = SingleFlight<String>(width: 128)
+        fileprivate let lookups = SingleFlight<String>(width: 32)
     }
 
     let worker: any WorkerLink
@@ -20,12 +20,12 @@ struct ThrottledWorker: WorkerLink {
         try await limits.lookups.run(node) { try await worker.remembered(steps) }
     }
 
-    func caches(_ query: CacheQuery) async throws -> CacheReport {
+    func caches(_ query: CacheMountQuery) async throws -> CacheMountReport {
         try await limits.lookups.run(node) { try await worker.caches(query) }
     }
 
     func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         try await limits.steps.run(node) { try await worker.perform(shard, report: report, progress: progress) }

@@ -6,8 +6,8 @@ import Images
 import Registry
 import RemoteCaching
 
-struct ClientCacheLayout: CacheLayout {
-    let directory: CacheAddress.Directory
+struct ClientCacheLayout: RemoteCacheLayout {
+    let directory: RemoteCacheAddress.Directory
     let readers: String
     let layouts: ClientLayouts
     /// Gets the new index, which the client enters in index.json.
@@ -29,7 +29,7 @@ struct ClientCacheLayout: CacheLayout {
         try await layouts.write(blob.digest.description, size: blob.size, in: store, read: source)
     }
 
-    func update(known: CacheIndex, _ change: (CacheIndex, _ isOnlyExport: Bool) -> CacheIndex) async throws {
+    func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex) async throws {
         let index = change(known, true).document
         try await write(index.descriptor, replacing: false, source: index.source)
         updated(index.descriptor)

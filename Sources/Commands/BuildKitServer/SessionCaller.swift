@@ -214,7 +214,7 @@ final class SessionCaller: BuildCaller, OutputClient {
         try await session.layouts.read(blob.description, in: "oci:" + id, take)
     }
 
-    func cacheLayout(_ directory: CacheAddress.Directory) -> any CacheLayout {
+    func cacheLayout(_ directory: RemoteCacheAddress.Directory) -> any RemoteCacheLayout {
         ClientCacheLayout(
             directory: directory, readers: session.identity(ofPath: directory.path), layouts: session.layouts
         ) { index in

@@ -30,7 +30,7 @@ final class ClientCredentials: TokenDelegate {
     private static let dockerHubHost = "registry-1.docker.io"
 
     private let channel: any GRPCChannel
-    private let flights = KeyedFlights<String>()
+    private let flights = SingleFlight<String>()
     /// Nil until the client has said.
     private let allowsFetching = Mutex<Bool?>(nil)
 

@@ -21,8 +21,8 @@ final class ContextTransfers: Sendable {
     private let storage: any PackStorage
     private let received = ReceivedFiles()
     /// Targets that want the same files fetch them one after the other.
-    private let turns = KeyedFlights<ReceivedFiles.DirectoryName>()
-    private let flights = KeyedFlights<[[[UInt8]]]>()
+    private let turns = SingleFlight<ReceivedFiles.DirectoryName>()
+    private let flights = SingleFlight<[[[UInt8]]]>()
     private let answers = Mutex<[[[[UInt8]]]: Answer]>([:])
 
     init(_ channel: any GRPCChannel, storage: any PackStorage) { (self.channel, self.storage) = (channel, storage) }

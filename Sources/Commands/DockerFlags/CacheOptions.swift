@@ -5,7 +5,7 @@ import Dockerfiles
 import GoCompat
 package import Images
 
-package struct CacheAddress: Sendable, Equatable {
+package struct RemoteCacheAddress: Sendable, Equatable {
     package struct Directory: Sendable, Equatable {
         /// As written. In a served build it is the client's.
         package let path: String
@@ -61,12 +61,12 @@ package struct CacheAddress: Sendable, Equatable {
     }
 }
 
-package struct CacheOptions: Sendable, Equatable {
+package struct RemoteCacheOptions: Sendable, Equatable {
     /// Of each flag.
     private static let countMax = 64
 
-    package private(set) var imports: [CacheAddress] = []
-    package private(set) var exports: [CacheAddress] = []
+    package private(set) var imports: [RemoteCacheAddress] = []
+    package private(set) var exports: [RemoteCacheAddress] = []
     package private(set) var warnings: [String] = []
     /// Those of the caches with `registry.insecure=true`.
     package private(set) var insecureRegistries: [String] = []
@@ -103,12 +103,12 @@ package struct CacheOptions: Sendable, Equatable {
     }
 
     private mutating func add(_ attributes: [String: String], isExport: Bool) {
-        let list: WritableKeyPath<CacheOptions, [CacheAddress]> = isExport ? \.exports : \.imports
+        let list: WritableKeyPath<RemoteCacheOptions, [RemoteCacheAddress]> = isExport ? \.exports : \.imports
         guard self[keyPath: list].count < Self.countMax else {
             return ignore(isExport: isExport, "a build may have \(Self.countMax)")
         }
         do {
-            let address = try CacheAddress(attributes, isExport: isExport)
+            let address = try RemoteCacheAddress(attributes, isExport: isExport)
             if !self[keyPath: list].contains(address) { self[keyPath: list].append(address) }
             if case .registry(let repository, _) = address.place,
                 attributes["registry.insecure"].flatMap(goBool) == true

@@ -56,7 +56,7 @@ package struct DockerBuildRequest: Sendable, Equatable {
     package var noCache = false
     /// Names of stages that are built without the cache.
     package var noCacheFilter: [String] = []
-    package var caches = CacheOptions()
+    package var caches = RemoteCacheOptions()
 
     /// Those that linked builds inherit. `--label` of `weft docker build` belongs to its outputs.
     package var labels: [String: String] = [:]

@@ -7,7 +7,7 @@ package import RemoteCaching
 import Tasks
 
 /// It takes no lock. What a build writes meanwhile has a new tag, and stays.
-package struct CachePruning: Sendable {
+package struct RemoteCachePruning: Sendable {
     private static let requestsAtOnce = 10
 
     private let repository: RepositoryName
@@ -18,10 +18,10 @@ package struct CachePruning: Sendable {
     }
 
     /// - Parameter deleter: nil for a dry run.
-    package func run(_ limits: CacheLimits, deleter: (any ManifestDeleter)?) async throws -> PrunePlan {
-        let tags = try await client.tagsOrNone(of: repository).filter(CacheTag.matches)
+    package func run(_ limits: RemoteCacheLimits, deleter: (any ManifestDeleter)?) async throws -> PrunePlan {
+        let tags = try await client.tagsOrNone(of: repository).filter(RemoteCacheTag.matches)
         let items = try await mapBounded(tags, atOnce: Self.requestsAtOnce) { try await read($0) }
-        let inventory = CacheInventory(items.compactMap(\.self))
+        let inventory = RemoteCacheInventory(items.compactMap(\.self))
         let plan = inventory.plan(limits)
         guard let deleter, !plan.deleted.isEmpty else { return plan }
         try await deleter.prepare(repository)
@@ -43,11 +43,11 @@ package struct CachePruning: Sendable {
         return outcome
     }
 
-    private func read(_ tag: String) async throws -> CacheInventory.Item? {
+    private func read(_ tag: String) async throws -> RemoteCacheInventory.Item? {
         do {
             let fetched = try await client.manifest(.tag(tag), of: repository)
             let storage = RegistryStorage(repository, scope: "", client: client)
-            return try await CacheInventory.Item(at: tag, fetched.digest, try? fetched.decoded(), in: storage)
+            return try await RemoteCacheInventory.Item(at: tag, fetched.digest, try? fetched.decoded(), in: storage)
         } catch let error as RegistryError where error.isNotFound || error.isBroken { return nil }
     }
 }

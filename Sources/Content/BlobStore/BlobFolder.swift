@@ -9,7 +9,7 @@ package import SystemPackage
 
 /// Blobs are not synced, so a crash of the host can leave one with its size and without its bytes. `contains` and `size` cost
 /// one system call and do not see that. Whoever decides not to fetch or make a blob because it is here asks for `verifiedSize`.
-package struct BlobFolder: Sendable {
+package struct BlobDirectory: Sendable {
     let path: FilePath
     let partials: FilePath
     let work: WorkArea
@@ -216,7 +216,7 @@ package struct BlobFolder: Sendable {
     /// The same for one who waits for it. When another has the download and no byte comes any more, that is left to the
     /// other, and one that begins anew is given.
     package func partial(
-        _ digest: BlobDigest, size: Int64, after patience: inout PartialPatience
+        _ digest: BlobDigest, size: Int64, after patience: inout PartialBlobTimeout
     ) throws -> PartialBlob? {
         if let free = try partial(digest, size: size) { return free }
         guard self.size(digest) != size, isStill(digest, after: &patience) else { return nil }
@@ -224,7 +224,7 @@ package struct BlobFolder: Sendable {
     }
 
     /// Whether no byte comes any more of a download that another has.
-    package func isStill(_ digest: BlobDigest, after patience: inout PartialPatience) -> Bool {
+    package func isStill(_ digest: BlobDigest, after patience: inout PartialBlobTimeout) -> Bool {
         patience.isOver(lastWrite: Disk.lastWrite(partials.appending(digest.hex)))
     }
 

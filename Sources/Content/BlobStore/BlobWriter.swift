@@ -5,7 +5,7 @@ import SystemPackage
 // Safety: bytes are written and hashed within one call.
 
 package final class BlobWriter {
-    private let folder: BlobFolder
+    private let folder: BlobDirectory
     private let expected: BlobDigest?
     private let expectedSize: Int64?
     private let path: FilePath
@@ -16,7 +16,7 @@ package final class BlobWriter {
     /// Bytes so far.
     package private(set) var size: Int64 = 0
 
-    init(_ folder: BlobFolder, expecting digest: BlobDigest?, size: Int64?) throws {
+    init(_ folder: BlobDirectory, expecting digest: BlobDigest?, size: Int64?) throws {
         self.folder = folder
         (expected, expectedSize) = (digest, size)
         path = folder.work.temporaryPath("blob")

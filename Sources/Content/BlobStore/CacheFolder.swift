@@ -5,7 +5,7 @@ package import SystemPackage
 
 /// A copy is the directory `DIGEST` or `DIGEST-NUMBER`. What a record says is its writer's business, except for the first
 /// line, which names the copies: a record whose copies were all evicted is removed.
-package struct CacheFolder: Sendable {
+package struct CacheMountDirectory: Sendable {
     /// A file that goes with a copy, and that is on the disk whenever the copy's files are.
     package enum Note: String, CaseIterable, Sendable {
         case inventory = ".inventory"

@@ -3,7 +3,7 @@ package import Digests
 import Layers
 import SystemPackage
 
-package struct CacheHistory: Hashable, Sendable {
+package struct CacheMountHistory: Hashable, Sendable {
     /// Times are milliseconds.
     package struct Step: Hashable, Sendable {
         package let name: BlobDigest
@@ -41,7 +41,7 @@ package struct CacheHistory: Hashable, Sendable {
     }
 
     /// Adds what another host recorded. For a step that both know, the later use counts.
-    package mutating func merge(_ other: CacheHistory) {
+    package mutating func merge(_ other: CacheMountHistory) {
         let newest = Dictionary((steps + other.steps).map { ($0.name, $0) }) { $0.usedAt >= $1.usedAt ? $0 : $1 }
         steps = newest.values.sorted { ($0.usedAt, $0.name) < ($1.usedAt, $1.name) }.suffix(Self.stepsMax)
     }
@@ -69,7 +69,7 @@ package struct CacheHistory: Hashable, Sendable {
 }
 
 /// The files lie beside the caches. Of two steps that end at once one may be missing from a history: it is an estimate.
-package struct CacheHistories: Sendable {
+package struct CacheMountHistories: Sendable {
     private let path: FilePath
     private let work: WorkArea
     private let record: SealedRecord
@@ -79,23 +79,23 @@ package struct CacheHistories: Sendable {
     init(path: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
         (self.path, self.work) = (path, work)
         record = SealedRecord(
-            kind: "cache-history", version: 1, bytesMax: (CacheHistory.stepsMax + 1) * Self.lineBytesMax, log: log)
+            kind: "cache-history", version: 1, bytesMax: (CacheMountHistory.stepsMax + 1) * Self.lineBytesMax, log: log)
     }
 
     /// Nil when there is none, and when garbage collection has removed the cache.
-    package func read(_ key: BlobDigest) -> CacheHistory? {
-        guard let history = record.read(file(key)).flatMap(CacheHistory.init(encoded:)), hasCache(history.directory)
+    package func read(_ key: BlobDigest) -> CacheMountHistory? {
+        guard let history = record.read(file(key)).flatMap(CacheMountHistory.init(encoded:)), hasCache(history.directory)
         else { return nil }
         return history
     }
 
-    package func write(_ key: BlobDigest, _ history: CacheHistory) throws {
+    package func write(_ key: BlobDigest, _ history: CacheMountHistory) throws {
         try Disk.replace(file(key), with: record.sealed(history.encoded), draft: work.temporaryPath("history"))
     }
 
     package func hasCache(_ directory: BlobDigest) -> Bool {
-        (0..<CacheFolder.copiesMax).contains {
-            Disk.isDirectory(path.appending(CacheFolder.name(of: directory, copy: $0)))
+        (0..<CacheMountDirectory.copiesMax).contains {
+            Disk.isDirectory(path.appending(CacheMountDirectory.name(of: directory, copy: $0)))
         }
     }
 

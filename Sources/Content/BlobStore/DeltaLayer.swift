@@ -17,9 +17,9 @@ struct DeltaLayer {
     var source: LayerFiles { .delta(files, over: baseFiles) }
 
     /// Nil for any other layer, an absent one, and one whose base is gone.
-    init?(_ diffID: BlobDigest, in layers: LayerFolder) {
+    init?(_ diffID: BlobDigest, in layers: LayerDirectory) {
         let folder = layers.folder(of: diffID)
-        guard !Disk.isDirectory(folder.appending(LayerFolder.filesName)),
+        guard !Disk.isDirectory(folder.appending(LayerDirectory.filesName)),
             let name = Self.record.read(folder.appending("base"))?.prefix(while: { $0 != 0 }),
             let base = BlobDigest(hex: String(decoding: name, as: UTF8.self))
         else { return nil }

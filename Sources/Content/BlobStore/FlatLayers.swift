@@ -16,13 +16,13 @@ struct FlatLayers {
     private static let sourcesName = "sources"
     private static let bootBytesMax = 64
 
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private let diffIDs: [BlobDigest]
     /// Not the chain ID itself: under that, earlier releases merged layers that `LayerRepair` had not checked.
     private let digest: BlobDigest
 
     /// - Parameter diffIDs: bottom first.
-    init(_ diffIDs: [BlobDigest], in layers: LayerFolder) {
+    init(_ diffIDs: [BlobDigest], in layers: LayerDirectory) {
         (self.layers, self.diffIDs) = (layers, diffIDs)
         digest = BlobDigest(of: Array((BlobDigest.chain(diffIDs)?.hex ?? "").utf8))
     }
@@ -44,7 +44,7 @@ struct FlatLayers {
     /// Writes to its files are found by the check of the layers, which share them.
     private var isSound: Bool {
         guard isOfThisBoot else { return false }
-        let (record, files) = (folder.appending(Self.sourcesName), folder.appending(LayerFolder.filesName))
+        let (record, files) = (folder.appending(Self.sourcesName), folder.appending(LayerDirectory.filesName))
         return layers.checks.due(among: [digest]).isEmpty
             || layers.checks.run(digest) {
                 (try? Disk.read(record, atMost: Self.partsBytesMax)) == sources
@@ -54,7 +54,7 @@ struct FlatLayers {
 
     /// Merges the layers unless that is done.
     func files(_ checkpoint: @escaping Checkpoint) throws -> FilePath {
-        let files = folder.appending(LayerFolder.filesName)
+        let files = folder.appending(LayerDirectory.filesName)
         try layers.pins.lease([name])
         if isSound { return files }
         let lock = try FileLock.wait(layers.path.appending(name.text + ".lock"), checkpoint: checkpoint)
@@ -71,7 +71,7 @@ struct FlatLayers {
     }
 
     private func merge(into draft: FilePath, _ checkpoint: @escaping Checkpoint) throws {
-        let files = draft.appending(LayerFolder.filesName)
+        let files = draft.appending(LayerDirectory.filesName)
         for directory in [draft, files] { try Disk.makeDirectory(directory) }
         let merger = LayerMerger(into: try Directory(files), checkpoint)
         for diffID in diffIDs {

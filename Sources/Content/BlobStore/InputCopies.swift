@@ -5,7 +5,7 @@ package import SystemPackage
 
 /// An item's name is its path below the store's root.
 package struct InputCopies: Sendable {
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private var root: FilePath { layers.storeRoot }
 
     private static let contextPrefix = "sent-files"
@@ -17,7 +17,7 @@ package struct InputCopies: Sendable {
 
     package init(_ store: Store) { self.init(of: store.layers) }
 
-    init(of layers: LayerFolder) { self.layers = layers }
+    init(of layers: LayerDirectory) { self.layers = layers }
 
     /// In the work area, since only this process knows what the file holds.
     package func newContextPath() -> FilePath { layers.work.temporaryPath(Self.contextPrefix) }

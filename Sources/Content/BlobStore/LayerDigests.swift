@@ -4,11 +4,11 @@ import Glibc
 package import SystemPackage
 
 package struct LayerDigests: Sendable {
-    private let folders: LayerFolder
+    private let folders: LayerDirectory
     private let digests: SealedRecord
     private let listings: SealedRecord
 
-    package init(of layers: LayerFolder) {
+    package init(of layers: LayerDirectory) {
         folders = layers
         digests = SealedRecord(kind: "digest", version: 1, bytesMax: 128, log: layers.log)
         listings = SealedRecord(kind: "listing", version: 1, bytesMax: 1 << 30, log: layers.log)

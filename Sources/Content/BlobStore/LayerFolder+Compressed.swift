@@ -3,7 +3,7 @@ package import Digests
 package import Layers
 import SystemPackage
 
-extension LayerFolder {
+extension LayerDirectory {
     /// A verified blob of the store that holds the layer in the format of `setting`, made now if there is none.
     ///
     /// - Parameter setting: nil for the standard one, except that a fetched layer may keep the format it came in.
@@ -69,9 +69,9 @@ extension LayerFolder {
 /// Chooses among the blobs of one layer. It gives only a verified blob, and hashes none that it does not need.
 private struct StoredForms {
     private let forms: [CompressedBlob]
-    private let blobs: BlobFolder
+    private let blobs: BlobDirectory
 
-    init(_ forms: [CompressedBlob], in blobs: BlobFolder) {
+    init(_ forms: [CompressedBlob], in blobs: BlobDirectory) {
         self.forms = forms
         self.blobs = blobs
     }
@@ -88,7 +88,7 @@ private struct StoredForms {
     }
 }
 
-extension BlobFolder {
+extension BlobDirectory {
     /// By its first bytes, since the store knows blobs and not media types; nil when it is not compressed.
     package func format(of blob: BlobDigest) throws -> CompressionSetting.Format? {
         let file = try open(blob)

@@ -3,7 +3,7 @@ package import Digests
 package import Layers
 package import SystemPackage
 
-extension LayerFolder {
+extension LayerDirectory {
     /// What a mount of `diffIDs` uses stays while the result lives.
     package func hold(_ diffIDs: [BlobDigest]) throws -> PinHold { try LayerStack(diffIDs, in: self).hold() }
 

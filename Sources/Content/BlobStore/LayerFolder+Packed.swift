@@ -10,7 +10,7 @@ package enum LayerForm: Sendable {
     case packed
 }
 
-extension LayerFolder {
+extension LayerDirectory {
     /// Keeps the layer in this process's form, after checking that a blob of the store holds it.
     package func add(_ blob: BlobDigest, expecting diffID: BlobDigest, checkpoint: @escaping Checkpoint = {}) throws {
         guard form == .packed else {

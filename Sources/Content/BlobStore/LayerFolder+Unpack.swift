@@ -4,7 +4,7 @@ package import Layers
 import Linux
 package import SystemPackage
 
-extension LayerFolder {
+extension LayerDirectory {
     /// True when the layer is here, and the blob is known to unpack to it: an image that claims so may be believed.
     package func contains(_ diffID: BlobDigest, as blob: BlobDigest) -> Bool {
         guard contains(diffID) else { return false }

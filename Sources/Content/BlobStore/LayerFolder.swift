@@ -5,11 +5,11 @@ package import Layers
 import Linux
 package import SystemPackage
 
-package struct LayerFolder: Sendable {
+package struct LayerDirectory: Sendable {
     let path: FilePath
     let storeRoot: FilePath
     let form: LayerForm
-    let blobs: BlobFolder
+    let blobs: BlobDirectory
     let work: WorkArea
     let pins: Pins
     let log: @Sendable (String) -> Void
@@ -30,7 +30,7 @@ package struct LayerFolder: Sendable {
     private static let impliedBytesMax = 64 << 20
 
     init(
-        path: FilePath, form: LayerForm, blobs: BlobFolder, work: WorkArea, pins: Pins,
+        path: FilePath, form: LayerForm, blobs: BlobDirectory, work: WorkArea, pins: Pins,
         log: @escaping @Sendable (String) -> Void
     ) {
         self.form = form

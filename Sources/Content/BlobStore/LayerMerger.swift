@@ -85,7 +85,7 @@ final class LayerMerger {
 
     private func copy(_ name: [UInt8], _ status: FileStatus, _ from: Directory, _ into: Directory) throws {
         let (source, copy) = (try from.openFile(name), try into.makeFile(name))
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: BlobFolder.chunkBytes, alignment: 16)
+        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: BlobDirectory.chunkBytes, alignment: 16)
         defer { unsafe buffer.deallocate() }
         var offset: Int64 = 0
         while true {

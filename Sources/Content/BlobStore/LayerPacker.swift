@@ -6,10 +6,10 @@ import Layers
 struct LayerPacker {
     private let diffID: BlobDigest
     private let record: LayerRecord
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private let checkpoint: Checkpoint
 
-    init(of diffID: BlobDigest, _ record: LayerRecord, in layers: LayerFolder, checkpoint: @escaping Checkpoint) {
+    init(of diffID: BlobDigest, _ record: LayerRecord, in layers: LayerDirectory, checkpoint: @escaping Checkpoint) {
         self.diffID = diffID
         self.record = record
         self.layers = layers

@@ -10,7 +10,7 @@ struct LayerStack: Sendable {
     /// Layers are flattened in blocks of this many, so that a chain that grows by one does not flatten anew each time.
     private static let flattenedBlock = 200
 
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private let diffIDs: [BlobDigest]
     private let listed: Set<BlobDigest>
     /// The lower layers that are mounted as one: those that are too many, and those up to the last that leaves directories to
@@ -20,7 +20,7 @@ struct LayerStack: Sendable {
     private(set) var mirrors: [BlobDigest: TreeMirror] = [:]
 
     /// - Parameter diffIDs: bottom first.
-    init(_ diffIDs: [BlobDigest], in layers: LayerFolder) throws {
+    init(_ diffIDs: [BlobDigest], in layers: LayerDirectory) throws {
         let listed = Set(diffIDs.filter { layers.seen[$0] == nil && ListedLayer($0, in: layers) != nil })
         let implying = try diffIDs.indices.dropFirst().last {
             try !listed.contains(diffIDs[$0]) && layers.known(diffIDs[$0]).hasImplied
@@ -34,7 +34,7 @@ struct LayerStack: Sendable {
     }
 
     /// Of one listed layer, whose files `mirror` has.
-    init(_ diffID: BlobDigest, as mirror: TreeMirror, in layers: LayerFolder) {
+    init(_ diffID: BlobDigest, as mirror: TreeMirror, in layers: LayerDirectory) {
         self.layers = layers
         diffIDs = [diffID]
         listed = [diffID]

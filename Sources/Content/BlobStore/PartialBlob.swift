@@ -11,14 +11,14 @@ package final class PartialBlob {
     /// Bytes on the disk: where the next `append` goes, and where a request should start.
     package private(set) var offset: Int64
     private let size: Int64?
-    private let folder: BlobFolder
+    private let folder: BlobDirectory
     private let path: FilePath
     private let file: FileDescriptor
     private let lock: FileLock?
     private var hasher: PipelinedHasher?
 
     private init(
-        _ digest: BlobDigest, size: Int64?, folder: BlobFolder, path: FilePath, file: FileDescriptor, lock: FileLock?
+        _ digest: BlobDigest, size: Int64?, folder: BlobDirectory, path: FilePath, file: FileDescriptor, lock: FileLock?
     ) throws {
         (self.digest, self.size, self.folder) = (digest, size, folder)
         (self.path, self.file, self.lock) = (path, file, lock)
@@ -27,12 +27,12 @@ package final class PartialBlob {
             try Self.cut(file, path)
             offset = 0
         }
-        hasher = PipelinedHasher(continuing: try BlobFolder.hash(file, path))
+        hasher = PipelinedHasher(continuing: try BlobDirectory.hash(file, path))
     }
 
     /// A file that is as long as the blob and is not the blob has holes, which a `ScatteredBlob` left, or wrong bytes.
     private static func isWhole(_ digest: BlobDigest, _ file: FileDescriptor, _ path: FilePath) throws -> Bool {
-        digest == BlobDigest(finishing: try BlobFolder.hash(file, path))
+        digest == BlobDigest(finishing: try BlobDirectory.hash(file, path))
     }
 
     deinit {
@@ -40,20 +40,20 @@ package final class PartialBlob {
         if lock == nil { try? Disk.remove(path) }
     }
 
-    static func open(_ digest: BlobDigest, size: Int64?, in folder: BlobFolder) throws -> PartialBlob? {
+    static func open(_ digest: BlobDigest, size: Int64?, in folder: BlobDirectory) throws -> PartialBlob? {
         guard let (file, lock) = try file(digest, in: folder) else { return nil }
         let path = folder.partials.appending(digest.hex)
         return try PartialBlob(digest, size: size, folder: folder, path: path, file: file, lock: lock)
     }
 
     /// Another download of the blob, from its first byte.
-    static func beginBeside(_ digest: BlobDigest, size: Int64?, in folder: BlobFolder) throws -> PartialBlob {
+    static func beginBeside(_ digest: BlobDigest, size: Int64?, in folder: BlobDirectory) throws -> PartialBlob {
         let path = folder.work.temporaryPath("partial")
         return try PartialBlob(digest, size: size, folder: folder, path: path, file: Disk.create(path), lock: nil)
     }
 
     /// What was received of a blob, open and locked; nil while another process or thread has it.
-    static func file(_ digest: BlobDigest, in folder: BlobFolder) throws -> (FileDescriptor, FileLock)? {
+    static func file(_ digest: BlobDigest, in folder: BlobDirectory) throws -> (FileDescriptor, FileLock)? {
         let path = folder.partials.appending(digest.hex)
         guard let lock = try FileLock.take(lockPath(path)) else { return nil }
         do {

@@ -1,7 +1,7 @@
 // How long a download that another process or thread has is waited for: as long as bytes come.
 
 /// Who has it may itself wait for the one who waits here: a build asks the registry of the node whose store it uses.
-package struct PartialPatience: Sendable {
+package struct PartialBlobTimeout: Sendable {
     /// How long no byte may come: as long as a source may take to begin.
     static let stillTimeMax = Duration.seconds(3)
 

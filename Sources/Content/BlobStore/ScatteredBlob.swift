@@ -19,7 +19,7 @@ package final class ScatteredBlob: Sendable {
     package let parts: BlobParts
     /// Parts from the first on that may have been received before, and are to be checked.
     package let foundCount: Int
-    private let folder: BlobFolder
+    private let folder: BlobDirectory
     private let path: FilePath
     private let file: FileDescriptor
     private let lock: FileLock
@@ -27,7 +27,7 @@ package final class ScatteredBlob: Sendable {
     private let hashed = Mutex(Hashed())
 
     private init(
-        _ digest: BlobDigest, _ parts: BlobParts, _ folder: BlobFolder, _ file: FileDescriptor, _ lock: FileLock
+        _ digest: BlobDigest, _ parts: BlobParts, _ folder: BlobDirectory, _ file: FileDescriptor, _ lock: FileLock
     ) throws {
         (self.digest, self.parts, self.folder, self.file, self.lock) = (digest, parts, folder, file, lock)
         path = folder.partials.appending(digest.hex)
@@ -39,7 +39,7 @@ package final class ScatteredBlob: Sendable {
 
     deinit { try? file.close() }
 
-    static func open(_ digest: BlobDigest, _ parts: BlobParts, in folder: BlobFolder) throws -> ScatteredBlob? {
+    static func open(_ digest: BlobDigest, _ parts: BlobParts, in folder: BlobDirectory) throws -> ScatteredBlob? {
         guard let (file, lock) = try PartialBlob.file(digest, in: folder) else { return nil }
         return try ScatteredBlob(digest, parts, folder, file, lock)
     }
@@ -49,7 +49,7 @@ package final class ScatteredBlob: Sendable {
 
     /// Looks whether what was received before is the part that has this digest.
     package func check(_ part: Int, is expected: BlobDigest) throws {
-        guard try BlobFolder.digest(of: parts.bytes(of: part), in: file, path) == expected else { return }
+        guard try BlobDirectory.digest(of: parts.bytes(of: part), in: file, path) == expected else { return }
         there.withLock { $0.insert(part) }
     }
 
@@ -76,7 +76,7 @@ package final class ScatteredBlob: Sendable {
     /// Hashes what is there from the beginning on and was not hashed yet.
     private func hash(_ hashed: inout Hashed) throws {
         while hashed.count < parts.count, there.withLock({ $0.contains(hashed.count) }) {
-            try BlobFolder.hash(parts.bytes(of: hashed.count), of: file, path, into: &hashed.hasher)
+            try BlobDirectory.hash(parts.bytes(of: hashed.count), of: file, path, into: &hashed.hasher)
             hashed.count += 1
         }
     }

@@ -2,7 +2,7 @@
 package import Digests
 import SystemPackage
 
-package struct StepFolder: Sendable {
+package struct StepRecordDirectory: Sendable {
     let path: FilePath
     private let work: WorkArea
     let record: SealedRecord

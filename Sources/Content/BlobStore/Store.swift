@@ -10,12 +10,12 @@ package import SystemPackage
 package final class Store: Sendable {
     /// Absolute, without links.
     package let root: FilePath
-    package let blobs: BlobFolder
-    package let layers: LayerFolder
-    package let steps: StepFolder
-    package let cacheHistories: CacheHistories
-    package let cacheFolder: CacheFolder
-    package let tags: TagFolder
+    package let blobs: BlobDirectory
+    package let layers: LayerDirectory
+    package let steps: StepRecordDirectory
+    package let cacheHistories: CacheMountHistories
+    package let cacheFolder: CacheMountDirectory
+    package let tags: TagDirectory
     package let imageTimes: BoundedRecords
     package let pushedLayers: BoundedRecords
     /// By blob, the images with it that `--load` has given to a Docker on containerd.
@@ -43,15 +43,15 @@ package final class Store: Sendable {
         if form == .unpacked { try NodeMark.apply(to: root, work: work) }
         let verified = BoundedRecords(path: root.appending("verified-blobs"), kind: "verified-blob", work: work) { _ in
         }
-        blobs = BlobFolder(
+        blobs = BlobDirectory(
             path: root.appending("blobs/sha256"), partials: root.appending("partial"), work: work,
             verified: VerifiedBlobs(records: verified))
         pins = Pins(root: root, work: work, blobs: blobs)
-        layers = LayerFolder(path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins, log: log)
-        steps = StepFolder(path: root.appending("steps"), work: work, log: log)
-        cacheHistories = CacheHistories(path: root.appending("caches"), work: work, log: log)
-        cacheFolder = CacheFolder(path: root.appending("caches"), work: work, log: log)
-        tags = TagFolder(path: root.appending("repos"), work: work, log: log)
+        layers = LayerDirectory(path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins, log: log)
+        steps = StepRecordDirectory(path: root.appending("steps"), work: work, log: log)
+        cacheHistories = CacheMountHistories(path: root.appending("caches"), work: work, log: log)
+        cacheFolder = CacheMountDirectory(path: root.appending("caches"), work: work, log: log)
+        tags = TagDirectory(path: root.appending("repos"), work: work, log: log)
         imageTimes = BoundedRecords(path: root.appending("image-times"), kind: "image-time", work: work, log: log)
         pushedLayers = BoundedRecords(path: root.appending("pushed-layers"), kind: "pushed-layer", work: work, log: log)
         loadedBlobs = BoundedRecords(path: root.appending("loaded-blobs"), kind: "loaded-blob", work: work, log: log)

@@ -95,7 +95,7 @@ struct StoreIDMap: Equatable {
             let names = try? Kernel.names(in: Kernel.openDirectory(FileName(directory.string)))
             return names?.map { directory.appending($0.text) } ?? []
         }
-        return entries("layers").contains { Disk.isDirectory($0.appending(LayerFolder.filesName)) }
+        return entries("layers").contains { Disk.isDirectory($0.appending(LayerDirectory.filesName)) }
             || !entries("caches").isEmpty
     }
 }

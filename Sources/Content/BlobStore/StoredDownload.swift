@@ -40,7 +40,7 @@ package struct StoredDownload: Sendable {
     package static func isIntact(_ path: FilePath, digest: BlobDigest) -> Bool {
         guard let file = try? FileDescriptor.open(path, .readOnly, options: .closeOnExec) else { return false }
         defer { try? file.close() }
-        return (try? BlobFolder.digest(of: 0..<Int64.max, in: file, path)) == digest
+        return (try? BlobDirectory.digest(of: 0..<Int64.max, in: file, path)) == digest
     }
 
     /// - Parameter notes: without zero bytes.

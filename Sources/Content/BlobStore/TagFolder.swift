@@ -4,7 +4,7 @@ import Layers
 import Linux
 import SystemPackage
 
-package struct TagFolder: Sendable {
+package struct TagDirectory: Sendable {
     private let path: FilePath
     private let work: WorkArea
     private let record: SealedRecord

@@ -45,7 +45,7 @@ extension AddedFiles {
 
     /// Whether what was read may be remembered, as far as its file system goes.
     private func update(
-        _ hash: inout Hasher, with path: PathBytes, _ identity: FileIdentity, in root: borrowing DiskFolder
+        _ hash: inout Hasher, with path: PathBytes, _ identity: FileIdentity, in root: borrowing DiskDirectory
     ) throws -> Bool {
         let name = GoPath.text(path)
         let file = try root.file(path)

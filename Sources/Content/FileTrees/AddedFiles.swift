@@ -28,7 +28,7 @@ package struct AddedFiles: Sendable {
         for path in paths { _ = try status(of: path, in: root) }
     }
 
-    private func status(of path: PathBytes, in root: borrowing DiskFolder) throws(FileTreeError) -> DiskStatus {
+    private func status(of path: PathBytes, in root: borrowing DiskDirectory) throws(FileTreeError) -> DiskStatus {
         guard let status = try root.status(path.isEmpty ? [UInt8(ascii: ".")] : path) else {
             throw .addedFileMissing(path: GoPath.text(path))
         }
@@ -56,8 +56,8 @@ package struct AddedFiles: Sendable {
     }
 
     /// Below the project, a link is followed neither to the context nor in it.
-    func open() throws -> DiskFolder {
-        let root = try DiskFolder(project)
+    func open() throws -> DiskDirectory {
+        let root = try DiskDirectory(project)
         return try context.isEmpty ? root : root.folder(context)
     }
 
@@ -101,7 +101,7 @@ package struct AddedFiles: Sendable {
         return found.filter { seen.insert($0.file.path).inserted }
     }
 
-    private func add(_ folder: WalkedFolder, below path: PathBytes, to found: inout [Found]) {
+    private func add(_ folder: WalkedDirectory, below path: PathBytes, to found: inout [Found]) {
         for index in folder.ordered {
             let entry = folder.entry(Int(index))
             let inner = folder.path(of: entry)

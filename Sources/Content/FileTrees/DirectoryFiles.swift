@@ -33,22 +33,22 @@ package final class DirectoryFiles: DirectoryListing {
     }
 
     /// Of the root itself, as `DiskStatus.modified`.
-    package var modified: Int64 { (try? DiskFolder(root).status([UInt8(ascii: ".")]))?.modified ?? 0 }
+    package var modified: Int64 { (try? DiskDirectory(root).status([UInt8(ascii: ".")]))?.modified ?? 0 }
 
     /// What `matcher` matches, and all directories that it leads into, each before what it holds. A socket is an empty file,
     /// as in BuildKit. Throws `specialFile` at a device that is to be hashed.
     package func entries(matching matcher: any PathMatcher, isHashed: Bool) throws -> [Entry] {
         try notingChange {
-            let top = try hasher.walk(try DiskFolder(root), isHashed ? .all : .nothing, .paths, matching: matcher)
+            let top = try hasher.walk(try DiskDirectory(root), isHashed ? .all : .nothing, .paths, matching: matcher)
             var entries: [Entry] = []
-            try add(top, from: try DiskFolder(root), isHashed: isHashed, to: &entries)
+            try add(top, from: try DiskDirectory(root), isHashed: isHashed, to: &entries)
             return entries
         }
     }
 
     /// Nil where no link is, or where the way leads through one.
     package func linkTarget(at path: PathBytes) throws -> PathBytes? {
-        let directory = try DiskFolder(root)
+        let directory = try DiskDirectory(root)
         do {
             return try directory.status(path)?.kind == .link ? directory.linkTarget(path) : nil
         } catch FileTreeError.throughLink { return nil }
@@ -57,7 +57,7 @@ package final class DirectoryFiles: DirectoryListing {
     /// A file's id is the digest of its `Entry`. It is read up to the size that it had then, so a log may grow. Throws
     /// `changedWhileRead` before `sink` sees the end of a file that has other bytes by now.
     package func read(_ files: [TreeFile], into sink: inout some FileSink) throws {
-        let directory = try DiskFolder(root)
+        let directory = try DiskDirectory(root)
         let byteCounts = byteCounts.withLock { $0 }
         var verifying = VerifyingSink(sink, files: files)
         defer { sink = verifying.sink }
@@ -100,7 +100,7 @@ package final class DirectoryFiles: DirectoryListing {
 
     /// The walk has bounded the depth.
     private func add(
-        _ walked: WalkedFolder, from directory: borrowing DiskFolder, isHashed: Bool, to entries: inout [Entry]
+        _ walked: WalkedDirectory, from directory: borrowing DiskDirectory, isHashed: Bool, to entries: inout [Entry]
     ) throws {
         for index in walked.ordered {
             let found = walked.entry(Int(index))

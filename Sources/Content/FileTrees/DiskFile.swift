@@ -23,7 +23,7 @@ enum DiskFile {
                 let read = try unsafe buffer.withUnsafeMutableBytes { try unsafe file.read(into: $0) }
                 count = mayHaveMore ? min(read, rest) : read
             } catch let error as Errno {
-                throw DiskFolder.failure("reading", path, error)
+                throw DiskDirectory.failure("reading", path, error)
             }
             guard count <= rest, count > 0 || rest == 0 else { throw FileTreeError.changedWhileRead(path: path) }
             if count == 0 { return }
@@ -33,7 +33,7 @@ enum DiskFile {
     }
 }
 
-extension DiskFolder {
+extension DiskDirectory {
     /// The first bytes of a file below, reached without following links.
     borrowing func readStart(of path: PathBytes, byteCount: Int, _ take: (RawSpan) throws -> Void) throws {
         let file = try file(path)

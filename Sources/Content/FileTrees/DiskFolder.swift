@@ -26,7 +26,7 @@ package struct DiskStatus: Sendable {
     package var isExecutable: Bool { permissions & S_IXUSR != 0 }
 }
 
-package struct DiskFolder: ~Copyable, Sendable {
+package struct DiskDirectory: ~Copyable, Sendable {
     private let handle: Handle
     /// For messages.
     package let path: String
@@ -71,8 +71,8 @@ package struct DiskFolder: ~Copyable, Sendable {
     }
 
     /// Opens an entry that must itself be a folder, not a link to one.
-    package borrowing func folder(_ name: PathBytes) throws(FileTreeError) -> DiskFolder {
-        do { return DiskFolder(try open(name, O_RDONLY | O_DIRECTORY), path: path + "/" + GoPath.text(name)) } catch {
+    package borrowing func folder(_ name: PathBytes) throws(FileTreeError) -> DiskDirectory {
+        do { return DiskDirectory(try open(name, O_RDONLY | O_DIRECTORY), path: path + "/" + GoPath.text(name)) } catch {
             throw failure("opening the directory", name, error)
         }
     }

@@ -44,7 +44,7 @@ import SystemPackage
             switch self {
             case .changed: .changedWhileRead(path: path)
             case .special(let kind): .specialFile(path: path, kind: kind)
-            case .system(let operation, let code): DiskFolder.failure(operation, path, Errno(rawValue: code))
+            case .system(let operation, let code): DiskDirectory.failure(operation, path, Errno(rawValue: code))
             }
         }
     }

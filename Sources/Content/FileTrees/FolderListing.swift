@@ -4,7 +4,7 @@ import GoCompat
 import Linux
 import SystemPackage
 
-struct FolderListing {
+struct DirectoryEntries {
     private(set) var names: [UInt8] = []
     private(set) var entries: [WalkedEntry] = []
     private(set) var folders: [PathBytes] = []
@@ -94,6 +94,6 @@ struct FolderListing {
 
     private func failure(_ operation: String, _ name: some Collection<UInt8>, _ code: Int32) -> FileTreeError {
         if code == ENOENT { return .changedWhileRead(path: full(name)) }
-        return DiskFolder.failure(operation, full(name), Errno(rawValue: code))
+        return DiskDirectory.failure(operation, full(name), Errno(rawValue: code))
     }
 }

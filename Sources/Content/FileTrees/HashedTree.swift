@@ -2,11 +2,11 @@
 import GoCompat
 
 package struct HashedTree: Sendable {
-    private let top: WalkedFolder
+    private let top: WalkedDirectory
     /// For messages.
     private let path: String
 
-    init(top: WalkedFolder, path: String) {
+    init(top: WalkedDirectory, path: String) {
         self.top = top
         self.path = path
     }
@@ -43,7 +43,7 @@ package struct HashedTree: Sendable {
     }
 
     private func forEachEntry(
-        of folder: WalkedFolder, _ body: (WalkedFolder, WalkedEntry) throws -> Void
+        of folder: WalkedDirectory, _ body: (WalkedDirectory, WalkedEntry) throws -> Void
     ) rethrows {
         for index in folder.ordered {
             let entry = folder.entry(Int(index))
@@ -68,7 +68,7 @@ package struct HashedTree: Sendable {
 
     /// `name` is that of the folder, and is so again afterwards.
     private func add(
-        _ folder: WalkedFolder, to hash: inout DirectoryHash, _ links: inout LinkResolution, _ name: inout PathBytes
+        _ folder: WalkedDirectory, to hash: inout DirectoryHash, _ links: inout LinkResolution, _ name: inout PathBytes
     ) throws(FileTreeError) {
         let count = name.count
         for index in folder.ordered {
@@ -102,14 +102,14 @@ package struct HashedTree: Sendable {
 
 /// Follows links inside a walked tree, by the rules of `ContextFiles`: absolute targets and `..` stay inside.
 struct LinkResolution {
-    private let top: WalkedFolder
+    private let top: WalkedDirectory
     /// Entries by name, of folders that a link led through.
     private var names: [ObjectIdentifier: [PathBytes: Int]] = [:]
 
-    init(_ top: WalkedFolder) { self.top = top }
+    init(_ top: WalkedDirectory) { self.top = top }
 
     private enum Place {
-        case folder(WalkedFolder)
+        case folder(WalkedDirectory)
         case file(ContentDigest?)
     }
 
@@ -143,7 +143,7 @@ struct LinkResolution {
         return nil
     }
 
-    private mutating func entry(_ name: PathBytes, in folder: WalkedFolder) -> WalkedEntry? {
+    private mutating func entry(_ name: PathBytes, in folder: WalkedDirectory) -> WalkedEntry? {
         let key = ObjectIdentifier(folder)
         if names[key] == nil {
             names[key] = Dictionary(

@@ -41,7 +41,7 @@ struct PackReader {
                             into: UnsafeMutableRawBufferPointer(rebasing: room.prefix(rest.count)))
                     }
                 } catch let error as Errno {
-                    throw DiskFolder.failure("reading", path, error)
+                    throw DiskDirectory.failure("reading", path, error)
                 }
                 guard count > 0 else { throw FileTreeError.changedWhileRead(path: path) }
                 rest = rest.dropFirst(count)

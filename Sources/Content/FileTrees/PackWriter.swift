@@ -24,7 +24,7 @@ package final class PackWriter {
             file = try .open(
                 path, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec], permissions: .ownerReadWrite)
         } catch let error as Errno {
-            throw DiskFolder.failure("creating", path.string, error)
+            throw DiskDirectory.failure("creating", path.string, error)
         }
         (handle, pack) = (Handle(owning: file.rawValue), Pack(path))
     }
@@ -48,7 +48,7 @@ package final class PackWriter {
 
     package func flush() throws(FileTreeError) {
         do { try Kernel.writeAll(buffer, to: handle) } catch {
-            throw DiskFolder.failure("writing", pack.path.string, error.reason)
+            throw DiskDirectory.failure("writing", pack.path.string, error.reason)
         }
         buffer.removeAll(keepingCapacity: true)
     }

@@ -50,7 +50,7 @@ package struct PackedTree: DirectoryListing {
                 if let packed { try reader.read(packed) { try sink.take($0) } }
             case .fifo?: try sink.begin(index, byteCount: 0)
             case .directory?, .device?, nil:
-                throw DiskFolder.failure("reading", GoPath.text(file.path), .noSuchFileOrDirectory)
+                throw DiskDirectory.failure("reading", GoPath.text(file.path), .noSuchFileOrDirectory)
             }
             try sink.end()
         }

@@ -53,7 +53,7 @@ struct RecordFile: Sendable {
             }
             initialized = filled / 8
         }
-        if let failure { throw DiskFolder.failure("reading", path.string, failure) }
+        if let failure { throw DiskDirectory.failure("reading", path.string, failure) }
         return words
     }
 
@@ -118,7 +118,7 @@ struct RecordFile: Sendable {
 
     private func lock(_ file: FileDescriptor, _ operation: Int32) throws {
         while flock(file.rawValue, operation) != 0 {
-            guard errno == EINTR else { throw DiskFolder.failure("locking", path.string, Errno(rawValue: errno)) }
+            guard errno == EINTR else { throw DiskDirectory.failure("locking", path.string, Errno(rawValue: errno)) }
         }
     }
 }

@@ -19,7 +19,7 @@ package struct TreeCache: Sendable {
 
     /// Nil when it is not here, or not whole.
     package func tree(_ root: ObjectID) -> FileTree? {
-        guard let disk = try? DiskFolder(folder),
+        guard let disk = try? DiskDirectory(folder),
             let bytes = try? disk.bytes(of: Array(Self.name(root).utf8), limitBytes: Self.bytesMax),
             let tree = FileTree(stored: bytes), tree.root.id == root
         else { return nil }
@@ -38,7 +38,7 @@ package struct TreeCache: Sendable {
     }
 
     private func removeOld() throws {
-        let disk = try DiskFolder(folder)
+        let disk = try DiskDirectory(folder)
         var kept: [(name: String, time: Int, byteCount: Int)] = []
         for name in try disk.names().map(GoPath.text) where name.hasPrefix(Self.prefix) {
             var status = stat()

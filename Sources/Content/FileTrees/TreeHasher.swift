@@ -23,27 +23,27 @@ package struct TreeHasher: Sendable {
     /// result does not depend on the number of threads. Throws `FileTreeError`: at a socket, fifo or device, at what
     /// cannot be read, and at a file that changes again and again while it is read.
     package func tree(_ path: FilePath) throws -> HashedTree {
-        HashedTree(top: try walk(try DiskFolder(path), .all, .paths), path: path.string)
+        HashedTree(top: try walk(try DiskDirectory(path), .all, .paths), path: path.string)
     }
 
     func walk(
-        _ root: consuming DiskFolder, _ reading: TreeWalk.Reading, _ order: WalkedFolder.Order,
+        _ root: consuming DiskDirectory, _ reading: TreeWalk.Reading, _ order: WalkedDirectory.Order,
         matching matcher: (any PathMatcher)? = nil
-    ) throws(FileTreeError) -> WalkedFolder {
+    ) throws(FileTreeError) -> WalkedDirectory {
         try walk(root, reading, order, only: nil, matcher: matcher)
     }
 
     /// Only what stands at `name` in the folder `root`, which is no folder.
     func walk(
-        _ root: consuming DiskFolder, only name: PathBytes, _ reading: TreeWalk.Reading
-    ) throws(FileTreeError) -> WalkedFolder {
+        _ root: consuming DiskDirectory, only name: PathBytes, _ reading: TreeWalk.Reading
+    ) throws(FileTreeError) -> WalkedDirectory {
         try walk(root, reading, .names, only: name, matcher: nil)
     }
 
     private func walk(
-        _ root: consuming DiskFolder, _ reading: TreeWalk.Reading, _ order: WalkedFolder.Order, only name: PathBytes?,
+        _ root: consuming DiskDirectory, _ reading: TreeWalk.Reading, _ order: WalkedDirectory.Order, only name: PathBytes?,
         matcher: (any PathMatcher)?
-    ) throws(FileTreeError) -> WalkedFolder {
+    ) throws(FileTreeError) -> WalkedDirectory {
         let snapshot = reading.isSomethingRead ? index?.snapshot() : nil
         let threads = name == nil ? threadCount : 1
         let walk = TreeWalk(

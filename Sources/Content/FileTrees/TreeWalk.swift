@@ -25,17 +25,17 @@ final class TreeWalk: Sendable {
     }
 
     private enum Work: Sendable {
-        case folder(WalkedFolder)
-        case files(OpenedFolder, Range<Int>)
+        case folder(WalkedDirectory)
+        case files(OpenedDirectory, Range<Int>)
     }
 
     /// A listed folder, held open until its files are done.
-    private final class OpenedFolder: Sendable {
+    private final class OpenedDirectory: Sendable {
         let handle: Handle
-        let folder: WalkedFolder
+        let folder: WalkedDirectory
         let files: [UInt32]
 
-        init(_ handle: Handle, _ folder: WalkedFolder) {
+        init(_ handle: Handle, _ folder: WalkedDirectory) {
             self.handle = handle
             self.folder = folder
             files = folder.filesByInode()
@@ -49,9 +49,9 @@ final class TreeWalk: Sendable {
         var asked: [(place: Int, waiting: FileReader.Waiting)] = []
         var large: [(place: Int, file: FileReader.Large)] = []
         /// The files in the reader's batch. It spans folders, since most of them have too few files to fill the lanes.
-        var batched: [(folder: WalkedFolder, place: Int)] = []
+        var batched: [(folder: WalkedDirectory, place: Int)] = []
 
-        mutating func keep(_ identity: FileIdentity, _ digest: ContentDigest?, at place: Int, in folder: WalkedFolder) {
+        mutating func keep(_ identity: FileIdentity, _ digest: ContentDigest?, at place: Int, in folder: WalkedDirectory) {
             if let digest { return folder.set(place, identity: identity, digest: digest) }
             batched.append((folder, place))
             if reader.isBatchFull { finishBatch() }
@@ -70,13 +70,13 @@ final class TreeWalk: Sendable {
         }
     }
 
-    private let root: DiskFolder
+    private let root: DiskDirectory
     /// The one entry of the root that counts, and is no folder; nil: all.
     private let only: PathBytes?
     /// What it rejects is neither entered nor read; nil accepts everything.
     private let matcher: (any PathMatcher)?
     private let reading: Reading
-    private let order: WalkedFolder.Order
+    private let order: WalkedDirectory.Order
     private let threadCount: Int
     private let index: FileIndex.Snapshot?
     private let progress: HashProgress?
@@ -85,10 +85,10 @@ final class TreeWalk: Sendable {
     private let entryCount = Atomic(0)
     private let nameBytes = Atomic(0)
     private let found = Mutex<[(identity: FileIdentity, digest: ContentDigest)]>([])
-    let top = WalkedFolder(path: [], depth: 0)
+    let top = WalkedDirectory(path: [], depth: 0)
 
     init(
-        _ root: consuming DiskFolder, _ reading: Reading, _ order: WalkedFolder.Order, only: PathBytes?,
+        _ root: consuming DiskDirectory, _ reading: Reading, _ order: WalkedDirectory.Order, only: PathBytes?,
         matcher: (any PathMatcher)?, threadCount: Int, index: FileIndex.Snapshot?, progress: HashProgress?
     ) {
         self.root = root
@@ -113,7 +113,7 @@ final class TreeWalk: Sendable {
 
     private func work() {
         var worker = Worker(reader: FileReader(index: index, progress: progress))
-        let directories = DirectoryReader(bufferBytes: FolderListing.bufferBytes)
+        let directories = DirectoryReader(bufferBytes: DirectoryEntries.bufferBytes)
         while let work = stack.take() {
             do throws(FileTreeError) {
                 switch work {
@@ -132,11 +132,11 @@ final class TreeWalk: Sendable {
     }
 
     private func list(
-        _ folder: WalkedFolder, _ directories: DirectoryReader, _ worker: inout Worker
+        _ folder: WalkedDirectory, _ directories: DirectoryReader, _ worker: inout Worker
     ) throws(FileTreeError) {
         let text = path(folder.path)
         let handle = try root.handle(ofFolder: folder.path)
-        var listing = FolderListing(of: handle, path: text, filter: filter(in: folder.path))
+        var listing = DirectoryEntries(of: handle, path: text, filter: filter(in: folder.path))
         if let only { try listing.add(only, 0, kind: nil) } else { try listing.read(directories) }
         try count(listing)
         guard listing.folders.isEmpty || folder.depth + 1 < FileTree.depthMax else {
@@ -144,17 +144,17 @@ final class TreeWalk: Sendable {
         }
         let children = listing.folders.map { name in
             let path = folder.path.isEmpty ? name : folder.path + [GoPath.slash] + name
-            return WalkedFolder(path: path, depth: folder.depth + 1)
+            return WalkedDirectory(path: path, depth: folder.depth + 1)
         }
         folder.fill(names: listing.names, entries: listing.entries, children: children, targets: listing.targets)
         folder.specialFiles = listing.specialFiles
         if matcher != nil { folder.status = (try? Kernel.status(of: handle)).map(DiskStatus.init) }
-        let opened = OpenedFolder(handle, folder)
+        let opened = OpenedDirectory(handle, folder)
         try hashFiles(of: opened, &worker)
         folder.sort(order, filesByInode: opened.files)
     }
 
-    private func filter(in directory: PathBytes) -> FolderListing.Filter? {
+    private func filter(in directory: PathBytes) -> DirectoryEntries.Filter? {
         guard let matcher else { return nil }
         let prefix = directory.isEmpty ? [] : directory + [GoPath.slash]
         return { name, isDirectory in
@@ -163,14 +163,14 @@ final class TreeWalk: Sendable {
     }
 
     /// The first batch is for this thread. Others may take the rest, before they open further folders: so few are open.
-    private func hashFiles(of opened: OpenedFolder, _ worker: inout Worker) throws(FileTreeError) {
+    private func hashFiles(of opened: OpenedDirectory, _ worker: inout Worker) throws(FileTreeError) {
         stack.add(opened.folder.children.map { .folder($0) })
         let starts = stride(from: Self.batchCount, to: opened.files.count, by: Self.batchCount)
         stack.add(starts.map { .files(opened, $0..<min($0 + Self.batchCount, opened.files.count)) })
         try hash(0..<min(Self.batchCount, opened.files.count), in: opened, &worker)
     }
 
-    private func count(_ listing: FolderListing) throws(FileTreeError) {
+    private func count(_ listing: DirectoryEntries) throws(FileTreeError) {
         let entries = entryCount.add(listing.entries.count, ordering: .relaxed).newValue
         guard entries <= FileTree.filesMax else { throw .tooManyFiles(limit: FileTree.filesMax) }
         let bytes = nameBytes.add(listing.names.count, ordering: .relaxed).newValue
@@ -178,7 +178,7 @@ final class TreeWalk: Sendable {
     }
 
     /// Small files in memory first; meanwhile the disk is asked for the rest.
-    private func hash(_ range: Range<Int>, in opened: OpenedFolder, _ worker: inout Worker) throws(FileTreeError) {
+    private func hash(_ range: Range<Int>, in opened: OpenedDirectory, _ worker: inout Worker) throws(FileTreeError) {
         for place in opened.files[range].lazy.map(Int.init) {
             try named(place, in: opened.folder) { () throws(FileReader.Fault) in try look(place, in: opened, &worker) }
             if (worker.asked.count + worker.large.count) * threadCount >= Self.askedMax { try end(in: opened, &worker) }
@@ -188,7 +188,7 @@ final class TreeWalk: Sendable {
     }
 
     /// The files that are still open: the large ones, then those that were asked for, in the order of asking.
-    private func end(in opened: OpenedFolder, _ worker: inout Worker) throws(FileTreeError) {
+    private func end(in opened: OpenedDirectory, _ worker: inout Worker) throws(FileTreeError) {
         if !worker.large.isEmpty {
             let large = worker.large
             worker.large = []
@@ -208,7 +208,7 @@ final class TreeWalk: Sendable {
 
     /// Adds the path to a fault.
     private func named(
-        _ place: Int, in folder: WalkedFolder, _ body: () throws(FileReader.Fault) -> Void
+        _ place: Int, in folder: WalkedDirectory, _ body: () throws(FileReader.Fault) -> Void
     ) throws(FileTreeError) {
         do throws(FileReader.Fault) {
             try body()
@@ -217,7 +217,7 @@ final class TreeWalk: Sendable {
         }
     }
 
-    private func look(_ place: Int, in opened: OpenedFolder, _ worker: inout Worker) throws(FileReader.Fault) {
+    private func look(_ place: Int, in opened: OpenedDirectory, _ worker: inout Worker) throws(FileReader.Fault) {
         let entry = opened.folder.entry(place)
         let text = unsafe opened.folder.text(of: entry)
         guard isWanted(entry, in: opened.folder) else {
@@ -233,7 +233,7 @@ final class TreeWalk: Sendable {
     }
 
     private func keep(
-        _ attempt: FileReader.Attempt, _ place: Int, in opened: OpenedFolder, _ worker: inout Worker
+        _ attempt: FileReader.Attempt, _ place: Int, in opened: OpenedDirectory, _ worker: inout Worker
     ) throws(FileReader.Fault) {
         guard case .hashed(let identity, let digest) = attempt else {
             let text = unsafe opened.folder.text(of: opened.folder.entry(place))
@@ -243,7 +243,7 @@ final class TreeWalk: Sendable {
         worker.keep(identity, digest, at: place, in: opened.folder)
     }
 
-    private func isWanted(_ entry: WalkedEntry, in folder: WalkedFolder) -> Bool {
+    private func isWanted(_ entry: WalkedEntry, in folder: WalkedDirectory) -> Bool {
         switch reading {
         case .all: true
         case .nothing: false

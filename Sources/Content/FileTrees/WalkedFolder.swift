@@ -22,13 +22,13 @@ struct WalkedEntry {
 /// Listed once, by one thread, before any other learns of it.
 // Safety: while files are hashed, each entry is touched by the one thread that took its range; `order` is written by the
 // thread that listed the folder and read when all threads have ended.
-@safe final class WalkedFolder: @unchecked Sendable {
+@safe final class WalkedDirectory: @unchecked Sendable {
     /// From the walk's root.
     let path: PathBytes
     let depth: Int
     private var names = unsafe UnsafeMutableBufferPointer<UInt8>(start: nil, count: 0)
     private var entries = unsafe UnsafeMutableBufferPointer<WalkedEntry>(start: nil, count: 0)
-    private(set) var children: [WalkedFolder] = []
+    private(set) var children: [WalkedDirectory] = []
     private(set) var targets: [PathBytes] = []
     /// Only from a walk with a matcher: the folder's own status, and the names of its sockets, fifos and devices.
     var status: DiskStatus?
@@ -56,7 +56,7 @@ struct WalkedEntry {
 
     var count: Int { unsafe entries.count }
 
-    func fill(names: [UInt8], entries: [WalkedEntry], children: [WalkedFolder], targets: [PathBytes]) {
+    func fill(names: [UInt8], entries: [WalkedEntry], children: [WalkedDirectory], targets: [PathBytes]) {
         self.children = children
         self.targets = targets
         unsafe self.names = .allocate(capacity: names.count)

@@ -56,12 +56,12 @@ struct Checkout {
     let git: GitProgram
     let repository: FilePath
     private let folder: PathBytes
-    private let scratch: ScratchFolder
+    private let scratch: ScratchDirectory
     private let variables: [String]
 
     init(_ reader: ObjectReader, below folder: PathBytes) throws {
         (git, repository, self.folder) = (reader.git, reader.repository, folder)
-        scratch = try ScratchFolder(for: git.owner)
+        scratch = try ScratchDirectory(for: git.owner)
         try scratch.makeFolder("files")
         variables = [
             "GIT_INDEX_FILE=\(scratch.path.appending("index"))", "GIT_WORK_TREE=\(scratch.path.appending("files"))",
@@ -108,7 +108,7 @@ struct Checkout {
     }
 
     func read(_ file: TreeFile, index: Int, into sink: inout some FileSink) throws {
-        let disk = try DiskFolder(scratch.path.appending("files"))
+        let disk = try DiskDirectory(scratch.path.appending("files"))
         try disk.read(path(of: file), isLink: false, index: index, into: &sink)
     }
 }

@@ -60,7 +60,7 @@ private struct MaterialiserSink: FileSink {
     private var missingFolders: Set<PathBytes>
     /// The folders from the root to the last file, open. They get their times and modes when they are left: whatever is
     /// written into them moves the former, and the latter may forbid it.
-    private var open: [TargetFolder]
+    private var open: [TargetDirectory]
     private var current = 0
     private var file: Handle?
     private var link: PathBytes = []
@@ -71,7 +71,7 @@ private struct MaterialiserSink: FileSink {
     ) throws {
         (self.files, self.folderTimes, self.folderModes) = (files, folderTimes, folderModes)
         missingFolders = Set(folderModes.keys)
-        open = [try TargetFolder(root)]
+        open = [try TargetDirectory(root)]
     }
 
     mutating func begin(_ index: Int, byteCount: Int) throws {
@@ -85,7 +85,7 @@ private struct MaterialiserSink: FileSink {
         guard byteCount < Int(PATH_MAX) else { throw last.failure("creating the symlink", name, .fileNameTooLong) }
     }
 
-    private var last: TargetFolder { open[open.count - 1] }
+    private var last: TargetDirectory { open[open.count - 1] }
 
     private var path: PathBytes { files[current].path }
 
@@ -93,7 +93,7 @@ private struct MaterialiserSink: FileSink {
 
     private static func elements(of path: PathBytes) throws -> [ArraySlice<UInt8>] {
         let elements = path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-        try TargetFolder.check(elements, of: path)
+        try TargetDirectory.check(elements, of: path)
         return elements
     }
 

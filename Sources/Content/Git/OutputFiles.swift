@@ -60,7 +60,7 @@ package struct OutputFiles: Sendable {
     /// The entries of the list that still hold.
     private func listed() -> [String: String] {
         let name = Array(Self.listName.utf8)
-        let bytes = (try? DiskFolder(repository.gitDirectory).bytes(of: name, limitBytes: Self.listMax)) ?? []
+        let bytes = (try? DiskDirectory(repository.gitDirectory).bytes(of: name, limitBytes: Self.listMax)) ?? []
         var entries: [String: String] = [:]
         for entry in bytes.split(separator: 0) {
             let fields = entry.split(separator: UInt8(ascii: " "), maxSplits: 1).map(GoPath.text)

@@ -42,11 +42,11 @@ final class PartialClone: Sendable {
     /// Git marks each pack that came from a promisor remote (partial-clone in git's technical documentation).
     private func hasPromisorPack() -> Bool {
         let packs = (gitDirectory ?? linkedGitDirectory()).appending("objects/pack")
-        return (try? DiskFolder(packs).names())?.contains { GoPath.text($0).hasSuffix(".promisor") } ?? false
+        return (try? DiskDirectory(packs).names())?.contains { GoPath.text($0).hasSuffix(".promisor") } ?? false
     }
 
     private func linkedGitDirectory() -> FilePath {
-        guard let bytes = try? DiskFolder(repository).bytes(of: Array(".git".utf8), limitBytes: Self.pathFileMax),
+        guard let bytes = try? DiskDirectory(repository).bytes(of: Array(".git".utf8), limitBytes: Self.pathFileMax),
             bytes.starts(with: "gitdir: ".utf8)
         else { return repository.appending(".git") }
         return repository.pushing(FilePath(GoPath.text(bytes.dropFirst(8).prefix { $0 != UInt8(ascii: "\n") })))

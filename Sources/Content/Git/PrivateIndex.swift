@@ -5,7 +5,7 @@ import Linux
 import SystemPackage
 
 final class PrivateIndex {
-    private let scratch: ScratchFolder
+    private let scratch: ScratchDirectory
     private let repository: Repository
 
     private var path: FilePath { scratch.path.appending("index") }
@@ -15,7 +15,7 @@ final class PrivateIndex {
     /// - Parameter readsAssumedUnchanged: whether files marked `--assume-unchanged` are read, too.
     init(of repository: Repository, readsAssumedUnchanged: Bool) throws(GitError) {
         self.repository = repository
-        scratch = try ScratchFolder(for: repository.git.owner)
+        scratch = try ScratchDirectory(for: repository.git.owner)
         guard let original = try? IndexFile(repository.indexPath) else {
             _ = try run(["read-tree", repository.head.hex])
             return

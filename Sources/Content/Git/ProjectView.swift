@@ -55,9 +55,9 @@ struct CommitView: ProjectView {
 }
 
 final class DiskView: ProjectView, Sendable {
-    private let root: DiskFolder
+    private let root: DiskDirectory
 
-    init(_ workTree: FilePath) throws { root = try DiskFolder(workTree) }
+    init(_ workTree: FilePath) throws { root = try DiskDirectory(workTree) }
 
     func entry(at path: PathBytes) throws -> ViewEntry {
         if path.isEmpty { return .directory }

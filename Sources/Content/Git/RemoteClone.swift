@@ -70,7 +70,7 @@ struct RemoteClone: Sendable {
     }
 
     private static func exists(_ name: String, in directory: FilePath) -> Bool {
-        (try? DiskFolder(directory).status(Array(name.utf8))) != nil
+        (try? DiskDirectory(directory).status(Array(name.utf8))) != nil
     }
 
     /// The remote was a shallow clone itself.
@@ -130,7 +130,7 @@ struct RemoteClone: Sendable {
 
     /// Empties the clone if it is damaged, so that it is fetched again.
     func repair() throws {
-        guard host.git.mayFetch, (try? DiskFolder(directory)) != nil, !seal.isIntact else { return }
+        guard host.git.mayFetch, (try? DiskDirectory(directory)) != nil, !seal.isIntact else { return }
         try withFetchLock(directory, repairLocked)
     }
 

@@ -26,7 +26,7 @@ extension Repository {
     /// Writes `directory/.git`, with `head` as a detached HEAD and without its parents. It has no times, hooks, logs or
     /// credentials.
     package func writeGitDirectory(into directory: FilePath, references: [Reference], origin: RemoteURL) throws {
-        let scratch = try ScratchFolder(for: git.owner)
+        let scratch = try ScratchDirectory(for: git.owner)
         defer { scratch.remove() }
         let gitDirectory = scratch.path.appending(".git")
         let format = "--object-format=" + (head.byteCount == 20 ? "sha1" : "sha256")

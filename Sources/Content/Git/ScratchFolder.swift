@@ -5,7 +5,7 @@ import SystemPackage
 
 // Safety: mkdtemp(3) gets a buffer of this call.
 
-struct ScratchFolder {
+struct ScratchDirectory {
     let path: FilePath
     private let owner: RepositoryOwner?
 

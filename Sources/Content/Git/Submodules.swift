@@ -105,7 +105,7 @@ final class Submodules: SubmoduleTrees {
 extension Repository {
     /// Nil where the submodule has no `.git`: git would answer for the repository around it.
     func checkout(ofSubmodule path: PathBytes) -> FilePath? {
-        guard origin == nil, let status = try? DiskFolder(workTree).status(path + "/.git".utf8), status.kind != .link
+        guard origin == nil, let status = try? DiskDirectory(workTree).status(path + "/.git".utf8), status.kind != .link
         else {
             return nil
         }

@@ -5,7 +5,7 @@ import GoCompat
 import Linux
 import SystemPackage
 
-final class TargetFolder {
+final class TargetDirectory {
     let name: PathBytes
     /// The whole path, for messages.
     private let path: FilePath
@@ -41,13 +41,13 @@ final class TargetFolder {
     }
 
     /// Makes or enters a folder; a link in its place is refused.
-    func makeFolder(_ name: PathBytes) throws(FileTreeError) -> TargetFolder {
+    func makeFolder(_ name: PathBytes) throws(FileTreeError) -> TargetDirectory {
         do {
             let entry = try FileName(bytes: name)
             try Kernel.makeDirectoryIfAbsent(entry, at: handle, mode: 0o755)
             let inner = try Kernel.openDirectory(entry, at: handle)
             try? Kernel.changeMode(of: inner, 0o755)
-            return TargetFolder(name: name, path: path.appending(GoPath.text(name)), handle: inner)
+            return TargetDirectory(name: name, path: path.appending(GoPath.text(name)), handle: inner)
         } catch { throw failure("creating the directory", name, error.reason) }
     }
 

@@ -20,7 +20,7 @@ struct BindSource {
 
     /// Nil for another kind of mount.
     init?(
-        _ mount: RunMount, of order: StageOrder, in place: StagePlace, _ runner: NodeRunner,
+        _ mount: RunMount, of order: ExecRequest, in place: StagePlace, _ runner: NodeRunner,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         guard case .bind(let source, let path, let target, _) = mount else { return nil }
@@ -68,7 +68,7 @@ struct BindSource {
         let below = try root.hostPath(of: path)
         let folders = try (place.makeFolder("upper"), place.makeFolder("work"), place.makeFolder("bind"))
         // It is what the step sees of the mounted folder itself.
-        try HostFolder.setMode(folders.0, 0o755)
+        try HostDirectory.setMode(folders.0, 0o755)
         let writable = Overlay.Writable(upper: folders.0.string, work: folders.1.string)
         try Overlay(lower: [below], writable: writable, users: place.users).mount(at: folders.2.string)
         place.unmountAtEnd(folders.2)

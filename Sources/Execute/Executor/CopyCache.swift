@@ -55,7 +55,7 @@ struct CopyCache {
 
     /// Saves the source key, and gives the output key.
     @discardableResult
-    func noteOutput(_ output: BlobDigest, of layer: LayerName) -> StageDigest? {
+    func noteOutput(_ output: BlobDigest, of layer: LayerID) -> StageDigest? {
         if let sourceKey, self.output(of: layer, known: output) == output {
             _ = try? cache.store.unobserved.saveOwn(
                 StepRecord(layer: layer, on: base), as: [sourceKey], by: cache.scope)
@@ -63,7 +63,7 @@ struct CopyCache {
         return cache.order.outputKey(of: output)
     }
 
-    private func output(of layer: LayerName, known: BlobDigest? = nil) -> BlobDigest? {
+    private func output(of layer: LayerID, known: BlobDigest? = nil) -> BlobDigest? {
         let layers = cache.store.store.layers
         if let listed = ListedLayer(layer.diffID, in: layers) {
             return try? LayerDigests(of: layers).digest("output", ofListed: layer.diffID) {

@@ -10,7 +10,7 @@ import SystemPackage
 struct CopyStep {
     let runner: NodeRunner
     let work: CopyWork
-    let order: StageOrder
+    let order: ExecRequest
     let place: StagePlace
     /// Nil for a context.
     let source: RootDirectory?

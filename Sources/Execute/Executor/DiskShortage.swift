@@ -13,13 +13,13 @@ package enum DiskShortage {
         let (result, lowest) = try await store.freeSpace.watching { () -> Result<Value, any Error> in
             do { return .success(try await step()) } catch { return .failure(error) }
         }
-        guard case .failure(let error) = result, !(error is CancellationError || error is CacheUnavailable),
+        guard case .failure(let error) = result, !(error is CancellationError || error is CacheMountUnavailable),
             let evictor = store.evictor,
-            lowest < max(FreeSpaceWatch.bytesMin, RoomKeeper.floor(ofReserve: evictor.reserve))
-                || (error as? StageTrouble)?.cause == .fullDisk
+            lowest < max(FreeSpaceWatch.bytesMin, DiskSpaceGuard.floor(ofReserve: evictor.reserve))
+                || (error as? TransientStageError)?.cause == .fullDisk
         else { return try result.get() }
         await evictor.evictEverything()
-        if error is StageTrouble { throw error }
+        if error is TransientStageError { throw error }
         throw FailureOnFullDisk(description: "\(error) (and the disk of \(node) is nearly full)")
     }
 }

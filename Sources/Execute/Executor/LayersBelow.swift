@@ -19,7 +19,7 @@ final class LayersBelow {
     /// Fewer layers are searched faster than their directories are listed.
     private static let outlinedMin = 4
 
-    private let order: StageOrder
+    private let order: ExecRequest
     private let place: StagePlace
     private let fetcher: LayerFetcher
     private let outlines: ChainOutlines
@@ -33,7 +33,7 @@ final class LayersBelow {
     var outline: LowerOutline?
 
     init(
-        _ order: StageOrder, in place: StagePlace, of runner: NodeRunner,
+        _ order: ExecRequest, in place: StagePlace, of runner: NodeRunner,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) {
         self.order = order
@@ -78,7 +78,7 @@ final class LayersBelow {
     func startOutline() { if outline == nil, layerCount >= Self.outlinedMin { outline = LowerOutline() } }
 
     /// Called when the layers that were read are known to have been sound.
-    func keepOutline(with layer: LayerName?) {
+    func keepOutline(with layer: LayerID?) {
         guard let outline = outline.take(), case .chain(let below?) = base else { return }
         let chain = layer.map { BlobDigest.chain($0.diffID, on: below) } ?? below
         let count = layerCount + (layer == nil ? 0 : 1)

@@ -12,7 +12,7 @@ struct MountedStage {
     private let digests: LayerDigests
 
     /// It stays mounted as long as `place` lives.
-    init(_ diffIDs: [BlobDigest], of layers: LayerFolder, in place: StagePlace, for users: StepUsers?) throws {
+    init(_ diffIDs: [BlobDigest], of layers: LayerDirectory, in place: StagePlace, for users: StepUsers?) throws {
         lower = try place.lowerPaths(of: diffIDs)
         (root, digests) = (try place.mountReadOnly(lower, for: users), LayerDigests(of: layers))
     }

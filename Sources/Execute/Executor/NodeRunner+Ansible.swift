@@ -26,7 +26,7 @@ extension NodeRunner {
         try ansible.mount(content: Array(tasks.utf8), at: root + "/tasks.json", place)
         // On disk, as downloads and archives pass through it; for every user, as tasks may become any.
         let temporary = try place.makeFolder("ansible-tmp")
-        try HostFolder.setMode(temporary, 0o1777)
+        try HostDirectory.setMode(temporary, 0o1777)
         try ansible.mount(temporary.string, at: root + "/tmp", readOnly: false)
         return ansible
     }
@@ -43,8 +43,8 @@ extension NodeRunner {
         let runner = try place.makeFolder("ansible-runner")
         for index in 0..<ansible_runner_count() {
             let path = runner.appending(unsafe String(cString: ansible_runner_path(index)))
-            try HostFolder.make(path.removingLastComponent())
-            try HostFolder.setMode(path.removingLastComponent(), 0o755)
+            try HostDirectory.make(path.removingLastComponent())
+            try HostDirectory.setMode(path.removingLastComponent(), 0o755)
             let text = unsafe String(cString: ansible_runner_text(index))
             try Kernel.writeFile(try FileName(path.string), Array(text.utf8), mode: 0o755)
         }

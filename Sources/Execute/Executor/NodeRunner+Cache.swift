@@ -16,7 +16,7 @@ struct StepFlight: Hashable {
 
 extension NodeRunner {
     /// What keeps a key from being computed also fails the step, and is reported there.
-    @concurrent package func cache(for order: StageOrder) async -> StepCache {
+    @concurrent package func cache(for order: ExecRequest) async -> StepCache {
         guard order.digest != nil else {
             return StepCache(order, contentKey: nil, store: steps, sources: [], scope: scope)
         }

@@ -22,7 +22,7 @@ extension NodeRunner {
 
     /// - Parameter merged: the stage's root, with the owners that files have on disk.
     func importFiles(
-        _ imports: [ImportedFiles], _ order: StageOrder, _ merged: String, _ place: StagePlace,
+        _ imports: [ImportedFiles], _ order: ExecRequest, _ merged: String, _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         // Neighbours with one source share its mount; the order of the imports stays.

@@ -10,10 +10,10 @@ import SystemPackage
 
 extension NodeRunner {
     func run(
-        _ work: RunWork, _ order: StageOrder, on lower: [String], _ place: StagePlace, adding extra: [StepMount] = [],
+        _ work: RunWork, _ order: ExecRequest, on lower: [String], _ place: StagePlace, adding extra: [StepMount] = [],
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
-        var mounts = try await StepMountMaker(runner: self, order: order, place: place, report: report).make(
+        var mounts = try await StepMountBuilder(runner: self, order: order, place: place, report: report).make(
             work, on: lower)
         mounts.mounts = extra + mounts.mounts
         defer { withExtendedLifetime(mounts) {} }
@@ -24,7 +24,7 @@ extension NodeRunner {
     }
 
     private func run(
-        _ work: RunWork, _ order: StageOrder, in merged: String, _ mounts: StepMountSet, _ place: StagePlace,
+        _ work: RunWork, _ order: ExecRequest, in merged: String, _ mounts: StepMountSet, _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         let lower = mounts.lower
@@ -60,7 +60,7 @@ extension NodeRunner {
     }
 
     private func run(
-        _ request: RunRequest, _ work: RunWork, _ order: StageOrder, _ mounts: StepMountSet, _ place: StagePlace,
+        _ request: RunRequest, _ work: RunWork, _ order: ExecRequest, _ mounts: StepMountSet, _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         var request = request

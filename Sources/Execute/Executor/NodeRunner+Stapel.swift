@@ -6,7 +6,7 @@ import Stages
 
 extension NodeRunner {
     func stapel(
-        _ work: StapelWork, _ order: StageOrder, on lower: [String], _ place: StagePlace,
+        _ work: StapelWork, _ order: ExecRequest, on lower: [String], _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         // Files are written with the owners that they have on disk, so not through the mount that a step's users see.
@@ -35,7 +35,7 @@ extension NodeRunner {
         }
     }
 
-    private func write(_ files: GitFiles, to root: RootDirectory, _ order: StageOrder, _ place: StagePlace) async throws
+    private func write(_ files: GitFiles, to root: RootDirectory, _ order: ExecRequest, _ place: StagePlace) async throws
     {
         var request = GitFileWriter.Request(directory: files.directory)
         (request.removed, request.owner, request.group) = (files.removed, files.owner, files.group)

@@ -23,32 +23,32 @@ package struct NodeRunner: StageRunner {
     package var stepSources: [any StepSource] = []
     package var remoteMounts: (any RemoteCacheMounts)?
     package let temporaries: TemporaryDirectories
-    package let hostCaches: HostCaches
+    package let hostCaches: HostCacheMounts
     let threads: BlockingThreads
     let stateRoot: String
     let mountPoints: MountPoints
     let freeSpace: FreeSpaceWatch
     let hostCheck: OnceValue<Void>
-    let flights: KeyedFlights<StepFlight>
+    let flights: SingleFlight<StepFlight>
     let outlines: ChainOutlines
 
     /// What the runners of one process share, so that equal steps of its builds run once.
     package struct Shared: Sendable {
         let mountPoints = MountPoints()
         let hostCheck = OnceValue<Void>()
-        let flights = KeyedFlights<StepFlight>()
+        let flights = SingleFlight<StepFlight>()
         let outlines = ChainOutlines()
         let temporaries: TemporaryDirectories
-        let caches: HostCaches
+        let caches: HostCacheMounts
 
         package init(store: Store, peers: (any CacheMountPeers)? = nil) {
-            (temporaries, caches) = (TemporaryDirectories(store: store), HostCaches(store: store, peers: peers))
+            (temporaries, caches) = (TemporaryDirectories(store: store), HostCacheMounts(store: store, peers: peers))
         }
     }
 
     package init(
         store: Store, fetcher: LayerFetcher, runtimes: RuntimeChoice, inputs: any StageInputs,
-        threads: BlockingThreads, stateRoot: String, policy: StepPolicy = .owner, witness: (any StepWitness)? = nil,
+        threads: BlockingThreads, stateRoot: String, policy: StepPolicy = .owner, witness: (any StepSigner)? = nil,
         shared: Shared? = nil
     ) {
         self.store = store
@@ -80,12 +80,12 @@ package struct NodeRunner: StageRunner {
         self.steps.records(steps, by: scope)
     }
 
-    @concurrent package func caches(_ query: CacheQuery) async -> CacheReport {
+    @concurrent package func caches(_ query: CacheMountQuery) async -> CacheMountReport {
         await withTaskExecutorPreference(threads) { hostCaches.answer(query, for: scope) }
     }
 
     @concurrent package func run(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
+        _ order: ExecRequest, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
         let cache = await cache(for: order)
         return try await singleFlight(cache) {
@@ -97,7 +97,7 @@ package struct NodeRunner: StageRunner {
 
     /// Runs a step that `cached` did not find, and keeps its result.
     @concurrent package func execute(
-        _ order: StageOrder, _ cache: StepCache, report: @escaping @Sendable (BuildEvent) -> Void
+        _ order: ExecRequest, _ cache: StepCache, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageResult {
         // Its empty result would stand for the command's in the cache.
         guard order.introspection != .stage || order.digest == nil else {
@@ -115,9 +115,9 @@ package struct NodeRunner: StageRunner {
         } catch StoreError.absentLayer(let layer) {
             throw LostLayer(inStore: layer)
         } catch  where !(error is CancellationError) {
-            if error is any MissedLayer || error is CacheUnavailable { throw error }
+            if error is any MissedLayer || error is CacheMountUnavailable { throw error }
             let text = order.title.place.isEmpty ? "\(error)" : "\(order.title.place): \(error)"
-            throw StageTrouble(error, text) ?? BuildingError(text)
+            throw TransientStageError(error, text) ?? BuildingError(text)
         }
         if hostCaches.hasSecrets(for: order, in: scope) { made.record.taint.audience = .scope }
         let record = try steps.saveOwn(made.record, as: made.keys, by: scope)
@@ -136,7 +136,7 @@ package struct NodeRunner: StageRunner {
     private typealias Made = (record: StepRecord, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
 
     private func make(
-        _ order: StageOrder, _ cache: StepCache, isTraced: Bool, report: @escaping @Sendable (BuildEvent) -> Void
+        _ order: ExecRequest, _ cache: StepCache, isTraced: Bool, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Made {
         if let problem = order.programPlatform.flatMap(HostPlatforms.problem(running:)) { throw problem }
         // Made while the layers are fetched and mounted.
@@ -177,7 +177,7 @@ package struct NodeRunner: StageRunner {
 
     /// Gives a layer that the step has added to the store itself. Any other is in `place.upper`.
     private func fill(
-        on below: LayersBelow, _ order: StageOrder, _ cache: StepCache, _ place: StagePlace,
+        on below: LayersBelow, _ order: ExecRequest, _ cache: StepCache, _ place: StagePlace,
         copying source: RootDirectory?, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> LayerSummary? {
         switch order.work {
@@ -200,7 +200,7 @@ package struct NodeRunner: StageRunner {
 
     /// The files behind a source, as a directory of this host that lives as long as `place`.
     func root(
-        of source: ContentSource, patterns: [String], _ order: StageOrder, _ place: StagePlace,
+        of source: ContentSource, patterns: [String], _ order: ExecRequest, _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> RootDirectory {
         switch source {
@@ -212,14 +212,14 @@ package struct NodeRunner: StageRunner {
     }
 
     /// The files of `key`, in a directory that lives as long as `place`.
-    func root(of key: ContextKey, _ order: StageOrder, _ place: StagePlace) throws -> RootDirectory {
+    func root(of key: ContextKey, _ order: ExecRequest, _ place: StagePlace) throws -> RootDirectory {
         let directory = place.unusedPath("context")
         try inputs.snapshot(of: order.stage, key).tree.write(into: directory)
         return try RootDirectory(path: directory.string)
     }
 
     func mount(
-        _ stage: StageIndex, _ order: StageOrder, _ place: StagePlace, for users: StepUsers?,
+        _ stage: StageIndex, _ order: ExecRequest, _ place: StagePlace, for users: StepUsers?,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> MountedStage {
         guard let content = order.sources[stage] else {

@@ -6,7 +6,7 @@ import Stages
 import Synchronization
 
 /// Control groups hold memory, and nothing holds what a step writes. On the same disk may lie the records of the mesh.
-package final class RoomKeeper: Sendable {
+package final class DiskSpaceGuard: Sendable {
     private struct Step: Sendable {
         /// What it changes lies there.
         let folder: String
@@ -90,19 +90,19 @@ package final class RoomKeeper: Sendable {
         }
         guard let greatest = sizes.max(by: { $0.value < $1.value }) else { return }
         let isGuilty = hasTaken(greatest.value)
-        if isGuilty { steps[greatest.key]?.end(TakenRoom(byteCount: greatest.value, left: room)) }
+        if isGuilty { steps[greatest.key]?.end(DiskSpaceExceeded(byteCount: greatest.value, left: room)) }
         // Caches, and files that were removed while they are open, are in no size.
         guard room < bytesMin else { return }
-        for (number, step) in steps where !isGuilty || number != greatest.key { step.end(ScarceRoom()) }
+        for (number, step) in steps where !isGuilty || number != greatest.key { step.end(LowDiskSpace()) }
     }
 
     /// Why a step that failed did so, if it had filled the disk before anybody looked.
-    func fault(of folder: String) async -> TakenRoom? {
+    func fault(of folder: String) async -> DiskSpaceExceeded? {
         let room = free()
         // With more it has not met a full disk: its failure is its own.
         guard room < bytesMin else { return nil }
         let size = await withTaskExecutorPreference(threads) { TreeSize.bytes(below: folder) }
-        return hasTaken(size) ? TakenRoom(byteCount: size, left: room) : nil
+        return hasTaken(size) ? DiskSpaceExceeded(byteCount: size, left: room) : nil
     }
 
     /// Whether a step wrote as much as all that run may together: with less, the disk is full of something else.
@@ -130,7 +130,7 @@ package final class RoomKeeper: Sendable {
 }
 
 /// Elsewhere there may be room for as much.
-struct TakenRoom: RetryableFailure, CustomStringConvertible {
+struct DiskSpaceExceeded: RetryableFailure, CustomStringConvertible {
     let byteCount: Int64
     let left: Int64
 
@@ -141,6 +141,6 @@ struct TakenRoom: RetryableFailure, CustomStringConvertible {
 }
 
 /// Not the command's fault, as far as one knows.
-struct ScarceRoom: RetryableFailure, CustomStringConvertible {
+struct LowDiskSpace: RetryableFailure, CustomStringConvertible {
     let description = "the command was killed because the node's disk was nearly full"
 }

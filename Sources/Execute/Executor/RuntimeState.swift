@@ -17,7 +17,7 @@ package enum RuntimeState {
             guard rootless.root == .subordinate else { return }
         }
         try Kernel.ensureDirectoryAndParents(FilePath(directory), mode: 0o711)
-        try HostFolder.setMode(FilePath(directory), 0o711)
+        try HostDirectory.setMode(FilePath(directory), 0o711)
     }
 
     package static func root(of area: FilePath) -> String {

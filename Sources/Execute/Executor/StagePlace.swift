@@ -31,11 +31,11 @@ final class StagePlace: Sendable {
         (self.users, self.isTraced) = (users, isTraced)
         self.mountPoints = mountPoints
         path = store.work.temporaryPath("stage")
-        upper = path.appending(LayerFolder.filesName)
+        upper = path.appending(LayerDirectory.filesName)
         merged = try mountPoints.take(in: store)
-        for folder in [path, upper] { try HostFolder.make(folder) }
+        for folder in [path, upper] { try HostDirectory.make(folder) }
         // The root of an image is open to everybody, whoever made the folder.
-        try HostFolder.setMode(upper, 0o755)
+        try HostDirectory.setMode(upper, 0o755)
     }
 
     /// Unique on this host: the work area and the stage's directory in it are.
@@ -50,7 +50,7 @@ final class StagePlace: Sendable {
 
     func makeFolder(_ kind: String) throws -> FilePath {
         let folder = unusedPath(kind)
-        try HostFolder.make(folder)
+        try HostDirectory.make(folder)
         return folder
     }
 
@@ -64,7 +64,7 @@ final class StagePlace: Sendable {
             _ = try file.writeAll(script)
             guard fchmod(file.rawValue, 0o755) == 0 else { throw Errno(rawValue: errno) }
         }
-        try HostFolder.setMode(folder, 0o755)
+        try HostDirectory.setMode(folder, 0o755)
         return try RootDirectory(path: folder.string)
     }
 
@@ -125,8 +125,8 @@ final class StagePlace: Sendable {
         layers.withLock { $0.removeAll() }
         mountPoints.giveBack(merged)
         let paths = others.withLock { $0 } + [path]
-        guard let threads else { return paths.forEach(HostFolder.removeTree) }
-        Task(executorPreference: threads) { paths.forEach(HostFolder.removeTree) }
+        guard let threads else { return paths.forEach(HostDirectory.removeTree) }
+        Task(executorPreference: threads) { paths.forEach(HostDirectory.removeTree) }
     }
 }
 
@@ -137,13 +137,13 @@ final class MountPoints: Sendable {
     func take(in store: Store) throws -> FilePath {
         if let known = free.withLock({ $0.popLast() }) { return known }
         let path = store.work.temporaryPath("merged")
-        try HostFolder.make(path)
+        try HostDirectory.make(path)
         return path
     }
 
     /// One at which something is still mounted is left to the end of the process.
     func giveBack(_ path: FilePath) {
-        guard !HostFolder.isMountPoint(path) else { return }
+        guard !HostDirectory.isMountPoint(path) else { return }
         free.withLock { $0.append(path) }
     }
 }

@@ -16,7 +16,7 @@ struct HostFault: Error, CustomStringConvertible {
 }
 
 /// Where there is one host only it is a failure like any other.
-package struct StageTrouble: Error, CustomStringConvertible {
+package struct TransientStageError: Error, CustomStringConvertible {
     package enum Cause: Hashable, Sendable {
         /// A base could not be fetched: who may fetch it can send it.
         case base

@@ -15,7 +15,7 @@ struct StepAgents: Sendable {
             let exchange = try inputs.sshExchange(agent)
             let directory = try place.makeFolder("ssh")
             // `mode` is for the users of the step, not for those of this host.
-            try HostFolder.setMode(directory, 0o700)
+            try HostDirectory.setMode(directory, 0o700)
             let relay = try AgentRelay(in: directory.string, owner: FileOwner(uid: uid, gid: gid), mode: mode & 0o777)
             sockets.append((relay, target, exchange))
         }

@@ -5,8 +5,8 @@ import Stages
 enum StepAttempts {
     /// Each reason can occur once.
     static func run<Value>(
-        _ order: StageOrder, report: (BuildEvent) -> Void,
-        _ attempt: (StageOrder, _ isTraced: Bool) async throws -> Value
+        _ order: ExecRequest, report: (BuildEvent) -> Void,
+        _ attempt: (ExecRequest, _ isTraced: Bool) async throws -> Value
     ) async throws -> Value {
         var (order, isTraced) = (order, false)
         while true {

@@ -20,7 +20,7 @@ package final class ClaimHolder: Sendable {
 /// never older than those, and a refresh outdates them all.
 package final class StepCache: Sendable {
     /// The request, with images in place of published stages so that all its layers are known.
-    let order: StageOrder
+    let order: ExecRequest
     /// Its own key, then its content key; none for a request without a digest, as `--verify` sends them.
     let keys: [StageDigest]
     /// Nil where the request does not name all its input layers.
@@ -32,7 +32,7 @@ package final class StepCache: Sendable {
     /// Lookups prefer its result.
     package let holder = ClaimHolder()
 
-    init(_ order: StageOrder, contentKey: StageDigest?, store: StepStore, sources: [any StepSource], scope: StepScope) {
+    init(_ order: ExecRequest, contentKey: StageDigest?, store: StepStore, sources: [any StepSource], scope: StepScope) {
         let own = order.isRemembered && order.digest != contentKey ? order.digest : nil
         self.order = order
         self.contentKey = contentKey
@@ -114,7 +114,7 @@ package final class StepCache: Sendable {
     /// The record of a run that has just built `layer`.
     ///
     /// - Parameter more: its mount key or output key.
-    func record(of layer: LayerName?, on base: StepBase, more: [StageDigest] = []) -> StepRecord {
+    func record(of layer: LayerID?, on base: StepBase, more: [StageDigest] = []) -> StepRecord {
         let seen = state.withLock { $0.seen }
         var record = StepRecord(layer: layer, on: base, reading: order.sourceChains ?? [])
         // A staged image, or a client of 0.3.0, leaves the time of a refresh to this host.
@@ -149,7 +149,7 @@ package final class StepCache: Sendable {
 }
 
 extension StageResult {
-    init(_ record: StepRecord, statement: StepStatement?, duration: Duration, isCached: Bool) {
+    init(_ record: StepRecord, statement: StepSignature?, duration: Duration, isCached: Bool) {
         self.init(layer: record.layer, pulledFrom: nil, duration: duration, statement: statement, isCached: isCached)
         self.record = record
         cacheWrite = record.cacheWrite

@@ -6,7 +6,7 @@ import Sandbox
 import Stages
 
 extension RunOutcome {
-    func requireSuccess(of order: StageOrder, hint: @autoclosure () -> String) throws {
+    func requireSuccess(of order: ExecRequest, hint: @autoclosure () -> String) throws {
         // Also with exit code 0: a script may go on without the process that was killed.
         guard !outOfSharedMemory else { throw FullMemory() }
         guard exitCode != 0 else { return }

@@ -9,7 +9,7 @@ import SystemPackage
 struct StepIntrospection {
     let runner: NodeRunner
     let work: RunWork
-    let order: StageOrder
+    let order: ExecRequest
     /// Its mounts are held until the shell has ended.
     let step: RunRequest
     let place: StagePlace

@@ -29,7 +29,7 @@ struct StepLayer {
     /// - Parameter stored: the layer, if the step has added it to the store itself.
     func record(of stored: LayerSummary?, _ copies: CopyCache?) async throws -> (record: StepRecord, isCached: Bool) {
         var more = [mountKey].compactMap(\.self)
-        if let stored { return (cache.record(of: LayerName(stored), on: base, more: more), false) }
+        if let stored { return (cache.record(of: LayerID(stored), on: base, more: more), false) }
         let upper = place.upper
         let order = cache.order
         let layers = cache.store.store.layers
@@ -44,12 +44,12 @@ struct StepLayer {
             try layers.adopt(place.path, summary)
             made = summary
         }
-        if let output, let key = copies?.noteOutput(output, of: LayerName(made)) { more.append(key) }
-        return (cache.record(of: LayerName(made), on: base, more: more), false)
+        if let output, let key = copies?.noteOutput(output, of: LayerID(made)) { more.append(key) }
+        return (cache.record(of: LayerID(made), on: base, more: more), false)
     }
 
     /// Listing the copy of a stage takes about half as long again, and saves space only if further versions follow.
-    private static func scan(_ upper: FilePath, of order: StageOrder, for layers: LayerFolder) throws -> Scanned {
+    private static func scan(_ upper: FilePath, of order: ExecRequest, for layers: LayerDirectory) throws -> Scanned {
         if case .copy = order.work, order.mayReuseFiles,
             let directory = try ListedDirectory(upper, onlyIfSeenIn: order.copiesFromStage ? layers : nil)
         {
@@ -59,6 +59,6 @@ struct StepLayer {
     }
 }
 
-extension LayerName {
+extension LayerID {
     fileprivate init(_ summary: LayerSummary) { self.init(diffID: summary.diffID, byteCount: summary.byteCount) }
 }

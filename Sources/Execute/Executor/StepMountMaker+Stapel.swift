@@ -5,7 +5,7 @@ import Sandbox
 import Stages
 import SystemPackage
 
-extension StepMountMaker {
+extension StepMountBuilder {
     func addTemporary(_ id: String, at target: String, to set: inout StepMountSet) throws {
         let key = TemporaryDirectories.Key(partition: runner.scope.partition, id: id)
         guard let lease = try runner.temporaries.take(key, mustExist: order.existingDirectories.contains(id)) else {

@@ -28,9 +28,9 @@ struct StepMountSet {
     var restoreTimes: () throws -> Void = {}
 }
 
-struct StepMountMaker {
+struct StepMountBuilder {
     let runner: NodeRunner
-    let order: StageOrder
+    let order: ExecRequest
     let place: StagePlace
     let report: @Sendable (BuildEvent) -> Void
 

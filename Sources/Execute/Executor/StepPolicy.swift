@@ -21,12 +21,12 @@ package struct StepPolicy: Sendable {
     /// Nil: a step's root is the host's.
     package let users: StepUsers?
     /// Nil: a step may fill the disk.
-    package let room: RoomKeeper?
+    package let room: DiskSpaceGuard?
     /// Timeout of an introspection shell; nil: none, zero: no shells.
     package var shellTime: Duration?
     private var mirrors: ClientMirrors = [:]
 
-    package init(network: Network, limits: StepLimits, users: StepUsers? = nil, room: RoomKeeper? = nil) {
+    package init(network: Network, limits: StepLimits, users: StepUsers? = nil, room: DiskSpaceGuard? = nil) {
         self.network = network
         self.limits = limits
         self.users = users

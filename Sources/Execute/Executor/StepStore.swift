@@ -8,11 +8,11 @@ package import Stages
 package struct StepStore: StepSource {
     let store: Store
     /// Nil on a host that is no node, which signs nothing and trusts its own disk.
-    private let witness: (any StepWitness)?
+    private let witness: (any StepSigner)?
     /// Hears of each record that a build uses or adds. It must not block.
     package var onUse: @Sendable (StepRecord, _ key: StageDigest, StepScope) -> Void = { _, _, _ in }
 
-    package init(store: Store, witness: (any StepWitness)?) {
+    package init(store: Store, witness: (any StepSigner)?) {
         self.store = store
         self.witness = witness
     }
@@ -77,7 +77,7 @@ package struct StepStore: StepSource {
     }
 
     /// Nil on a host that is no node.
-    func sign(_ record: StepRecord, as key: StageDigest, by scope: StepScope) -> StepStatement? {
+    func sign(_ record: StepRecord, as key: StageDigest, by scope: StepScope) -> StepSignature? {
         witness?.statement(of: record, as: key, for: scope.partition)
     }
 

@@ -54,18 +54,18 @@ package final class TemporaryDirectories: Sendable {
             return path.map { Lease($0, key, self) }
         }
         let path = store.work.temporaryPath("tmp_dir")
-        try HostFolder.make(path)
+        try HostDirectory.make(path)
         // It often stands for /tmp, where programs write after dropping root.
-        try HostFolder.setMode(path, 0o1777)
+        try HostDirectory.setMode(path, 0o1777)
         let replaced = entries.withLock { $0.updateValue(Entry(path: path), forKey: key) }
-        if let replaced, !replaced.isInUse { HostFolder.removeTree(replaced.path) }
+        if let replaced, !replaced.isInUse { HostDirectory.removeTree(replaced.path) }
         return Lease(path, key, self)
     }
 
     /// Blocks. A directory that is in use is removed when its stage ends.
     package func remove(_ key: Key) {
         guard let entry = entries.withLock({ $0.removeValue(forKey: key) }), !entry.isInUse else { return }
-        HostFolder.removeTree(entry.path)
+        HostDirectory.removeTree(entry.path)
     }
 
     private func release(_ key: Key, _ path: FilePath, isCommitted: Bool) {
@@ -74,6 +74,6 @@ package final class TemporaryDirectories: Sendable {
             entries[key] = isCommitted ? Entry(path: path, isInUse: false) : nil
             return isCommitted
         }
-        if !isKept { HostFolder.removeTree(path) }
+        if !isKept { HostDirectory.removeTree(path) }
     }
 }

@@ -4,7 +4,7 @@ import DockerfileStages
 import Fetching
 import Stages
 
-struct DirectoryNames: ContextNames {
+struct DirectoryDigests: ContextDigests {
     let inputs: InputTable
     let image: Int
 

@@ -9,7 +9,7 @@ import GoCompat
 import Projects
 import Stages
 
-final class ImageContext: ContextNames, Sendable {
+final class ImageContext: ContextDigests, Sendable {
     let context: ContextTree
     /// What werf leaves out of digests: it asks the patterns in an older way (Digests.md#tree-checksum).
     private let digestIgnore: any PathMatcher

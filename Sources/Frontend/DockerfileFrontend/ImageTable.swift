@@ -19,7 +19,7 @@ package final class ImageTable: Sendable {
     let withholdsSSHAgents = Mutex(false)
     /// By name: the platforms of an image share its context.
     private let contexts = Mutex<[String: ImageContext]>([:])
-    private let ahead = Mutex<[Int: NameAhead]>([:])
+    private let ahead = Mutex<[Int: EarlyDigest]>([:])
     /// By path: many images may be targets of one file, and each is asked for more than once.
     private let dockerfiles = Mutex<[[UInt8]: Dockerfile]>([:])
 
@@ -33,10 +33,10 @@ package final class ImageTable: Sendable {
     }
 
     /// A name, and the sources that must be committed for it to be true.
-    struct NameAhead: Sendable {
+    struct EarlyDigest: Sendable {
         /// The build platform may change when the nodes of a mesh are known.
         let platforms: ImagePlatforms
-        let rule: NameRule
+        let rule: DigestRule
         let inputs: BlobDigest
         let isRevised: Bool
         /// Those of werf's checksums, and those of the input hash.
@@ -44,8 +44,8 @@ package final class ImageTable: Sendable {
         let patterns: [[String]]
     }
 
-    func keep(_ name: NameAhead, of number: Int) { ahead.withLock { $0[number] = name } }
-    func nameAhead(of number: Int) -> NameAhead? { ahead.withLock { $0[number] } }
+    func keep(_ name: EarlyDigest, of number: Int) { ahead.withLock { $0[number] = name } }
+    func nameAhead(of number: Int) -> EarlyDigest? { ahead.withLock { $0[number] } }
 
     /// Throws for a Stapel image, which has neither a Dockerfile nor a context.
     func image(_ number: Int) throws -> DockerfileImage {

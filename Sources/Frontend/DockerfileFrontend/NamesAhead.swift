@@ -5,7 +5,7 @@ import Stages
 import Synchronization
 
 /// Names an unstaged image without asking whether its sources are committed, and keeps what would have been asked.
-final class NamesAhead: ContextNames {
+final class EarlyDigests: ContextDigests {
     private let context: ImageContext
     private let asked = Mutex<[[String]]>([])
     private let hashed = Mutex<[[String]]>([])

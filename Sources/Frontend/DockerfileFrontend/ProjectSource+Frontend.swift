@@ -93,7 +93,7 @@ extension ProjectSource: Frontend {
     }
 
     /// - Parameter lastStep: nil for the deferred stage.
-    private static func dockerfileStage(_ image: DockerfileImage, _ rule: NameRule, on lastStep: StageIndex?) -> Stage {
+    private static func dockerfileStage(_ image: DockerfileImage, _ rule: DigestRule, on lastStep: StageIndex?) -> Stage {
         var stage = Stage(title: title(image), publicity: .published, parent: lastStep, work: .collect, rule: rule)
         stage.isDeferred = lastStep == nil
         return stage

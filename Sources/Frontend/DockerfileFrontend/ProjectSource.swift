@@ -37,7 +37,7 @@ package struct ProjectSource: Sendable {
     }
 
     /// werf's rule for an unstaged image, and its input hash as far as it is known without any base.
-    func name(_ recipe: ImageRecipe, of image: Int) throws -> (rule: NameRule, inputs: BlobDigest, isRevised: Bool) {
+    func name(_ recipe: ImageRecipe, of image: Int) throws -> (rule: DigestRule, inputs: BlobDigest, isRevised: Bool) {
         let context = try images.context(of: image)
         // With something uncommitted it is named once more, to say where the error is.
         if recipe.dependencyArguments.isEmpty, let ahead = images.nameAhead(of: image),
@@ -53,12 +53,12 @@ package struct ProjectSource: Sendable {
     /// committed. What goes wrong is told by who asks.
     package func nameAhead(image: Int) {
         guard let context = try? images.context(of: image) else { return }
-        let names = NamesAhead(context)
+        let names = EarlyDigests(context)
         guard let (rule, inputs, isRevised) = try? UnstagedRecord.first(recipe(image, [:]), names: names) else {
             return
         }
         images.keep(
-            ImageTable.NameAhead(
+            ImageTable.EarlyDigest(
                 platforms: platforms[image], rule: rule, inputs: inputs, isRevised: isRevised, sources: names.sources,
                 patterns: names.patterns),
             of: image)
@@ -106,9 +106,9 @@ package struct ProjectSource: Sendable {
 
     /// Where files of the web or of repositories count in the names of steps, they are fetched first.
     func lower(_ recipe: ImageRecipe, _ bases: [BaseName: BaseImage], image: Int) async throws -> LoweredImage {
-        let context: any ContextNames =
+        let context: any ContextDigests =
             try recipe.image.docker == nil
-            ? images.context(of: image) : DirectoryNames(inputs: images.inputs, image: image)
+            ? images.context(of: image) : DirectoryDigests(inputs: images.inputs, image: image)
         let first = try DockerfileLowering.lower(recipe, bases: bases, names: context, imageNumber: image)
         var repositoryNames: [BlobDigest: String] = [:]
         for use in first.repositories {

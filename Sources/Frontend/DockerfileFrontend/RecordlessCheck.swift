@@ -20,7 +20,7 @@ package final class RecordlessCheck: Sendable {
     /// `--backend-network`, which goes before every image's own.
     private let network: String?
     private let shared: SharedDigests
-    private let flights = KeyedFlights<Question>()
+    private let flights = SingleFlight<Question>()
     private let verdicts = Mutex<[Question: Verdict]>([:])
 
     private struct Question: Hashable {

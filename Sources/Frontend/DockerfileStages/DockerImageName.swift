@@ -7,7 +7,7 @@ extension LoweredImage {
     /// Collects the steps. Their keys cover the files; the base's manifest, the changes and the history cover the rest.
     package func dockerImage(titled title: StageTitle, for platform: Platform, labels: [String: String] = [:]) -> Stage
     {
-        var (steps, base): ([NameWord], BlobDigest?) = ([], nil)
+        var (steps, base): ([DigestWord], BlobDigest?) = ([], nil)
         var hasher = InputHasher("docker image")
         hasher.add(platform.description)
         for index in sequence(first: last, next: { stages[$0.number].parent }) {
@@ -20,9 +20,9 @@ extension LoweredImage {
         let changes = labels.sorted { $0.key < $1.key }.map { ConfigChange.label(name: $0.key, value: $0.value) }
         if !changes.isEmpty { hasher.add(changes) }
         let config = hasher.finish()
-        let rule = NameRule(
+        let rule = DigestRule(
             platform: platform.nameInDigests, keyword: "weft-image",
-            inputs: [.labelled("config", config.description), NameInput("steps", words: steps)])
+            inputs: [.labelled("config", config.description), DigestRuleInput("steps", words: steps)])
         var stage = Stage(
             title: title, publicity: .published, parent: last, sources: [scan].compactMap(\.self), work: .collect,
             rule: rule)

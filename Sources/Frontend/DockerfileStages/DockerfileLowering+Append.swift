@@ -15,7 +15,7 @@ extension DockerfileLowering {
     }
 
     mutating func append(
-        _ made: Made, _ located: LocatedInstruction, _ names: [NameInput], _ walk: inout Walk
+        _ made: Made, _ located: LocatedInstruction, _ names: [DigestRuleInput], _ walk: inout Walk
     ) throws {
         // As it was written: werf's digests have the keyword's case.
         let keyword = String(located.original.prefix { !$0.isWhitespace })
@@ -47,9 +47,9 @@ extension DockerfileLowering {
             place: location.description, position: walk.steps.position)
     }
 
-    private func stagedRule(_ keyword: String, _ inputs: [NameInput], _ walk: Walk) -> NameRule {
+    private func stagedRule(_ keyword: String, _ inputs: [DigestRuleInput], _ walk: Walk) -> DigestRule {
         let isFirst = walk.previous == nil
-        return NameRule(
+        return DigestRule(
             platform: recipe.platformInDigests, keyword: keyword, inputs: inputs, previous: walk.previous,
             base: isFirst ? walk.base : nil)
     }
@@ -65,9 +65,9 @@ extension DockerfileLowering {
             sources: Dictionary(made.sources.map { ($0, contentWords($0)) }) { first, _ in first }, salt: salt)
     }
 
-    func stepRule(_ work: StageWork, _ origins: StepOrigins, _ location: SourceLocation) throws -> NameRule {
+    func stepRule(_ work: StageWork, _ origins: StepOrigins, _ location: SourceLocation) throws -> DigestRule {
         try placed(location.description) {
-            try StepNames.rule(of: work, origins) { key in
+            try StepDigests.rule(of: work, origins) { key in
                 switch key {
                 case .sources(let patterns): try names.contentName(patterns: patterns)
                 case .directory(let name, let patterns): try names.contentName(directory: name, patterns: patterns)

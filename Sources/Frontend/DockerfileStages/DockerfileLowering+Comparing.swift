@@ -7,7 +7,7 @@ extension DockerfileLowering {
     /// The input hashes of a staged image's stages. A base that is not among `bases` counts as empty: the hashes above it
     /// have its name, and so equal none that was made with `bases` alone.
     package static func inputs(
-        ofStaged recipe: ImageRecipe, bases: [BaseName: BaseImage], names: any ContextNames
+        ofStaged recipe: ImageRecipe, bases: [BaseName: BaseImage], names: any ContextDigests
     ) throws -> Set<BlobDigest> {
         var stages = try stagesWithoutFiles(recipe, bases: bases)
         try StagedRecords.fill(&stages, recipe, names: names)
@@ -37,11 +37,11 @@ extension DockerfileLowering {
                 reference: try ImageReference(name.name), manifestDigest: manifest.encoded().digest, manifest: manifest,
                 config: config)
         }
-        return try lower(recipe, bases: bases, names: NoContextNames(), imageNumber: 0).stages
+        return try lower(recipe, bases: bases, names: NoContextDigests(), imageNumber: 0).stages
     }
 
     /// Equal where werf's digests are, and known before any stage has a tag.
-    private static func standInDigest(_ rule: NameRule, _ earlier: [BlobDigest]) -> BlobDigest {
+    private static func standInDigest(_ rule: DigestRule, _ earlier: [BlobDigest]) -> BlobDigest {
         var hasher = InputHasher(rule.keyword)
         hasher.add(rule.previous.map { earlier[$0.number] })
         for word in rule.inputs.flatMap(\.words) + [rule.base ?? .text("")] {

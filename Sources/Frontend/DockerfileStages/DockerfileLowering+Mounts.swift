@@ -63,7 +63,7 @@ extension DockerfileLowering {
         target.hasPrefix("/") ? PathText.absolute(target, from: "/") : PathText.relative(target)
     }
 
-    private func sharing(_ mount: Dockerfiles.RunMount) -> CacheSharing {
+    private func sharing(_ mount: Dockerfiles.RunMount) -> CacheMountSharing {
         switch mount.sharing {
         case nil, .shared: .shared
         case .exclusive: .private

@@ -36,7 +36,7 @@ extension DockerfileLowering {
         /// The stage that the next one is built on.
         var last: StageIndex?
         /// What the chain of digests starts on.
-        let base: NameWord?
+        let base: DigestWord?
         /// The stage before in the chain of digests; nil at its start.
         var previous: StageIndex?
         var instructionCount = 0
@@ -55,7 +55,7 @@ extension DockerfileLowering {
         let platform: StagePlatform
         var pending: [ConfigChange] = []
         var last: StageIndex?
-        let base: NameWord?
+        let base: DigestWord?
     }
 
     private mutating func start(_ index: Int) throws -> Walk {
@@ -109,7 +109,7 @@ extension DockerfileLowering {
         var start = Start(
             platform: below?.platform ?? StagePlatform(programs: recipe.platform),
             pending: below?.pending ?? [], last: below?.last,
-            base: below?.last.map(NameWord.imageName))
+            base: below?.last.map(DigestWord.imageName))
         let instructions = recipe.dockerfile.stages[index].instructions
         let leavesTriggers = instructions.contains { $0.instruction.keyword == .onbuild }
         if leavesTriggers { start.pending.append(.clearOnBuild) }
@@ -120,16 +120,16 @@ extension DockerfileLowering {
     /// digest has it as its last part (Digests.md#staged-images).
     private mutating func appendFrom(_ stage: BuildStage, _ walk: inout Walk) {
         var text = ""
-        var onStage: NameWord?
+        var onStage: DigestWord?
         switch walk.base {
         case .text(let name): text = name
         default: onStage = walk.base
         }
-        var inputs: [NameInput] = [.labelled("BaseImageReference", text)]
+        var inputs: [DigestRuleInput] = [.labelled("BaseImageReference", text)]
         if !recipe.image.cacheVersion.isEmpty {
             inputs.append(.labelled("ImageCacheVersion", recipe.image.cacheVersion))
         }
-        let rule = NameRule(platform: recipe.platformInDigests, keyword: "FROM", inputs: inputs, base: onStage)
+        let rule = DigestRule(platform: recipe.platformInDigests, keyword: "FROM", inputs: inputs, base: onStage)
         walk.instructionCount = 1
         put(
             Stage(

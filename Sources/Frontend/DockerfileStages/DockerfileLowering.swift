@@ -11,7 +11,7 @@ package struct DockerfileLowering {
     let references: StageReferences
     let globals: GlobalArguments
     let builtIns: BuiltInArguments
-    let names: any ContextNames
+    let names: any ContextDigests
     /// Images of registries by the name that the Dockerfile has for them.
     let bases: [BaseName: BaseImage]
     /// What addresses of files hold now.
@@ -47,7 +47,7 @@ package struct DockerfileLowering {
 
     init(
         _ recipe: ImageRecipe, bases: [BaseName: BaseImage], remotes: [String: BlobDigest] = [:],
-        names: any ContextNames, imageNumber: Int
+        names: any ContextDigests, imageNumber: Int
     ) throws(StagingError) {
         self.recipe = recipe
         self.bases = bases
@@ -63,7 +63,7 @@ package struct DockerfileLowering {
     /// The registry images that are needed and not among `known`. Asked again with more known ones, it may name more:
     /// a base's ONBUILD triggers can refer to images, too.
     package static func missingBases(_ recipe: ImageRecipe, known: [BaseName: BaseImage]) throws -> [BaseName] {
-        let lowering = try DockerfileLowering(recipe, bases: known, names: NoContextNames(), imageNumber: 0)
+        let lowering = try DockerfileLowering(recipe, bases: known, names: NoContextDigests(), imageNumber: 0)
         var missing = Set([ScanSteps(recipe)?.base].compactMap(\.self))
         for index in try lowering.needed() {
             if let name = try lowering.baseName(of: index) { missing.insert(name) }
@@ -81,7 +81,7 @@ package struct DockerfileLowering {
     /// `repositoryNames` lacks one of its `repositories`.
     package static func lower(
         _ recipe: ImageRecipe, bases: [BaseName: BaseImage], remotes: [String: BlobDigest] = [:],
-        repositoryNames: [BlobDigest: String] = [:], names: any ContextNames, imageNumber: Int
+        repositoryNames: [BlobDigest: String] = [:], names: any ContextDigests, imageNumber: Int
     ) throws -> LoweredImage {
         var lowering = try DockerfileLowering(
             recipe, bases: bases, remotes: remotes, names: names, imageNumber: imageNumber)
@@ -99,7 +99,7 @@ package struct DockerfileLowering {
     package static func survey(_ recipe: ImageRecipe, bases: [BaseName: BaseImage]) throws -> LoweredImage {
         var recipe = recipe
         recipe.assumesCredentials = true
-        return try lower(recipe, bases: bases, names: NoContextNames(), imageNumber: 0)
+        return try lower(recipe, bases: bases, names: NoContextDigests(), imageNumber: 0)
     }
 
     /// Dockerfile stages that the target needs, itself included, in the order of the file.
@@ -137,7 +137,7 @@ package struct DockerfileLowering {
         }
         let title = StageTitle(
             image: recipe.image.name, name: "FROM", text: "FROM \(name)", place: place.description, position: position)
-        let rule = NameRule(platform: (key.platform ?? recipe.platform).nameInDigests, keyword: "FROM", inputs: [])
+        let rule = DigestRule(platform: (key.platform ?? recipe.platform).nameInDigests, keyword: "FROM", inputs: [])
         let index = append(
             Stage(title: title, publicity: .base, parent: nil, work: .base(base), rule: rule))
         baseStages[key] = index
@@ -163,8 +163,8 @@ package struct DockerfileLowering {
 
     /// The digests that together name the files of `index`: that of a linked copy says nothing of what is below it. A
     /// base counts by its layers: its manifest differs with each publication, and its config reaches a step in the work.
-    func contentWords(_ index: StageIndex?) -> [NameWord] {
-        var words: [NameWord] = []
+    func contentWords(_ index: StageIndex?) -> [DigestWord] {
+        var words: [DigestWord] = []
         var current = below(index)
         while let stage = current {
             if case .base(let base) = stages[stage.number].work {
@@ -221,7 +221,7 @@ package struct DockerfileLowering {
 }
 
 /// Stands in where no name of a file is asked for.
-struct NoContextNames: ContextNames {
+struct NoContextDigests: ContextDigests {
     func unstagedChecksum(sources: [String]) -> String { "" }
     func stagedChecksum(globs: [String]) -> String { "" }
     func stagedChecksum(paths: [String]) -> String { "" }

@@ -22,7 +22,7 @@ package struct ImageOutline: Sendable {
 extension DockerfileLowering {
     /// The triggers that bases leave behind are not known yet, and do not count.
     package static func outline(_ recipe: ImageRecipe) throws -> ImageOutline {
-        let lowering = try DockerfileLowering(recipe, bases: [:], names: NoContextNames(), imageNumber: 0)
+        let lowering = try DockerfileLowering(recipe, bases: [:], names: NoContextDigests(), imageNumber: 0)
         let needed = try lowering.needed()
         let levels = try lowering.levels(needed)
         let parts = needed.map { index in
@@ -34,7 +34,7 @@ extension DockerfileLowering {
     /// The platform and the place of each RUN that the target needs, in the order of the Dockerfile. Bases count as having
     /// the platform that is asked for, and no triggers.
     package static func runs(_ recipe: ImageRecipe) throws -> [(platform: Images.Platform, place: String)] {
-        let lowering = try DockerfileLowering(recipe, bases: [:], names: NoContextNames(), imageNumber: 0)
+        let lowering = try DockerfileLowering(recipe, bases: [:], names: NoContextDigests(), imageNumber: 0)
         var platforms: [Int: Images.Platform] = [:]
         return try lowering.needed().flatMap { index in
             var platform = try lowering.baseName(of: index)?.platform ?? recipe.platform

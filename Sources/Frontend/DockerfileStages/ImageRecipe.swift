@@ -65,7 +65,7 @@ package struct ImageRecipe: Sendable {
 }
 
 /// What goes into digests for files of the build context. Paths and patterns are relative to the context.
-package protocol ContextNames: Sendable {
+package protocol ContextDigests: Sendable {
     /// werf's checksum for COPY and ADD of an unstaged image (Digests.md#unstaged-images).
     func unstagedChecksum(sources: [String]) throws -> String
     /// werf's SourcesChecksum of a staged image (Digests.md#staged-images): `globs` match or it is an error.
@@ -80,7 +80,7 @@ package protocol ContextNames: Sendable {
     func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws
 }
 
-extension ContextNames {
+extension ContextDigests {
     package func contentName(directory: String, patterns: [String]) throws -> String {
         throw StagingError(place: directory, reason: "only `weft docker build` has such a build context")
     }

@@ -12,11 +12,11 @@ struct StagedInputs {
     let environment: [String: String]
     let lowering: DockerfileLowering
 
-    func inputs() throws -> [NameInput] {
+    func inputs() throws -> [DigestRuleInput] {
         try placed(located.location.description) { try unplacedInputs() }
     }
 
-    private func unplacedInputs() throws -> [NameInput] {
+    private func unplacedInputs() throws -> [DigestRuleInput] {
         switch instruction {
         case .run(let run): return try self.run(run)
         case .copy(let copy): return try self.copy(copy)
@@ -31,7 +31,7 @@ struct StagedInputs {
         }
     }
 
-    private var rest: NameInput {
+    private var rest: DigestRuleInput {
         switch instruction {
         case .user(let user): .labelled("User", user)
         case .workdir(let path): .labelled("Path", path)
@@ -45,11 +45,11 @@ struct StagedInputs {
         }
     }
 
-    private func command(_ label: String, _ command: CommandLine) -> [NameInput] {
+    private func command(_ label: String, _ command: CommandLine) -> [DigestRuleInput] {
         [.labelled(label, command.arguments), .labelled("PrependShell", String(command.prependsShell))]
     }
 
-    private func healthcheck(_ check: Dockerfiles.Healthcheck) -> [NameInput] {
+    private func healthcheck(_ check: Dockerfiles.Healthcheck) -> [DigestRuleInput] {
         [
             .labelled("Test", check.test), .labelled("Interval", GoDuration.text(Int(check.interval))),
             .labelled("Timeout", GoDuration.text(Int(check.timeout))),
@@ -59,12 +59,12 @@ struct StagedInputs {
     }
 
     /// werf leaves it out; two configurations must not share a name, so it is added where it is used.
-    private func startInterval(_ check: Dockerfiles.Healthcheck) -> [NameInput] {
+    private func startInterval(_ check: Dockerfiles.Healthcheck) -> [DigestRuleInput] {
         check.startInterval == 0 ? [] : [.labelled("StartInterval", GoDuration.text(Int(check.startInterval)))]
     }
 
-    private func run(_ run: RunInstruction) throws -> [NameInput] {
-        var inputs: [NameInput] = [
+    private func run(_ run: RunInstruction) throws -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput] = [
             .labelled("Env", sortedEnvironment),
             .labelled("Command", run.command.arguments),
             .labelled("PrependShell", String(run.command.prependsShell)),
@@ -87,10 +87,10 @@ struct StagedInputs {
 
     /// What the bind mounts show of the context. werf forgets a mount without a source, which shows all of it: two
     /// contexts must not share a name, so it is added where it is used.
-    private func boundContext(_ mounts: [Dockerfiles.RunMount]) throws -> [NameInput] {
+    private func boundContext(_ mounts: [Dockerfiles.RunMount]) throws -> [DigestRuleInput] {
         let bound = mounts.filter { $0.kind == .bind && $0.from.isEmpty }
         let paths = bound.map(\.source).filter { !$0.isEmpty }
-        var inputs: [NameInput] = []
+        var inputs: [DigestRuleInput] = []
         if !paths.isEmpty {
             inputs.append(.labelled("SourcesChecksum", try lowering.names.stagedChecksum(paths: paths)))
         }
@@ -100,12 +100,12 @@ struct StagedInputs {
         return inputs
     }
 
-    private func mount(_ mount: Dockerfiles.RunMount) -> [NameInput] {
-        var inputs: [NameInput] = [
+    private func mount(_ mount: Dockerfiles.RunMount) -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput] = [
             .labelled("Type", mount.kind.rawValue), from("From", .mount(mount.from, located.location)),
             .labelled("Source", mount.source),
             .labelled("Target", mount.target), .labelled("ReadOnly", String(mount.isReadOnly)),
-            .labelled("CacheID", mount.id), .labelled("CacheSharing", mount.sharing?.rawValue ?? ""),
+            .labelled("CacheID", mount.id), .labelled("CacheMountSharing", mount.sharing?.rawValue ?? ""),
             .labelled("Required", String(mount.isRequired)),
         ]
         if let mode = mount.mode { inputs.append(.labelled("Mode", String(mode))) }
@@ -117,16 +117,16 @@ struct StagedInputs {
     }
 
     /// A stage's place is taken by the name of its last image.
-    private func from(_ label: String, _ use: SourceUse) -> NameInput {
+    private func from(_ label: String, _ use: SourceUse) -> DigestRuleInput {
         guard !use.text.isEmpty, case .stage(let stage) = lowering.references.source(use),
             let last = lowering.finished[stage]?.last
         else { return .labelled(label, use.text) }
-        return NameInput(label, words: [.text(label), .imageName(last)])
+        return DigestRuleInput(label, words: [.text(label), .imageName(last)])
     }
 
-    private func copy(_ copy: CopyInstruction) throws -> [NameInput] {
+    private func copy(_ copy: CopyInstruction) throws -> [DigestRuleInput] {
         let from = copy.from ?? ""
-        var inputs: [NameInput] = [
+        var inputs: [DigestRuleInput] = [
             .labelled("From", from), .labelled("Sources", copy.sources.paths),
             .labelled("Dest", copy.sources.destination), .labelled("Chown", copy.owner ?? ""),
             .labelled("Chmod", copy.mode ?? ""), self.from("ExpandedFrom", .copy(from, located.location)),
@@ -137,8 +137,8 @@ struct StagedInputs {
         return inputs + extras(copy.sources, copy.isLinked, copy.keepsParents, copy.excludes)
     }
 
-    private func add(_ add: AddInstruction) throws -> [NameInput] {
-        var inputs: [NameInput] = [
+    private func add(_ add: AddInstruction) throws -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput] = [
             .labelled("Sources", add.sources.paths), .labelled("Dest", add.sources.destination),
             .labelled("Chown", add.owner ?? ""), .labelled("Chmod", add.mode ?? ""),
         ]
@@ -158,8 +158,8 @@ struct StagedInputs {
     /// it is used. Without these options the digest is werf's.
     private func extras(
         _ sources: SourcesAndDestination, _ isLinked: Bool, _ keepsParents: Bool, _ excludes: [String]
-    ) -> [NameInput] {
-        var inputs: [NameInput] = []
+    ) -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput] = []
         for file in sources.files { inputs.append(.labelled("Inline", file.name, file.content)) }
         if keepsParents { inputs.append(.labelled("Parents")) }
         if !excludes.isEmpty { inputs.append(.labelled("Exclude", excludes)) }

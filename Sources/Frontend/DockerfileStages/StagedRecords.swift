@@ -7,13 +7,13 @@ import Stages
 /// A change of what is hashed needs a new `InputRecord.version`.
 struct StagedRecords {
     private let recipe: ImageRecipe
-    private let names: any ContextNames
+    private let names: any ContextDigests
     private let platform: String
     /// By stage number, those of bases too.
     private var hashes: [BlobDigest] = []
 
     /// Sets `selection` of the published ones among `stages`, which are in the order of their numbers.
-    static func fill(_ stages: inout [Stage], _ recipe: ImageRecipe, names: any ContextNames) throws {
+    static func fill(_ stages: inout [Stage], _ recipe: ImageRecipe, names: any ContextDigests) throws {
         var records = StagedRecords(recipe: recipe, names: names, platform: recipe.platform.description)
         var bases: [BlobDigest?] = []
         for number in stages.indices {

@@ -48,7 +48,7 @@ struct StagedScope {
     /// The inputs of the digest of `located`, and its effect on the table: an instruction doesn't see itself.
     mutating func inputs(
         of located: LocatedInstruction, _ lowering: DockerfileLowering
-    ) throws -> [NameInput] {
+    ) throws -> [DigestRuleInput] {
         let first = try expand(located.instruction, located, firstPass, table)
         guard case .arg(let arg) = first else {
             let inputs = try self.inputs(of: first, located, lowering)
@@ -68,8 +68,8 @@ struct StagedScope {
 
     private func inputs(
         of first: Instruction, _ located: LocatedInstruction, _ lowering: DockerfileLowering
-    ) throws -> [NameInput] {
-        func inputs(expanding instruction: Instruction) throws -> [NameInput] {
+    ) throws -> [DigestRuleInput] {
+        func inputs(expanding instruction: Instruction) throws -> [DigestRuleInput] {
             try StagedInputs(
                 instruction: try expand(instruction, located, secondPass, environment), located: located,
                 environment: environment, lowering: lowering

@@ -7,7 +7,7 @@ import Stages
 /// Walks one Dockerfile stage. An argument hides a variable of the same name, as in werf's table.
 struct UnstagedInputs {
     private let recipe: ImageRecipe
-    private let names: any ContextNames
+    private let names: any ContextDigests
     private let globals: [String: String]
     private let given: [String: String]
     private let expander: WerfExpander
@@ -16,7 +16,7 @@ struct UnstagedInputs {
     /// Both, as instructions see them.
     private var values: [String: String] = [:]
 
-    init(_ recipe: ImageRecipe, globals: [String: String], names: any ContextNames) {
+    init(_ recipe: ImageRecipe, globals: [String: String], names: any ContextDigests) {
         self.recipe = recipe
         self.names = names
         self.globals = globals
@@ -25,24 +25,24 @@ struct UnstagedInputs {
     }
 
     /// The stage's own inputs, and those that its ONBUILD triggers give to stages on top of it.
-    mutating func inputs(of stage: BuildStage) throws -> (own: [NameInput], onBuild: [NameInput]) {
-        var inputs = recipe.image.addHost.map { NameInput("addHost", words: [.text($0)]) }
-        var onBuild: [NameInput] = []
+    mutating func inputs(of stage: BuildStage) throws -> (own: [DigestRuleInput], onBuild: [DigestRuleInput]) {
+        var inputs = recipe.image.addHost.map { DigestRuleInput("addHost", words: [.text($0)]) }
+        var onBuild: [DigestRuleInput] = []
         let base = try expander.expand(stage.base, globals, at: stage.location)
-        inputs.append(NameInput("base of stage \(stage.index)", words: [.text(base)]))
+        inputs.append(DigestRuleInput("base of stage \(stage.index)", words: [.text(base)]))
         for located in stage.instructions {
             guard case .onbuild(let onbuild) = located.instruction else {
                 inputs += try self.inputs(of: located)
                 continue
             }
-            inputs.append(NameInput(located.location.description, words: [.text(onbuild.expression)]))
+            inputs.append(DigestRuleInput(located.location.description, words: [.text(onbuild.expression)]))
             // Where the stage is no base, nobody follows the trigger, whatever it says.
             if let trigger = try? onbuild.trigger() { onBuild += try self.trigger(trigger) }
         }
         return (inputs, onBuild)
     }
 
-    private mutating func inputs(of located: LocatedInstruction) throws -> [NameInput] {
+    private mutating func inputs(of located: LocatedInstruction) throws -> [DigestRuleInput] {
         switch located.instruction {
         case .arg(let arg): return try declare(arg, located)
         case .env(let pairs): return try set(pairs, located)
@@ -51,7 +51,7 @@ struct UnstagedInputs {
     }
 
     /// A trigger sees the variables of the stage that brings it, and neither its arguments nor the given ones.
-    private func trigger(_ located: LocatedInstruction) throws -> [NameInput] {
+    private func trigger(_ located: LocatedInstruction) throws -> [DigestRuleInput] {
         var pairs: [(key: String, value: String)]
         let keyword: String
         switch located.instruction {
@@ -66,8 +66,8 @@ struct UnstagedInputs {
         return pairs.map { input(located, "\(keyword) \($0.key)=\($0.value)") }
     }
 
-    private func texts(_ located: LocatedInstruction, _ values: [String: String]) throws -> [NameInput] {
-        var inputs: [NameInput]
+    private func texts(_ located: LocatedInstruction, _ values: [String: String]) throws -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput]
         switch located.instruction {
         case .copy(let copy):
             inputs = [input(located, located.original)]
@@ -82,26 +82,26 @@ struct UnstagedInputs {
 
     /// The instruction as one word. What a shell is to expand need not be a word for werf, which fails then: such an
     /// instruction goes into the name as it is written.
-    private func text(_ located: LocatedInstruction, _ values: [String: String]) throws(StagingError) -> NameInput {
+    private func text(_ located: LocatedInstruction, _ values: [String: String]) throws(StagingError) -> DigestRuleInput {
         switch located.instruction {
         case .run, .cmd, .entrypoint, .healthcheck, .maintainer, .shell:
             if let word = try? expander.werf.word(located.original, values) { return input(located, word) }
-            return NameInput(located.location.description, words: [.text(located.original), .text("as it is written")])
+            return DigestRuleInput(located.location.description, words: [.text(located.original), .text("as it is written")])
         default: return input(located, try expander.expand(located.original, values, at: located.location))
         }
     }
 
     /// werf leaves the content of here-documents out, so that a changed script keeps its name; ours are told apart.
-    private func documents(_ located: LocatedInstruction) -> [NameInput] {
+    private func documents(_ located: LocatedInstruction) -> [DigestRuleInput] {
         located.heredocs.map {
-            NameInput("\(located.location) <<\($0.name)", words: [.text($0.content)])
+            DigestRuleInput("\(located.location) <<\($0.name)", words: [.text($0.content)])
         }
     }
 
     /// What a step sees of the context without copying it. werf leaves it out, so that a changed source keeps its name.
     private func boundFiles(
         _ run: RunInstruction, _ located: LocatedInstruction, _ values: [String: String]
-    ) throws -> [NameInput] {
+    ) throws -> [DigestRuleInput] {
         // As it was parsed it knows of each mount only the stage that it shows.
         guard run.mounts.contains(where: \.from.isEmpty),
             case .run(let run)? = try? located.instruction.expanded(with: expander.werf, values).instruction
@@ -114,22 +114,22 @@ struct UnstagedInputs {
 
     private func files(
         _ sources: [String], _ located: LocatedInstruction, _ values: [String: String]
-    ) throws -> NameInput {
+    ) throws -> DigestRuleInput {
         var paths: [String] = []
         for source in sources { paths.append(try expander.expand(source, values, at: located.location)) }
         return try checksum(paths, located)
     }
 
-    private func checksum(_ paths: [String], _ located: LocatedInstruction) throws -> NameInput {
+    private func checksum(_ paths: [String], _ located: LocatedInstruction) throws -> DigestRuleInput {
         let checksum = try placed(located.location.description) { try names.unstagedChecksum(sources: paths) }
-        return NameInput("files of \(located.location)", words: [.text(checksum)])
+        return DigestRuleInput("files of \(located.location)", words: [.text(checksum)])
     }
 
     /// A given value, the default, or where there is none the value before FROM; each argument sees those before it.
     private mutating func declare(
         _ arg: ArgInstruction, _ located: LocatedInstruction
-    ) throws(StagingError) -> [NameInput] {
-        var inputs: [NameInput] = []
+    ) throws(StagingError) -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput] = []
         for argument in arg.arguments {
             let key = try expander.expand(argument.key, values, at: located.location)
             let written = argument.value ?? ""
@@ -150,8 +150,8 @@ struct UnstagedInputs {
 
     private mutating func set(
         _ pairs: [KeyValuePair], _ located: LocatedInstruction
-    ) throws(StagingError) -> [NameInput] {
-        var inputs: [NameInput] = []
+    ) throws(StagingError) -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput] = []
         for pair in pairs {
             let key = try expander.expand(pair.key, values, at: located.location)
             let value = try expander.expand(pair.value, values, at: located.location)
@@ -162,7 +162,7 @@ struct UnstagedInputs {
         return inputs
     }
 
-    private func input(_ located: LocatedInstruction, _ text: String) -> NameInput {
-        NameInput(located.location.description, words: [.text(text)])
+    private func input(_ located: LocatedInstruction, _ text: String) -> DigestRuleInput {
+        DigestRuleInput(located.location.description, words: [.text(text)])
     }
 }

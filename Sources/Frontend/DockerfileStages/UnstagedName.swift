@@ -5,17 +5,17 @@ import Projects
 package import Stages
 
 /// Builds werf's list of dependencies of the `dockerfile` stage. Only the target's part of the Dockerfile counts.
-package struct UnstagedName {
+package struct UnstagedDigest {
     private let stages: [BuildStage]
     private let references: StageReferences
-    private var items: [[NameInput]] = []
-    private var onBuildItems: [[NameInput]] = []
+    private var items: [[DigestRuleInput]] = []
+    private var onBuildItems: [[DigestRuleInput]] = []
 
     /// Inputs of one name at the most. werf repeats the inputs of a stage for everyone who takes from it, so that a
     /// chain of stages that take from each other several times doubles them at each link.
     package static let inputsMax = 1_000_000
 
-    private init(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextNames) throws {
+    private init(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextDigests) throws {
         stages = recipe.dockerfile.stages
         self.references = references
         let globals = try Self.globals(recipe)
@@ -28,18 +28,18 @@ package struct UnstagedName {
     }
 
     /// The rule of the `dockerfile` stage of `recipe`.
-    package static func rule(_ recipe: ImageRecipe, names: any ContextNames) throws -> NameRule {
+    package static func rule(_ recipe: ImageRecipe, names: any ContextDigests) throws -> DigestRule {
         try rule(recipe, StageReferences(recipe, arguments: GlobalArguments(recipe)), names: names)
     }
 
-    static func rule(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextNames) throws -> NameRule {
-        var name = try UnstagedName(recipe, references, names: names)
+    static func rule(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextDigests) throws -> DigestRule {
+        var name = try UnstagedDigest(recipe, references, names: names)
         for stage in name.stages { try name.merge(into: stage) }
         var inputs = name.items[name.references.target]
         if !recipe.image.cacheVersion.isEmpty {
-            inputs.append(NameInput("cacheVersion", words: [.text(recipe.image.cacheVersion)]))
+            inputs.append(DigestRuleInput("cacheVersion", words: [.text(recipe.image.cacheVersion)]))
         }
-        return NameRule(platform: recipe.platformInDigests, keyword: "dockerfile", inputs: inputs)
+        return DigestRule(platform: recipe.platformInDigests, keyword: "dockerfile", inputs: inputs)
     }
 
     /// werf's table of ARGs before FROM: a name without a value is the empty text, that of a platform argument, too.
@@ -93,7 +93,7 @@ package struct UnstagedName {
         return index
     }
 
-    private mutating func append(_ inputs: [NameInput], to stage: BuildStage) throws(StagingError) {
+    private mutating func append(_ inputs: [DigestRuleInput], to stage: BuildStage) throws(StagingError) {
         guard items[stage.index].count + inputs.count <= Self.inputsMax else {
             throw StagingError(
                 place: stage.location.description,

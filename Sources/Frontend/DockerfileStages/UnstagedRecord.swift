@@ -27,17 +27,17 @@ package struct UnstagedRecord {
 
     /// werf's rule of the `dockerfile` stage, and its input hash as far as it is known without any base.
     package static func first(
-        _ recipe: ImageRecipe, names: any ContextNames
-    ) throws -> (rule: NameRule, inputs: BlobDigest, isRevised: Bool) {
+        _ recipe: ImageRecipe, names: any ContextDigests
+    ) throws -> (rule: DigestRule, inputs: BlobDigest, isRevised: Bool) {
         let lowering = try DockerfileLowering(recipe, bases: [:], names: names, imageNumber: 0)
-        let rule = try UnstagedName.rule(recipe, lowering.references, names: names)
+        let rule = try UnstagedDigest.rule(recipe, lowering.references, names: names)
         let (inputs, isRevised) = (try? hash(lowering)) ?? (unknown, false)
         return (rule, inputs, isRevised)
     }
 
     /// The hash that is published. `bases` holds everything that `DockerfileLowering.missingBases` named.
     package static func inputs(
-        _ recipe: ImageRecipe, bases: [BaseName: BaseImage], names: any ContextNames
+        _ recipe: ImageRecipe, bases: [BaseName: BaseImage], names: any ContextDigests
     ) throws -> BlobDigest {
         try hash(DockerfileLowering(recipe, bases: bases, names: names, imageNumber: 0)).inputs
     }

@@ -42,7 +42,7 @@ package final class MappingSources: GitSources {
     /// By remote; nil is the project's repository.
     private let commits = Memo<GitRemote?, MappedCommit>()
     /// Those who wait for a fetch take no thread.
-    private let opening = KeyedFlights<GitRemote?>()
+    private let opening = SingleFlight<GitRemote?>()
     /// By `MappingCommit.historyID`. Two repositories may be at one commit.
     private let heads = Mutex<[String: [MappedCommit]]>([:])
 

@@ -6,7 +6,7 @@ package import Stages
 
 extension ImageSpec {
     /// werf's words in werf's order (pkg/build/stage/image_spec.go). A list has no mark at its end.
-    package var digestInputs: [NameInput] {
+    package var digestInputs: [DigestRuleInput] {
         let health = healthcheck.map {
             "&{[\($0.test.joined(separator: " "))] \($0.interval) \($0.timeout) \($0.startPeriod) \($0.retries)}"
         }
@@ -32,7 +32,7 @@ extension ImageSpec {
             "clearUser": [String(clearUser)],
             "clearWorkingDir": [String(clearWorkingDir)],
         ]
-        return fields.map { NameInput($0.key, words: $0.value.map(NameWord.text)) }
+        return fields.map { DigestRuleInput($0.key, words: $0.value.map(DigestWord.text)) }
     }
 }
 
@@ -40,8 +40,8 @@ extension SpecPlan {
     static let stageName = "imageSpec"
 
     /// - Parameter platform: as the rule of the stage below has it.
-    func rule(on below: StageIndex, platform: String?) -> NameRule {
-        NameRule(platform: platform, keyword: Self.stageName, inputs: spec.digestInputs, previous: below)
+    func rule(on below: StageIndex, platform: String?) -> DigestRule {
+        DigestRule(platform: platform, keyword: Self.stageName, inputs: spec.digestInputs, previous: below)
     }
 
     /// The hash for the stage's record. Every list and text in it has its length in front, so no two specs share it.

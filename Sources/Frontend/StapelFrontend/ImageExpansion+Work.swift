@@ -133,7 +133,7 @@ extension ImageExpansion {
         Stage(
             title: StageTitle(image: image.name, name: "FROM", text: name, place: stage.title.place), publicity: .base,
             parent: nil, work: .base(base),
-            rule: NameRule(platform: platform.nameInDigests, keyword: "FROM", inputs: []))
+            rule: DigestRule(platform: platform.nameInDigests, keyword: "FROM", inputs: []))
     }
 
     private static func labelChanges(_ mounts: [StapelMount]) -> [ConfigChange] {

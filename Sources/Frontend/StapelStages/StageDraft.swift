@@ -11,7 +11,7 @@ package struct StageDraft: Sendable {
     /// werf's stage dependencies.
     package internal(set) var inputsHash = BlobDigest(of: [])
     /// What `explain` shows and compares. The record covers all of it.
-    private var inputs: [NameInput] = []
+    private var inputs: [DigestRuleInput] = []
     private var record = InputHasher("stapel")
     var labels: [String: String] = [:]
 
@@ -26,7 +26,7 @@ package struct StageDraft: Sendable {
     /// - Parameter shown: a label for people, with what must not cause a rebuild.
     mutating func note(_ label: String, _ values: [String], shown: String? = nil) {
         guard !values.isEmpty else { return }
-        inputs.append(NameInput(shown ?? label, words: values.map(NameWord.text)))
+        inputs.append(DigestRuleInput(shown ?? label, words: values.map(DigestWord.text)))
         record.add(label)
         record.add(values)
     }
@@ -57,7 +57,7 @@ package struct StageDraft: Sendable {
         of image: String, platform: String?, below: (stage: Stage, index: StageIndex, labels: [String: String]?)?,
         commits: [(mapping: String, commit: MappingCommit)]
     ) -> Stage {
-        var rule = NameRule(platform: platform, keyword: kind.digestKeyword, inputs: inputs, previous: below?.index)
+        var rule = DigestRule(platform: platform, keyword: kind.digestKeyword, inputs: inputs, previous: below?.index)
         rule.inputsHash = inputsHash
         rule.contentKeyword = kind.rawValue
         rule.previousCommits = below.flatMap { $0.stage.commits(chosen: $0.labels) }

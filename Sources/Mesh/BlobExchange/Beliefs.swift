@@ -6,18 +6,18 @@ package import NodeState
 package import PeerConnections
 import Tasks
 
-package protocol Beliefs: Sendable {
+package protocol ContentLocator: Sendable {
     /// Names of nodes, the nearest first, those that said so falsely before last; this node is left out.
-    func holders(of name: HeldName) async -> [String]
+    func holders(of name: HeldDigest) async -> [String]
     /// The node was asked for it, and had it or not.
-    func note(_ name: HeldName, wasAt node: String, _ wasThere: Bool)
+    func note(_ name: HeldDigest, wasAt node: String, _ wasThere: Bool)
 }
 
-extension Beliefs {
+extension ContentLocator {
     /// `all` in the order in which they are worth asking: who is said to have it, also by `hints`, and the first
     /// `othersMax` of the rest.
     func order(
-        _ all: [PeerLayers.Holder], for name: HeldName, hints: [String] = [], othersMax: Int
+        _ all: [PeerLayers.Holder], for name: HeldDigest, hints: [String] = [], othersMax: Int
     ) async -> [PeerLayers.Holder] {
         let believed = await holders(of: name)
         let named =
@@ -28,21 +28,21 @@ extension Beliefs {
 }
 
 /// What this node heard.
-package struct GossipBeliefs: Beliefs {
+package struct GossipLocator: ContentLocator {
     private let keeper: AvailabilityKeeper
 
     package init(_ keeper: AvailabilityKeeper) { self.keeper = keeper }
 
-    package func holders(of name: HeldName) async -> [String] { await keeper.holders(of: name).map(\.text) }
+    package func holders(of name: HeldDigest) async -> [String] { await keeper.holders(of: name).map(\.text) }
 
-    package func note(_ name: HeldName, wasAt node: String, _ wasThere: Bool) {
+    package func note(_ name: HeldDigest, wasAt node: String, _ wasThere: Bool) {
         guard let node = NodeName(node) else { return }
         keeper.tell(wasThere ? .truth(node) : .lie(node, name))
     }
 }
 
 /// What the first node that answers says; a client hears no gossip itself.
-package struct AskedBeliefs: Beliefs {
+package struct RemoteLocator: ContentLocator {
     private let links: PeerLinks
     private let nodes: @Sendable () -> [PeerLayers.Holder]
 
@@ -54,7 +54,7 @@ package struct AskedBeliefs: Beliefs {
         self.nodes = nodes
     }
 
-    package func holders(of name: HeldName) async -> [String] {
+    package func holders(of name: HeldDigest) async -> [String] {
         let answer = try? await firstAnswer(of: Array(nodes().prefix(Self.askedMax))) { [links] node in
             try await links.node(at: node.address).desk.availability(AvailabilityQuery(names: [name]))
         }
@@ -62,5 +62,5 @@ package struct AskedBeliefs: Beliefs {
     }
 
     /// Nodes are not told: none takes a client's word against another node.
-    package func note(_ name: HeldName, wasAt node: String, _ wasThere: Bool) {}
+    package func note(_ name: HeldDigest, wasAt node: String, _ wasThere: Bool) {}
 }

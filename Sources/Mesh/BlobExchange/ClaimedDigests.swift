@@ -24,7 +24,7 @@ struct ClaimedDigests: Sendable {
         let line = unread.prefix(PartLines.lineBytes)
         unread = unread.dropFirst(PartLines.lineBytes)
         guard let digest = PartLines.digest(line) else {
-            throw NodeTrouble("invalid digest in the list of parts")
+            throw TransientNodeError("invalid digest in the list of parts")
         }
         left -= 1
         return digest

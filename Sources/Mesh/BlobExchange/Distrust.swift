@@ -4,7 +4,7 @@ import NodeState
 import Synchronization
 
 /// A rotten disk is replaced, and a link gets better: nobody is distrusted for ever.
-package final class Distrust: Sendable {
+package final class PeerPenalties: Sendable {
     /// How long it lasts after the last fault.
     package static let time = Duration.seconds(600)
     /// Peers that are remembered; certificates bound them already.

@@ -15,7 +15,7 @@ final class ExpectedFiles: Sendable {
     private static let claimsMax = 32
     private static let pollInterval = Duration.milliseconds(10)
 
-    private let blobs: BlobFolder
+    private let blobs: BlobDirectory
     private let stallTimeout: Duration
     private let timeout: Duration
     /// The oldest first.
@@ -24,7 +24,7 @@ final class ExpectedFiles: Sendable {
     /// - Parameters:
     ///   - stallTimeout: for the next file of a claim.
     ///   - timeout: for all its files, so that a slow client does not hold up a fast one.
-    init(in blobs: BlobFolder, stallTimeout: Duration = .seconds(2), timeout: Duration = .seconds(10)) {
+    init(in blobs: BlobDirectory, stallTimeout: Duration = .seconds(2), timeout: Duration = .seconds(10)) {
         self.blobs = blobs
         self.stallTimeout = stallTimeout
         self.timeout = timeout

@@ -32,7 +32,7 @@ struct FileDownload {
             var request = HTTPRequest.peer(.post, PeerPath.wantedFiles)
             request.headerFields[.acceptEncoding] = FileFrames.encoding
             let (head, body) = try await links.stream(to: address).exchange(
-                request, body: Body(Array(list.utf8)), pace: PeerPatience.bytes)
+                request, body: Body(Array(list.utf8)), pace: PeerTimeouts.bytes)
             defer { body.abandon() }
             guard head.status == .ok else { break }
             _ = try await FileFrames.read(body, with: head.headerFields, into: store) {

@@ -18,7 +18,7 @@ struct LayerDownload {
     let report: @Sendable (BuildEvent) -> Void
 
     /// Requests that need one listed layer at once wait for the first of them.
-    private static let lists = KeyedFlights<[String]>()
+    private static let lists = SingleFlight<[String]>()
 
     private var store: Store { peers.store }
 

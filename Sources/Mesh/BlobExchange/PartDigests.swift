@@ -44,11 +44,11 @@ final class PartDigests: Sendable {
         }
     }
 
-    private let blobs: BlobFolder
+    private let blobs: BlobDirectory
     private let threads: BlockingThreads
     private let lists = Mutex<[BlobDigest: List]>([:])
 
-    init(_ blobs: BlobFolder, _ threads: BlockingThreads) {
+    init(_ blobs: BlobDirectory, _ threads: BlockingThreads) {
         self.blobs = blobs
         self.threads = threads
     }

@@ -61,14 +61,14 @@ final class PartsFetch: Sendable {
 
     func endDigests() { state.withLock { $0.areDigestsOver = true } }
 
-    /// Waits until the claimer has said it. Throws `NodeTrouble` when it does not.
+    /// Waits until the claimer has said it. Throws `TransientNodeError` when it does not.
     func digest(of part: Int) async throws -> BlobDigest {
         while true {
             let (digest, isOver) = state.withLock { state in
                 (state.digests.indices.contains(part) ? state.digests[part] : nil, state.areDigestsOver)
             }
             if let digest { return digest }
-            guard !isOver else { throw NodeTrouble("\(claimer.name) did not send the digests of the parts") }
+            guard !isOver else { throw TransientNodeError("\(claimer.name) did not send the digests of the parts") }
             try await Task.sleep(for: Self.digestPause)
         }
     }

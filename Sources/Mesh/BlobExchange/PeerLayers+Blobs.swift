@@ -17,7 +17,7 @@ extension PeerLayers {
     func sources(of blob: BlobDigest, size: Int64, beside holder: Holder) async -> [Holder] {
         guard size >= Self.splitBytesMin else { return [holder] }
         let (all, distrusted) = (nodes(), distrust.peers)
-        let others = await beliefs.holders(of: HeldName(blob: blob)).compactMap { name in
+        let others = await beliefs.holders(of: HeldDigest(blob: blob)).compactMap { name in
             all.first { $0.name == name && name != holder.name && !distrusted.contains(name) }
         }.filter { !$0.isFar || holder.isFar }
         return Array(([holder] + others).prefix(Self.sourcesMax))
@@ -55,7 +55,7 @@ extension PeerLayers {
     func fetchInOrder(
         _ digest: BlobDigest, size: Int64, from holder: Holder, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
-        var patience = PartialPatience()
+        var patience = PartialBlobTimeout()
         let isHere: Bool? = try await inTurn(digest, size) {
             let free = try store.blobs.partial(digest, size: size, after: &patience)
             guard let box = free.map(PeerPartial.init) else { return nil }
@@ -75,7 +75,7 @@ extension PeerLayers {
         let connection = try await links.stream(to: holder.address)
         var head = HTTPRequest.peer(.get, PeerPath.blob(digest))
         if box.partial.offset > 0 { head.headerFields[.range] = "bytes=\(box.partial.offset)-" }
-        let (answer, body) = try await connection.exchange(head, pace: PeerPatience.bytes)
+        let (answer, body) = try await connection.exchange(head, pace: PeerTimeouts.bytes)
         guard answer.status != .notFound else { throw NotThere() }
         guard answer.status == .ok || answer.status == .partialContent else { return false }
         let transfer = Transfer(.pull, subject: holder.name, blob: digest)
@@ -101,7 +101,7 @@ extension PeerLayers {
             // What comes to this process in parts has an end, however seldom one is written.
             if arriving.answer(digest) == nil {
                 guard let end = try await turns.run("", fetch) else {
-                    throw NodeTrouble("the fetch queue is full (\(SlotQueue.waitersMax) layers)")
+                    throw TransientNodeError("the fetch queue is full (\(SlotQueue.waitersMax) layers)")
                 }
                 if let end { return end }
             }

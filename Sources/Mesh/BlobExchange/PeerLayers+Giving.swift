@@ -25,7 +25,7 @@ extension PeerLayers {
             throw error.reason
         } catch {
             try Task.checkCancellation()
-            let held = HeldName(blob: fetch.blob.digest)
+            let held = HeldDigest(blob: fetch.blob.digest)
             if error is NotThere, fetch.isWhole(source) { beliefs.note(held, wasAt: holder.name, false) }
             fetch.fail(source)
             if Self.isLostLink(error) { fetch.noteCutOff(error) }
@@ -76,7 +76,7 @@ extension PeerLayers {
             if try await put(bytes, part, fetch) { return }
         }
         fetch.doubt(holder)
-        throw NodeTrouble("part \(part) of \(digest) does not match the digest from \(fetch.claimer.name)")
+        throw TransientNodeError("part \(part) of \(digest) does not match the digest from \(fetch.claimer.name)")
     }
 
     private func put(_ bytes: [UInt8], _ part: Int, _ fetch: PartsFetch) async throws -> Bool {
@@ -95,13 +95,13 @@ extension PeerLayers {
         guard bytes.count < range.count else { return }
         var head = HTTPRequest.peer(.get, PeerPath.blob(digest))
         head.headerFields[.range] = "bytes=\(range.lowerBound + Int64(bytes.count))-\(range.upperBound - 1)"
-        let (answer, body) = try await connection.exchange(head, pace: PeerPatience.bytes)
+        let (answer, body) = try await connection.exchange(head, pace: PeerTimeouts.bytes)
         defer { body.abandon() }
         guard answer.status == .partialContent else { throw NotThere() }
         bytes.reserveCapacity(range.count)
         while bytes.count < range.count, let piece = try await body.next() { bytes += piece }
         guard bytes.count == range.count else {
-            throw NodeTrouble("received \(bytes.count) bytes, expected \(range.count)")
+            throw TransientNodeError("received \(bytes.count) bytes, expected \(range.count)")
         }
     }
 

@@ -31,7 +31,7 @@ extension PeerLayers {
         _ digest: BlobDigest, _ parts: BlobParts, from holders: [Holder],
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> PartsEnd {
-        var patience = PartialPatience()
+        var patience = PartialBlobTimeout()
         let end: PartsEnd? = try await inTurn(digest, parts.size) {
             guard let claim = try await claim(of: digest, size: parts.size, from: holders) else { return .unknown }
             guard let blob = try store.blobs.scattered(digest, parts) else {
@@ -75,7 +75,7 @@ extension PeerLayers {
 
     /// The first holder that says what the parts are; nil when none of them knows how.
     private func claim(of digest: BlobDigest, size: Int64, from holders: [Holder]) async throws -> Claim? {
-        let time = PeerPatience.questionTimeMax + .seconds(size / PeerPatience.hashedBytesPerSecondMin)
+        let time = PeerTimeouts.questionTimeMax + .seconds(size / PeerTimeouts.hashedBytesPerSecondMin)
         for holder in holders {
             do {
                 let head = HTTPRequest.peer(.get, PeerPath.partDigests(digest))

@@ -93,7 +93,7 @@ extension PeerLayers {
         do {
             let head = HTTPRequest.peer(.get, PeerPath.parts(digest))
             let (answer, body) = try await links.stream(to: holder.address).exchange(
-                head, deadline: PeerPatience.questionTimeMax)
+                head, deadline: PeerTimeouts.questionTimeMax)
             defer { body.abandon() }
             guard answer.status == .ok else { return nil }
             let text = String(decoding: try await body.bytes(atMost: PartsAnswer.bytesMax), as: UTF8.self)

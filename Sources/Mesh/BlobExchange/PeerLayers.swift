@@ -36,8 +36,8 @@ package final class PeerLayers: LayersElsewhere {
     let links: PeerLinks
     let threads: BlockingThreads
     let nodes: @Sendable () -> [Holder]
-    let beliefs: any Beliefs
-    let distrust: Distrust
+    let beliefs: any ContentLocator
+    let distrust: PeerPenalties
     let logger: Logger
     /// What is fetched in parts, for others who fetch it.
     package let arriving = ArrivingBlobs()
@@ -54,7 +54,7 @@ package final class PeerLayers: LayersElsewhere {
     ///     is a slow one.
     package init(
         store: Store, links: PeerLinks, threads: BlockingThreads, nodes: @escaping @Sendable () -> [Holder],
-        beliefs: any Beliefs, distrust: Distrust, atOnce: Int = .max, logger: Logger
+        beliefs: any ContentLocator, distrust: PeerPenalties, atOnce: Int = .max, logger: Logger
     ) {
         self.store = store
         self.links = links
@@ -79,9 +79,9 @@ package final class PeerLayers: LayersElsewhere {
     }
 
     package func bring(
-        _ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void
+        _ layer: LayerID, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
-        try await ask(await holders(of: layer.diffID), for: HeldName(layer: layer.diffID)) { holder, isDoubted in
+        try await ask(await holders(of: layer.diffID), for: HeldDigest(layer: layer.diffID)) { holder, isDoubted in
             try await LayerDownload(peers: self, holder: holder, isDoubted: isDoubted, report: report).fetch(
                 layer.diffID, acceptsList: !isDoubted)
         }
@@ -100,7 +100,7 @@ package final class PeerLayers: LayersElsewhere {
 
     /// Asks one after the other, and at last those again whose link broke meanwhile: this host may have been away itself.
     /// That somebody has `name` counts as true when the bytes have come.
-    private func ask(_ holders: [Holder], for name: HeldName, _ fetch: Fetch) async throws -> Bool {
+    private func ask(_ holders: [Holder], for name: HeldDigest, _ fetch: Fetch) async throws -> Bool {
         var open = holders
         for _ in 0...PeerLinks.returnsMax {
             var lost: [Holder] = []
@@ -156,7 +156,7 @@ package final class PeerLayers: LayersElsewhere {
     package func bring(
         blob: Descriptor, of diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
-        try await ask(await holders(of: diffID), for: HeldName(blob: blob.digest)) { holder, isDoubted in
+        try await ask(await holders(of: diffID), for: HeldDigest(blob: blob.digest)) { holder, isDoubted in
             let sources = isDoubted ? [holder] : await sources(of: blob.digest, size: blob.size, beside: holder)
             return try await fetch(blob.digest, size: blob.size, from: sources, isWhole: isDoubted, report)
         }
@@ -174,7 +174,7 @@ package final class PeerLayers: LayersElsewhere {
     package func holders(of diffID: BlobDigest) async -> [Holder] {
         let hints = state.withLock { $0.hints[diffID] ?? [] }
         return distrust.last(
-            await beliefs.order(nodes(), for: HeldName(layer: diffID), hints: hints, othersMax: Self.askedMax))
+            await beliefs.order(nodes(), for: HeldDigest(layer: diffID), hints: hints, othersMax: Self.askedMax))
     }
 
     func blob(
@@ -188,7 +188,7 @@ package final class PeerLayers: LayersElsewhere {
             query.acceptsList = acceptsList
             let answer = try await desk.layerBlobs(query)
             let blob = answer.blobs.first { $0.diffID == diffID }
-            if blob == nil { beliefs.note(HeldName(layer: diffID), wasAt: holder.name, false) }
+            if blob == nil { beliefs.note(HeldDigest(layer: diffID), wasAt: holder.name, false) }
             return blob
         } catch is CancellationError {
             throw CancellationError()
@@ -205,7 +205,7 @@ package final class PeerLayers: LayersElsewhere {
         if let error = error as? StoreError, error.isDiskFull { throw error }
         let reason = "\(error)"
         switch error {
-        case is StoreError, is NodeTrouble: break
+        case is StoreError, is TransientNodeError: break
         default: logger.debug("fetch failed", metadata: ["peer": "\(holder.name)", "reason": "\(reason)"])
         }
         switch error {

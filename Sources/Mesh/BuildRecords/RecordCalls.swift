@@ -9,7 +9,7 @@ package typealias RecordCall = @Sendable (NodePlace, RecordQuery) async throws -
 extension NodeLinks {
     package var recordCall: RecordCall {
         { place, query in
-            let timeout = NodeTrouble("\(place.name) did not answer in time")
+            let timeout = TransientNodeError("\(place.name) did not answer in time")
             return try await Deadline.within(.seconds(5), sleep: system.clock.sleep, otherwise: timeout) {
                 try await node(at: place.address).desk.records(query)
             }

@@ -134,7 +134,7 @@ package final class RecordReplicator: Sendable {
             answer.chunks.contains { $0.stream == sent.stream && $0.offset < sent.offset }
         }
         if isLast, !hasGap { return true }
-        guard answer.chunks != replica.ends else { throw NodeTrouble("\(replica.node.name) stores nothing") }
+        guard answer.chunks != replica.ends else { throw TransientNodeError("\(replica.node.name) stores nothing") }
         return false
     }
 

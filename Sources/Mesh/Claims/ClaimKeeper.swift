@@ -99,7 +99,7 @@ package final class ClaimKeeper: Sendable {
         build: () async -> (value: Value, isMade: Bool), follows: () -> Void = {},
         isMoved: (Value) -> Bool = { _ in false }
     ) async throws -> Value {
-        var order = ClaimOrder(number: state.withLock { $0.newNumber() }, want: want, at: world.clock.now())
+        var order = PendingClaimRequest(number: state.withLock { $0.newNumber() }, want: want, at: world.clock.now())
         defer { end(order) }
         var action = order.wait.step(.begin, at: world.clock.now())
         while true {
@@ -149,7 +149,7 @@ package final class ClaimKeeper: Sendable {
         return answers?.isAwaited ?? false
     }
 
-    private func ask(_ order: inout ClaimOrder, _ time: Duration) async throws -> ClaimWait.Event {
+    private func ask(_ order: inout PendingClaimRequest, _ time: Duration) async throws -> ClaimWait.Event {
         order.want.refusesResults = order.wait.refusesResults
         look()
         guard let home = state.withLock({ $0.homes.home(of: order.want.key.homeBytes) }) else {
@@ -177,7 +177,7 @@ package final class ClaimKeeper: Sendable {
         }
     }
 
-    private func note(_ answer: ClaimAnswer, _ order: inout ClaimOrder) {
+    private func note(_ answer: ClaimAnswer, _ order: inout PendingClaimRequest) {
         switch answer {
         case .granted where !order.isHeld:
             order.isHeld = true
@@ -188,7 +188,7 @@ package final class ClaimKeeper: Sendable {
         }
     }
 
-    private func begin(_ order: inout ClaimOrder, isGranted: Bool) {
+    private func begin(_ order: inout PendingClaimRequest, isGranted: Bool) {
         note(order, isGranted ? \.granted : \.unclaimed)
         guard !order.isHeld else { return }
         // Nobody granted it: its home is told, so that others wait.
@@ -197,14 +197,14 @@ package final class ClaimKeeper: Sendable {
         change { $0.hold(.began(claim, isKnown: false)) }
     }
 
-    private func note(_ order: ClaimOrder, _ count: any WritableKeyPath<Counts, Int> & Sendable) {
+    private func note(_ order: PendingClaimRequest, _ count: any WritableKeyPath<Counts, Int> & Sendable) {
         state.withLock { state in
             state.counts[keyPath: count] += 1
             if order.wait.hasWaited { state.counts.waited += 1 }
         }
     }
 
-    private func end(_ order: ClaimOrder) {
+    private func end(_ order: PendingClaimRequest) {
         guard order.isHeld || order.isOpen else { return }
         let release = ClaimRelease(
             number: order.number, key: order.want.key, isMade: order.isHeld && order.isMade, isMoved: order.isMoved)

@@ -78,7 +78,7 @@ struct ClaimKeeperState: Sendable {
 }
 
 /// One order while it is on its way.
-struct ClaimOrder: Sendable {
+struct PendingClaimRequest: Sendable {
     let number: UInt64
     var want: ClaimWant
     var wait: ClaimWait

@@ -9,9 +9,9 @@ package import SystemPackage
 
 /// `weft ca list` and `weft ca deny` work in it. It holds no key of a node or client that joined.
 package struct EnrollmentDirectory: Sendable {
-    package let files: AuthorityFolder
+    package let files: AuthorityDirectory
 
-    package init(_ path: FilePath) { files = AuthorityFolder(path) }
+    package init(_ path: FilePath) { files = AuthorityDirectory(path) }
 
     private var statePath: FilePath { files.path.appending("enrollment.json") }
 

@@ -64,7 +64,7 @@ package struct VoterGrower: Sendable {
     }
 
     private func start(_ name: String, _ url: String?, among members: [LedgerMember]) async throws {
-        _ = try await require(.join(VoterOrder(members: members.filter { $0.url != url }, files: nil)), of: name)
+        _ = try await require(.join(VoterAssignment(members: members.filter { $0.url != url }, files: nil)), of: name)
         try await update { $0.candidates.removeAll { $0 == name } }
     }
 

@@ -11,7 +11,7 @@ extension LedgerService {
         package let status: @Sendable () async -> VoterStatus
         package let admit: @Sendable (_ url: String) async throws -> VoterStatus
         package let dismiss: @Sendable (_ member: UInt64) async throws -> VoterStatus
-        package let join: @Sendable (VoterOrder) async throws -> VoterStatus
+        package let join: @Sendable (VoterAssignment) async throws -> VoterStatus
         package let restore: @Sendable (_ records: [Publication], _ repo: String) async throws -> Void
         package let keys: @Sendable () async throws -> [String]
 
@@ -20,7 +20,7 @@ extension LedgerService {
             status: @escaping @Sendable () async -> VoterStatus,
             admit: @escaping @Sendable (_ url: String) async throws -> VoterStatus,
             dismiss: @escaping @Sendable (_ member: UInt64) async throws -> VoterStatus,
-            join: @escaping @Sendable (VoterOrder) async throws -> VoterStatus,
+            join: @escaping @Sendable (VoterAssignment) async throws -> VoterStatus,
             restore: @escaping @Sendable (_ records: [Publication], _ repo: String) async throws -> Void,
             keys: @escaping @Sendable () async throws -> [String]
         ) {

@@ -63,7 +63,7 @@ package final class LedgerVoters: Sendable {
                     return answer
                 }
                 reasons.append("\(address): \(failure.words.first ?? "no reason given")")
-            } catch let error as NodeTrouble {
+            } catch let error as TransientNodeError {
                 reasons.append("\(error)")
             } catch let error as Unheard {
                 reasons.append("\(address): \(error.reason)")

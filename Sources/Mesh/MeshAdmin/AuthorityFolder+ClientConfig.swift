@@ -4,7 +4,7 @@ package import PKI
 import Settings
 import SystemPackage
 
-extension AuthorityFolder {
+extension AuthorityDirectory {
     package enum ClientConfig {
         case written
         /// It may have been edited, and is left as it is.

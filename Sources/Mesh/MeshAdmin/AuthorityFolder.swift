@@ -6,7 +6,7 @@ package import PKI
 package import SystemPackage
 
 /// `authority.pem`, `authority.key`, `denied`, `nodes/NAME/…`, `clients/NAME/…`.
-package struct AuthorityFolder {
+package struct AuthorityDirectory {
     package struct Entry {
         package let role: PeerRole
         package let name: String

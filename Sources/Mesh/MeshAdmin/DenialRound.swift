@@ -28,12 +28,12 @@ package struct DenialRound: Sendable {
     private static let certificateSeconds: Int64 = 300
     private static let name = "weft-ca"
 
-    private let files: AuthorityFolder
+    private let files: AuthorityDirectory
     private let authority: MeshAuthority
     private let denied: DeniedPeers
     private let links: PeerLinks
 
-    package init(files: AuthorityFolder) throws {
+    package init(files: AuthorityDirectory) throws {
         self.files = files
         authority = try files.authority()
         var logger = Logger(label: "mesh")

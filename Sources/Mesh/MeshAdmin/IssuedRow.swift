@@ -20,7 +20,7 @@ package struct IssuedRow: Encodable {
     /// Why it is not good; absent when it is.
     package var problem: String?
 
-    package init(_ peer: CertifiedPeer, _ entry: AuthorityFolder.Entry?, problem: String? = nil) {
+    package init(_ peer: CertifiedPeer, _ entry: AuthorityDirectory.Entry?, problem: String? = nil) {
         name = peer.name
         role = peer.role.rawValue
         classes = peer.classes

@@ -9,7 +9,7 @@ extension MeshPlan {
     private static let buildsFile = "mesh.yaml"
 
     /// The mesh that is there, and `node`. Nil where no other node has a config: who wrote those knows what one more says.
-    package init?(of folder: AuthorityFolder, with node: PeerOperand) throws {
+    package init?(of folder: AuthorityDirectory, with node: PeerOperand) throws {
         let others = folder.entries().filter {
             $0.role == .node && $0.name != node.name && CertificateFiles.exists($0.folder.appending(Self.nodeFile))
         }

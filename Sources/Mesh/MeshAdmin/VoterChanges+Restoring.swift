@@ -37,7 +37,7 @@ extension VoterChanges {
             LedgerMember(name: row.name, id: 0, url: row.status?.url ?? "", isLearner: false, isStarted: false)
         }
         let token = "weft-ledger-" + EpochKey.draw()
-        for row in voters { try await order(VoterOrder(members: members, files: nil, token: token), to: row.name) }
+        for row in voters { try await order(VoterAssignment(members: members, files: nil, token: token), to: row.name) }
         Failure.note("starting a new ledger on \(voters.map(\.name).joined(separator: ", "))")
     }
 

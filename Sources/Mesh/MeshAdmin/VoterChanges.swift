@@ -76,25 +76,25 @@ package struct VoterChanges {
 
     // MARK: Changing
 
-    package func add(_ name: String, _ authority: AuthorityFolder) async throws {
+    package func add(_ name: String, _ authority: AuthorityDirectory) async throws {
         if let refusal = try await roll().refusalToAdd { throw UsageError(refusal) }
         try await takeIn(name, authority)
     }
 
-    private func takeIn(_ name: String, _ authority: AuthorityFolder) async throws {
+    private func takeIn(_ name: String, _ authority: AuthorityDirectory) async throws {
         let status = try await candidate(name, authority)
         let files = status.hasFiles ? nil : try Self.issue(name, status.url, authority)
         let members = try await ask(.admit(url: status.url)).members
         // Who took part once has data that must stay.
         if members.first(where: { $0.url == status.url })?.isStarted != true {
             let others = members.filter { $0.url != status.url }
-            try await order(VoterOrder(members: others, files: files), to: name)
+            try await order(VoterAssignment(members: others, files: files), to: name)
         }
         try await wait("\(name) is syncing the ledger") { await self.status(of: name)?.agrees == true }
     }
 
     /// A node that can become a voter.
-    private func candidate(_ name: String, _ authority: AuthorityFolder) async throws -> VoterStatus {
+    private func candidate(_ name: String, _ authority: AuthorityDirectory) async throws -> VoterStatus {
         guard let status = await status(of: name) else { throw silent(name) }
         guard !status.agrees else { throw UsageError("\(name) is already a voter") }
         if !status.hasFiles { _ = try Self.ledgerAuthority(authority, for: name) }
@@ -109,7 +109,7 @@ package struct VoterChanges {
     }
 
     /// - Parameter other: the node that takes its place; the same one where only its data is gone.
-    package func replace(_ name: String, by other: String, _ authority: AuthorityFolder) async throws {
+    package func replace(_ name: String, by other: String, _ authority: AuthorityDirectory) async throws {
         let roll = try await roll()
         if name == other, roll[name]?.status?.agrees == true {
             throw UsageError("\(name) is a healthy voter: there is nothing to replace")
@@ -128,7 +128,7 @@ package struct VoterChanges {
         return UsageError("the node \(name) is unreachable: start it first, or choose another one")
     }
 
-    func order(_ order: VoterOrder, to name: String) async throws {
+    func order(_ order: VoterAssignment, to name: String) async throws {
         guard let node = nodes.first(where: { $0.name == name }), let address = PeerAddress(node.peerAddress) else {
             throw silent(name)
         }
@@ -157,7 +157,7 @@ package struct VoterChanges {
     }
 
     /// A certificate of the ledger for a node that has none: its authority is where `weft ca init` ran.
-    private static func issue(_ name: String, _ url: String, _ folder: AuthorityFolder) throws -> VoterFiles {
+    private static func issue(_ name: String, _ url: String, _ folder: AuthorityDirectory) throws -> VoterFiles {
         let authority = try ledgerAuthority(folder, for: name)
         guard let host = Endpoint(String(url.drop { $0 != "/" }.dropFirst(2)))?.host else {
             throw UsageError("\(name) advertises an invalid address: \(url)")
@@ -167,7 +167,7 @@ package struct VoterChanges {
         return try folder.ledgerFiles(of: name)
     }
 
-    private static func ledgerAuthority(_ folder: AuthorityFolder, for name: String) throws -> LedgerAuthority {
+    private static func ledgerAuthority(_ folder: AuthorityDirectory, for name: String) throws -> LedgerAuthority {
         guard let authority = try folder.ledgerAuthority() else {
             throw UsageError(
                 "\(name) has no ledger certificate, and no CA was found in \(folder.path): run this where you ran "

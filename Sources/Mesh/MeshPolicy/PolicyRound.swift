@@ -31,7 +31,7 @@ package struct PolicyRound: Sendable {
     /// Signs the draft, unless the mesh has it already. Returns when the nodes that answer have it in force.
     ///
     /// - Parameter draft: nil returns the nodes to their own configs.
-    package func apply(_ draft: PolicyDraft?, after survey: PolicySurvey, signedIn directory: AuthorityFolder)
+    package func apply(_ draft: PolicyDraft?, after survey: PolicySurvey, signedIn directory: AuthorityDirectory)
         async throws -> PolicySurvey
     {
         try survey.requireConsent()
@@ -50,7 +50,7 @@ package struct PolicyRound: Sendable {
     }
 
     /// The CA's copy counts too: nodes that do not answer now may have it.
-    private func sign(_ draft: PolicyDraft?, after known: SignedPolicy?, in directory: AuthorityFolder) throws
+    private func sign(_ draft: PolicyDraft?, after known: SignedPolicy?, in directory: AuthorityDirectory) throws
         -> SignedPolicy
     {
         let signer = try directory.authority()
@@ -79,7 +79,7 @@ package struct PolicyRound: Sendable {
     {
         let exchange = PolicyExchange(client.links)
         let nodes = try await mapBounded(members, atOnce: Self.callsMax) { member in
-            var answer = Result<PolicyStatus, any Error>.failure(NodeTrouble("it is \(member.state)"))
+            var answer = Result<PolicyStatus, any Error>.failure(TransientNodeError("it is \(member.state)"))
             if let place = NodePlace(member) {
                 do { answer = .success(try await call(exchange, place.address)) } catch { answer = .failure(error) }
             }

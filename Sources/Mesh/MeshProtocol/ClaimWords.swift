@@ -3,7 +3,7 @@ package import Digests
 
 /// Names a step in one partition. Builds wait only for results that they may use.
 package struct ClaimKey: Hashable, Comparable, Sendable, CustomStringConvertible {
-    /// As `StageOrder.sharer`; "" for none.
+    /// As `ExecRequest.sharer`; "" for none.
     package let partition: String
     package let digest: StageDigest
 

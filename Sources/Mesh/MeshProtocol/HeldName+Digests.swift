@@ -2,7 +2,7 @@
 package import Digests
 package import Gossip
 
-extension HeldName {
+extension HeldDigest {
     package init(step digest: StageDigest) { self.init(.step, digest.rawBytes) }
     package init(layer diffID: BlobDigest) { self.init(.layer, diffID.rawBytes) }
     package init(blob digest: BlobDigest) { self.init(.blob, digest.rawBytes) }

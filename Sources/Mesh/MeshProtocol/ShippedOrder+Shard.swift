@@ -3,13 +3,13 @@ package import RPC
 package import Stages
 
 extension ShippedOrder {
-    /// The same as `StageOrder.filled(by:)`; the orders that follow it stay away.
-    package func filled(by made: [StageIndex: LayerName?]) -> ShippedOrder { replacing(order.filled(by: made)) }
+    /// The same as `ExecRequest.filled(by:)`; the orders that follow it stay away.
+    package func filled(by made: [StageIndex: LayerID?]) -> ShippedOrder { replacing(order.filled(by: made)) }
 
     package var buildClass: String { CachePartition(name: partition).buildClass }
 
     /// The same shipment for another form of its order.
-    package func replacing(_ order: StageOrder) -> ShippedOrder {
+    package func replacing(_ order: ExecRequest) -> ShippedOrder {
         var replaced = ShippedOrder(
             build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
             partition: partition, groups: groups)

@@ -37,9 +37,9 @@ package struct FirstNode {
     }
 
     /// The CA's directory: `directory` itself if that is an offline CA's, or else the one of the first node there.
-    package static func authority(in directory: String?) throws -> AuthorityFolder {
+    package static func authority(in directory: String?) throws -> AuthorityDirectory {
         if let directory, CertificateFiles.exists(FilePath(directory).appending(MeshAuthority.keyFileName)) {
-            return AuthorityFolder(FilePath(directory))
+            return AuthorityDirectory(FilePath(directory))
         }
         do { return try FirstNode(directory: directory).enrollment.files } catch let error as UsageError {
             throw UsageError("\(error). For an offline CA, pass its directory with --dir")

@@ -43,7 +43,7 @@ extension MetricsPage {
     }
 
     /// Whom this node asks last, and why.
-    mutating func add(_ distrust: Distrust) {
+    mutating func add(_ distrust: PeerPenalties) {
         for (fault, count) in distrust.counts.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
             counter(
                 "weft_faults_of_peers_total", "Corrupt or too slow responses from peers and upstream registries.",

@@ -21,7 +21,7 @@ extension NodeGossip {
                 let begun = ContinuousClock.now
                 let news = try await withTaskExecutorPreference(threads) { try watch.news() }
                 await availability.note(
-                    held: news.held.map { HeldName($0) }, dropped: news.dropped.map { HeldName($0) })
+                    held: news.held.map { HeldDigest($0) }, dropped: news.dropped.map { HeldDigest($0) })
                 let peers = view.peers
                 if peers != met { await availability.meet(peers) }
                 met = peers

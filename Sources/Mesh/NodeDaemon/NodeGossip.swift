@@ -17,12 +17,12 @@ struct NodeGossip {
     let name: NodeName
     let member: Member
     /// What the node says of itself.
-    let card: OwnCard
+    let card: OwnNodeInfo
     let availability: AvailabilityKeeper
     private let signer: CertifiedRecords
 
     init(
-        _ settings: NodeSettings, _ card: MemberCard, _ trust: NodeTrust, _ links: PeerLinks, _ view: MeshView,
+        _ settings: NodeSettings, _ card: MemberInfo, _ trust: NodeTrust, _ links: PeerLinks, _ view: MeshView,
         _ logger: Logger
     ) throws {
         guard let name = NodeName(settings.name) else { throw UsageError("invalid node name \(settings.name)") }
@@ -42,7 +42,7 @@ struct NodeGossip {
             at: reading())
         for row in swim.rows { view.note(row) }
         member = Member(swim, world: .of(gossip, view, reading, logger))
-        self.card = OwnCard(card, member)
+        self.card = OwnNodeInfo(card, member)
         let holdings = Holdings(
             name: name, key: card.key, epoch: UInt64(Clock.milliseconds()), signer: signer, seed: Self.seed,
             at: reading().moment)
@@ -111,7 +111,7 @@ extension AvailabilityKeeper.World {
     }
 }
 
-extension HeldName {
+extension HeldDigest {
     init(_ item: StoreWatch.Item) {
         switch item {
         case .step(let digest): self.init(step: digest)
@@ -122,16 +122,16 @@ extension HeldName {
 }
 
 /// What a node says of itself: each change goes round.
-final class OwnCard: Sendable {
-    private let card: Mutex<MemberCard>
+final class OwnNodeInfo: Sendable {
+    private let card: Mutex<MemberInfo>
     private let member: Member
 
-    init(_ card: MemberCard, _ member: Member) {
+    init(_ card: MemberInfo, _ member: Member) {
         self.card = Mutex(card)
         self.member = member
     }
 
-    func change(_ change: (inout MemberCard) -> Void) {
+    func change(_ change: (inout MemberInfo) -> Void) {
         card.withLock { card in
             let before = card
             change(&card)

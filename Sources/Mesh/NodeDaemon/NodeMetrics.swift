@@ -36,7 +36,7 @@ struct NodeMetrics: HTTPService {
         let relay: RelayService
         let registry: RegistryService
         let listeners: [(name: String, listener: Listener)]
-        let distrust: Distrust
+        let distrust: PeerPenalties
         let ledger: NodeLedger
         let policy: PolicyKeeper
         /// Unix seconds.

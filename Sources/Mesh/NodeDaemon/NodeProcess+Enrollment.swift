@@ -18,7 +18,7 @@ extension NodeProcess {
         let own = PeerIdentity(name: settings.name, role: .node, classes: [])
         let grower = VoterGrower(enrollment, view, logger) { [host, links, view] name, query in
             if name == own.name { return await host.ledger(query, from: own) }
-            guard let address = view.address(of: name) else { throw NodeTrouble("\(name) is not a member of the mesh") }
+            guard let address = view.address(of: name) else { throw TransientNodeError("\(name) is not a member of the mesh") }
             return try await links.node(at: address).desk.ledger(query)
         }
         gossip.member.tell(.join(grower.seeds))

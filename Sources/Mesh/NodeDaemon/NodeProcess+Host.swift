@@ -32,8 +32,8 @@ extension NodeProcess {
     static let program = "weft-" + Program.version
 
     /// What the node says of itself to all.
-    static func card(_ settings: NodeSettings, _ peers: PeerSettings, _ leaf: [UInt8]) -> MemberCard {
-        var card = MemberCard(peerAddress: peers.advertise.description, key: leaf)
+    static func card(_ settings: NodeSettings, _ peers: PeerSettings, _ leaf: [UInt8]) -> MemberInfo {
+        var card = MemberInfo(peerAddress: peers.advertise.description, key: leaf)
         card.registryAddress = settings.registry.advertise.description
         card.zone = settings.zone
         card.slots = UInt32(clamping: settings.capacity.slots)
@@ -64,7 +64,7 @@ extension NodeProcess {
 
     static func runner(
         _ store: Store, _ registry: RegistryClient, _ threads: BlockingThreads, _ layers: PeerLayers,
-        _ caches: CacheFetcher, _ verdicts: StepVerdicts, _ logger: Logger
+        _ caches: CacheMountFetcher, _ verdicts: StepVerdicts, _ logger: Logger
     ) -> NodeRunner {
         let runtimes = RuntimeChoice(preferred: ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]) {
             logger.warning("\($0)")
@@ -111,7 +111,7 @@ extension NodeProcess {
 
 extension LedgerService.ConfigCache {
     /// Garbage collection removes the configs like any blob that was not used for long.
-    fileprivate init(in blobs: BlobFolder) {
+    fileprivate init(in blobs: BlobDirectory) {
         self.init(
             read: { try? blobs.read($0, atMost: StageDocuments.configBytesMax) },
             write: { config in _ = try? blobs.write { try $0.append(config) } })

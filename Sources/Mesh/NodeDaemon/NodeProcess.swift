@@ -42,7 +42,7 @@ package struct NodeProcess {
     let bounds: StepBounds
     let ledger: NodeLedger
     let host: NodeHost
-    let caches: CacheExchange
+    let caches: CacheMountExchange
     /// Held: the system knows its actors weakly.
     private let desk: NodeDesk
     /// Of the peers listener.
@@ -83,7 +83,7 @@ package struct NodeProcess {
         claims = Self.claims(gossip.name, links, view)
 
         transfers = try NodeTransfers(
-            settings, authority: tls.authority, beliefs: GossipBeliefs(gossip.availability),
+            settings, authority: tls.authority, beliefs: GossipLocator(gossip.availability),
             in: .init(
                 store: store, threads: threads, links: links, view: view, trust: trust, refusals: refusals,
                 logger: logger))
@@ -94,13 +94,13 @@ package struct NodeProcess {
         let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
-        let fetcher = CacheFetcher(links: links, logger: logger) { view.nearest }
+        let fetcher = CacheMountFetcher(links: links, logger: logger) { view.nearest }
         var runner = Self.runner(store, transfers.bases, threads, transfers.layers, fetcher, trust.verdicts, logger)
         var surroundings = Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store)
         surroundings.viewer = { try await trust.viewer($0) }
         surroundings.classSlots = { [bounds] in bounds.classSlots }
         surroundings.given = transfers.blobs.given
-        surroundings.remoteCache = NodeCache(
+        surroundings.remoteCache = NodeRemoteCache(
             settings.cache, runner, store, threads, transfers.upstreams, trust.verdicts, logger)
         surroundings.connect(&runner)
         host = NodeHost(
@@ -110,7 +110,7 @@ package struct NodeProcess {
             health: NodeHealth.of(runner, bounds, logger), records: Self.records(trust.policy, store),
             surroundings: surroundings, logger: logger)
         host.restoreDrain()
-        caches = CacheExchange(host, links: links) { view.nearest }
+        caches = CacheMountExchange(host, links: links) { view.nearest }
         desk = NodeDesk.open(host, on: system)
         dashboard = try settings.dashboard.map { [host, desk, links] in
             try NodeDashboard($0, trust, host, desk, links, logger)

@@ -37,7 +37,7 @@ struct NodeShutdown {
     private let view: MeshView
     private let gossip: NodeGossip
     private let blobs: BlobService
-    private let caches: CacheExchange
+    private let caches: CacheMountExchange
     private let drainTimeout: Duration
 
     init(of node: NodeProcess) {

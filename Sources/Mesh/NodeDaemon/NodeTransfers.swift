@@ -41,7 +41,7 @@ struct NodeTransfers {
     /// The client for bases. It has no credentials: a private base comes from the order's client.
     let bases: RegistryClient
 
-    init(_ settings: NodeSettings, authority: String, beliefs: GossipBeliefs, in world: World) throws {
+    init(_ settings: NodeSettings, authority: String, beliefs: GossipLocator, in world: World) throws {
         let (store, threads, links, logger) = (world.store, world.threads, world.links, world.logger)
         let (view, trust) = (world.view, world.trust)
         let ofNode = try RegistryConfiguration.ofNode(settings, logger)

@@ -21,7 +21,7 @@ struct NodeTrust {
     let denied: DeniedPeers
     let policy: PolicyKeeper
     /// Who gave wrong bytes, or hardly any.
-    let distrust: Distrust
+    let distrust: PeerPenalties
     let verdicts: StepVerdicts
     let server: CurrentTLSContext
     let client: CurrentTLSContext
@@ -57,7 +57,7 @@ struct NodeTrust {
         (leaf, key) = (read.leaf, read.key)
         verdicts = try StepVerdicts(
             files, signer: try files.signer(read), denials: { denied.current }, logger)
-        distrust = Distrust(logger: logger)
+        distrust = PeerPenalties(logger: logger)
         self.files = files
         self.denied = denied
         try policy.follow { [server] settings in

@@ -20,7 +20,7 @@ package struct SoleNode {
     private let client: RegistryClient
     private let threads = BlockingThreads()
     private let registry: NodeRegistry
-    private let distrust: Distrust
+    private let distrust: PeerPenalties
     private let cleaning: StoreEvictor
 
     /// For the answers that are under way when it is asked to end.
@@ -33,7 +33,7 @@ package struct SoleNode {
         store = try Store(root: FilePath(settings.store)) { logger.info("\($0)") }
         cleaning = StoreEvictor.ofNode(store, settings, logger)
         client = RegistryClient(try RegistryConfiguration.ofNode(settings, logger).forConfiguredRegistries)
-        distrust = Distrust(logger: logger)
+        distrust = PeerPenalties(logger: logger)
         registry = try NodeRegistry(
             settings.registry, authority: nil, refusal: { _ in "this node is not part of a mesh" }, store: store,
             threads: threads, missing: UpstreamRegistries(settings.registry.upstreams, client, distrust: distrust),
@@ -91,7 +91,7 @@ package struct SoleNode {
 private struct SoleMetrics: HTTPService {
     let registry: RegistryService
     let listener: Listener
-    let distrust: Distrust
+    let distrust: PeerPenalties
     let store: Store
 
     func answer(_ request: ServedRequest) async -> ServedResponse {

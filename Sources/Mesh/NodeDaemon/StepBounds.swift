@@ -26,7 +26,7 @@ final class StepBounds: Sendable {
     private let newPools = AsyncStream.makeStream(of: NetworkPool.self, bufferingPolicy: .bufferingNewest(1))
     /// Nil where the host's control groups can't hold it.
     let memory: StepsGroup?
-    let room: RoomKeeper
+    let room: DiskSpaceGuard
     let unenforced: UnenforcedLimits
 
     init(
@@ -36,8 +36,8 @@ final class StepBounds: Sendable {
     {
         self.classes = classes
         config = classes.settings
-        room = RoomKeeper(
-            floor: RoomKeeper.floor(ofReserve: cleaning.reserve), threads: threads, free: { store.freeBytes },
+        room = DiskSpaceGuard(
+            floor: DiskSpaceGuard.floor(ofReserve: cleaning.reserve), threads: threads, free: { store.freeBytes },
             clean: {
                 await cleaning.makeSpace(for: 0)
                 return cleaning.isStalled

@@ -69,7 +69,7 @@ package final class Admission: Sendable {
     /// - Parameter voice: told when the step is queued. Its client may then make this throw `StageRecalled`.
     package func run<Value: Sendable>(
         _ build: String, groups: [String] = [], memory: Int64 = 0, isFinal: Bool = false, isCopy: Bool = false,
-        voice: StageVoice? = nil,
+        voice: StageLogBroadcaster? = nil,
         _ work: () async throws -> Value
     ) async throws -> Value? {
         guard

@@ -47,7 +47,7 @@ package actor AvailabilityKeeper {
     package nonisolated func tell(_ event: Holdings.Event) { sender.yield(event) }
 
     /// What this node's disk holds from now on, and no longer: never lost.
-    package func note(held: [HeldName], dropped: [HeldName]) {
+    package func note(held: [HeldDigest], dropped: [HeldDigest]) {
         if !held.isEmpty { take(.held(held)) }
         if !dropped.isEmpty { take(.dropped(dropped)) }
     }
@@ -56,7 +56,7 @@ package actor AvailabilityKeeper {
     package func meet(_ peers: [Holdings.Peer]) { take(.members(peers)) }
 
     /// Who probably holds it, this node left out: nearest first, those who said so falsely before last.
-    package func holders(of name: HeldName) -> [NodeName] {
+    package func holders(of name: HeldDigest) -> [NodeName] {
         holdings.holders(of: name, distance: world.distance)
     }
 

@@ -6,7 +6,7 @@ import Scheduling
 extension ClaimKeeper {
     /// As `once`. A step that waits counts as begun: no other node would have its result sooner.
     package func outcome(
-        of want: ClaimWant, _ voice: StageVoice, waits: (String?) -> Void,
+        of want: ClaimWant, _ voice: StageLogBroadcaster, waits: (String?) -> Void,
         take: (String) async throws -> StageOutcome?, build: () async -> StageOutcome
     ) async throws -> StageOutcome {
         try await once(want) { holder in

@@ -9,7 +9,7 @@ import Tasks
 /// wants that, when its caller is denied, and when nobody could find it again because it has no name. One that others wait
 /// for is not given up: they would begin anew.
 package final class LastingStages: Sendable {
-    package typealias Make = @Sendable (StageVoice) async -> StageOutcome
+    package typealias Make = @Sendable (StageLogBroadcaster) async -> StageOutcome
     private typealias Work = @Sendable () async -> Void
 
     package static let absenceMax = Duration.seconds(30)
@@ -30,7 +30,7 @@ package final class LastingStages: Sendable {
     private struct Running: Sendable {
         /// Of the order that it was begun for.
         let number: UInt64
-        let voice: StageVoice
+        let voice: StageLogBroadcaster
         let stopper = JobStopper()
     }
 
@@ -78,7 +78,7 @@ package final class LastingStages: Sendable {
 
         /// The stage that `waiter` waits for from now on, whether it is to begin, and who waits no more.
         mutating func enter(
-            _ listener: StageVoice.Listener, _ key: Key, _ build: String, _ waiter: Waiter
+            _ listener: StageLogBroadcaster.Listener, _ key: Key, _ build: String, _ waiter: Waiter
         ) -> (Running, isNew: Bool, outdated: [Waiter]) {
             if let place = stages.firstIndex(where: { $0.key == key && $0.isOpen(to: build) }) {
                 stages[place].waiters[listener.number] = waiter
@@ -88,7 +88,7 @@ package final class LastingStages: Sendable {
                 if stages[place].waiters[listener.number] != nil { stages[place].running.voice.open(to: listener) }
                 return (stages[place].running, false, outdated)
             }
-            let running = Running(number: listener.number, voice: StageVoice(listener))
+            let running = Running(number: listener.number, voice: StageLogBroadcaster(listener))
             stages.append(Stage(running: running, key: key, build: build, waiters: [listener.number: waiter]))
             return (running, true, [])
         }
@@ -159,9 +159,9 @@ package final class LastingStages: Sendable {
         _ order: ShippedOrder, for call: IncomingCall, _ events: EventQueue, _ make: @escaping Make
     ) async -> StageOutcome {
         let number = state.withLock { $0.newNumber() }
-        let listener = StageVoice.Listener(number: number, title: order.order.title, events: events)
+        let listener = StageLogBroadcaster.Listener(number: number, title: order.order.title, events: events)
         guard let claim = order.want?.key, let ground = order.order.step(making: nil) else {
-            return await make(StageVoice(listener))
+            return await make(StageLogBroadcaster(listener))
         }
         let (key, build) = (
             Key(caller: call.peer, partition: order.partition, claim: claim, ground: ground), order.build
@@ -183,7 +183,7 @@ package final class LastingStages: Sendable {
     }
 
     private func enter(
-        _ listener: StageVoice.Listener, _ key: Key, _ build: String, _ waiter: Waiter, _ make: @escaping Make
+        _ listener: StageLogBroadcaster.Listener, _ key: Key, _ build: String, _ waiter: Waiter, _ make: @escaping Make
     ) {
         let (running, isNew, outdated) = state.withLock { $0.enter(listener, key, build, waiter) }
         for waiter in outdated { waiter.answer.resume(returning: .stopped) }

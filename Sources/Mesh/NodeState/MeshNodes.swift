@@ -222,7 +222,7 @@ package final class MeshNodes: Sendable {
     @Sendable private func ask(_ address: PeerAddress, listsMembers: Bool) async -> Answer? {
         do { return try await discovery.ask(address, listsMembers: listsMembers) } catch {
             let lost = state.withLock { $0.nodes.first { $1.isPresent && $1.address == address }?.key }
-            if let lost, error is NodeTrouble { lose(lost, "\(error)") }
+            if let lost, error is TransientNodeError { lose(lost, "\(error)") }
             return nil
         }
     }

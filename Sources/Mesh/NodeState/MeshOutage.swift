@@ -39,7 +39,7 @@ package enum MeshOutage: Hashable, Sendable {
 
     /// The first reason for which a node rejected this host's certificate.
     package static func rejection(in failures: [any Error]) -> String? {
-        failures.lazy.compactMap { ($0 as? NodeTrouble)?.rejection }.first
+        failures.lazy.compactMap { ($0 as? TransientNodeError)?.rejection }.first
     }
 
     /// Equal for outages that differ only in what single nodes say.

@@ -67,7 +67,7 @@ package final class NodeHealth: Sendable {
 
     private let world: World
     private let state = Mutex(State())
-    private let checks = KeyedFlights<Bool>()
+    private let checks = SingleFlight<Bool>()
 
     package init(_ world: World) { self.world = world }
 

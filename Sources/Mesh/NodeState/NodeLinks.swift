@@ -39,9 +39,9 @@ package struct EndedLink: Sendable {
 
 package protocol NodeLinks: Sendable {
     var system: MeshSystem { get }
-    /// The node behind `address`, with a link to it that is made when there is none. Throws `NodeTrouble`.
+    /// The node behind `address`, with a link to it that is made when there is none. Throws `TransientNodeError`.
     func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk)
-    /// The node's own address, where `address` is that of a load balancer or another alias. Throws `NodeTrouble`.
+    /// The node's own address, where `address` is that of a load balancer or another alias. Throws `TransientNodeError`.
     func resolve(_ address: PeerAddress) async throws -> PeerAddress
     /// From now on `listener` hears of links that ended, and nobody else does; it returns at once.
     func hear(_ listener: @escaping @Sendable (EndedLink) -> Void)
@@ -50,18 +50,18 @@ package protocol NodeLinks: Sendable {
 extension NodeLinks {
     package func resolve(_ address: PeerAddress) async throws -> PeerAddress { address }
 
-    /// The desk of the node `name`, as far as `view` knows it. Throws `NodeTrouble`.
+    /// The desk of the node `name`, as far as `view` knows it. Throws `TransientNodeError`.
     package func desk(of name: String, in view: MeshView) async throws -> NodeDesk {
         // Who is dead is not called: its silence would take its time.
         guard view.isPresent(name), let address = view.address(of: name) else {
-            throw NodeTrouble("node \(name) not found")
+            throw TransientNodeError("node \(name) not found")
         }
         return try await node(at: address).desk
     }
 }
 
 /// A node could not be reached, or broke off: another try, or another node, may do.
-package struct NodeTrouble: RetryableFailure, UnreachedNode, CustomStringConvertible {
+package struct TransientNodeError: RetryableFailure, UnreachedNode, CustomStringConvertible {
     package let description: String
     package let isAbsent: Bool
     /// The node's reason for rejecting this host's certificate; retrying does not help.

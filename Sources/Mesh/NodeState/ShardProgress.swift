@@ -9,23 +9,23 @@ import Synchronization
 /// Results come one by one while the node goes on, and once more with its answer: each counts once.
 package final class ShardProgress: Sendable {
     private struct State {
-        var layers: [StageIndex: LayerName?] = [:]
+        var layers: [StageIndex: LayerID?] = [:]
         var count = 0
         var wait = Scheduler.Wait.nothing
         var begun: Set<StageTitle> = []
     }
 
-    private let shard: [StageOrder]
+    private let shard: [ExecRequest]
     private let progress: @Sendable (StageProgress) -> Void
-    private let check: @Sendable (StageResult, StageOrder) throws -> Void
+    private let check: @Sendable (StageResult, ExecRequest) throws -> Void
     private let state = Mutex(State())
 
     /// - Parameters:
     ///   - progress: hears once of the beginning and of the result of each stage.
     ///   - check: throws for a result that is not one of the order.
     package init(
-        _ shard: [StageOrder], progress: @escaping @Sendable (StageProgress) -> Void,
-        check: @escaping @Sendable (StageResult, StageOrder) throws -> Void
+        _ shard: [ExecRequest], progress: @escaping @Sendable (StageProgress) -> Void,
+        check: @escaping @Sendable (StageResult, ExecRequest) throws -> Void
     ) {
         self.shard = shard
         self.progress = progress
@@ -33,7 +33,7 @@ package final class ShardProgress: Sendable {
     }
 
     /// The stages that are not made, with the layers that are known by now; nil when all are.
-    package var open: [StageOrder]? {
+    package var open: [ExecRequest]? {
         let (layers, count) = state.withLock { ($0.layers, $0.count) }
         return count < shard.count ? shard[count...].map { $0.filled(by: layers) } : nil
     }

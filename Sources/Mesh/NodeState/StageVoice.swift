@@ -5,7 +5,7 @@ package import Scheduling
 import Stages
 import Synchronization
 
-package final class StageVoice: Sendable {
+package final class StageLogBroadcaster: Sendable {
     struct Listener: Sendable {
         /// Of its order.
         let number: UInt64

@@ -14,7 +14,7 @@ package final class TokenVerifier: Sendable {
     private let logger: Logger
     /// Keys outlast a change of rules, but not one of where they come from.
     private let caches = Mutex<[IssuerEndpoint: KeyCache]>([:])
-    private let fetches = KeyedFlights<IssuerEndpoint>()
+    private let fetches = SingleFlight<IssuerEndpoint>()
     private let start = ContinuousClock.now
 
     /// It accepts no token before `replaceIssuers`.

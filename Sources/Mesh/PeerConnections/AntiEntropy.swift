@@ -50,7 +50,7 @@ package struct AntiEntropy: Sendable {
                 }
             }
             group.addTask {
-                try? await Task.sleep(for: PeerPatience.questionTimeMax)
+                try? await Task.sleep(for: PeerTimeouts.questionTimeMax)
                 return false
             }
             var left = nodes.count

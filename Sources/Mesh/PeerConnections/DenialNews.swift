@@ -64,9 +64,9 @@ package struct DenialNews: Sendable {
         var head = HTTPRequest.peer(.post, PeerPath.denied)
         Summary.write(denied.signed, to: &head.headerFields)
         let (answer, body) = try await connection.exchange(
-            head, body: text.map { Body(Array($0.utf8)) }, deadline: PeerPatience.questionTimeMax)
+            head, body: text.map { Body(Array($0.utf8)) }, deadline: PeerTimeouts.questionTimeMax)
         guard answer.status == .ok else {
-            throw NodeTrouble(await PeerLinks.text(of: body, answer))
+            throw TransientNodeError(await PeerLinks.text(of: body, answer))
         }
         let bytes = try await body.bytes(atMost: Revocations.bytesMax)
         if !bytes.isEmpty { denied.take(String(decoding: bytes, as: UTF8.self)) }

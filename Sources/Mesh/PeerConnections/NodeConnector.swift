@@ -39,7 +39,7 @@ struct NodeConnector: Sendable {
     func enter(at entry: PeerAddress, connected: () -> Void = {}) async throws -> NodeConnection {
         let found = try identify(await open(entry, expecting: .unnamed, connected), at: entry)
         let (head, body) = try await found.connection.exchange(
-            .peer(.get, PeerPath.relay), deadline: PeerPatience.connectTimeMax)
+            .peer(.get, PeerPath.relay), deadline: PeerTimeouts.connectTimeMax)
         let text = await PeerLinks.text(of: body, head)
         try Task.checkCancellation()
         if head.status == .ok, let own = PeerAddress(text), found.isCertified(for: own) {
@@ -49,10 +49,10 @@ struct NodeConnector: Sendable {
             return NodeConnection(
                 connection: found.connection, peer: found.peer, address: own, canRelay: true, members: members)
         }
-        if head.status == .forbidden { throw NodeTrouble("\(entry) refused: \(text)", rejection: text) }
+        if head.status == .forbidden { throw TransientNodeError("\(entry) refused: \(text)", rejection: text) }
         guard found.isCertified(for: entry) else {
             let advice = head.status == .notFound ? "; upgrade \(found.peer.name) to reach it at this address" : ""
-            throw NodeTrouble("no connection to \(entry): \(TLSFailure.wrongName)\(advice)")
+            throw TransientNodeError("no connection to \(entry): \(TLSFailure.wrongName)\(advice)")
         }
         return found
     }
@@ -62,7 +62,7 @@ struct NodeConnector: Sendable {
         request.headerFields[.weftRelayTarget] = address.description
         let tls = PeerTLS(context: context.current, name: address.tlsName)
         let connection = try await PeerConnection.tunnel(
-            tls: tls, deadline: PeerPatience.connectTimeMax, limits: limits
+            tls: tls, deadline: PeerTimeouts.connectTimeMax, limits: limits
         ) {
             let (head, body) = try await relay.connection.exchange(request, body: $0)
             guard head.status != .ok else { return body }
@@ -82,18 +82,18 @@ struct NodeConnector: Sendable {
     ) async throws -> PeerConnection {
         try await PeerConnection.connect(
             to: address.host, port: address.port, tls: PeerTLS(context: context.current, name: name),
-            deadline: PeerPatience.connectTimeMax, limits: limits, logger: logger, connected: connected)
+            deadline: PeerTimeouts.connectTimeMax, limits: limits, logger: logger, connected: connected)
     }
 
     private func identify(_ connection: PeerConnection, at address: PeerAddress) throws -> NodeConnection {
         do {
             guard let certificate = connection.certificate else {
-                throw NodeTrouble("\(address) presented no certificate")
+                throw TransientNodeError("\(address) presented no certificate")
             }
             let peer = try PeerIdentity(certificate: certificate)
-            guard peer.role == .node else { throw NodeTrouble("\(address) is \(peer.name), which is not a node") }
+            guard peer.role == .node else { throw TransientNodeError("\(address) is \(peer.name), which is not a node") }
             if let reason = denied.refusal(of: certificate) {
-                throw NodeTrouble("not connecting to \(address): \(reason)")
+                throw TransientNodeError("not connecting to \(address): \(reason)")
             }
             return NodeConnection(connection: connection, peer: peer, address: address)
         } catch {
@@ -112,10 +112,10 @@ struct RelayRefusal: Error, CustomStringConvertible {
     var isOfMember: Bool { status != .gone && status != .notFound }
 }
 
-extension NodeTrouble {
+extension TransientNodeError {
     init(connecting address: PeerAddress, _ error: any Error) {
         switch error {
-        case let trouble as NodeTrouble: self = trouble
+        case let trouble as TransientNodeError: self = trouble
         case TransportFailure.absent: self.init("cannot connect to \(address): connection refused", isAbsent: true)
         default:
             self.init("no connection to \(address): \(error)", isAbsent: (error as? RelayRefusal)?.isAbsent == true)

@@ -23,7 +23,7 @@ package final class PeerLinks: NodeLinks {
         var calls: [PeerAddress: Linked] = [:]
         var streams: [PeerAddress: (connection: PeerConnection, idle: IdleTimer)] = [:]
         /// Dials that failed since one at that address did not.
-        var failures: [PeerAddress: (count: Int, last: NodeTrouble)] = [:]
+        var failures: [PeerAddress: (count: Int, last: TransientNodeError)] = [:]
         var listener: (@Sendable (EndedLink) -> Void)?
     }
 
@@ -52,8 +52,8 @@ package final class PeerLinks: NodeLinks {
     private let dialled: AsyncStream<Dialled>
     private let dialler: AsyncStream<Dialled>.Continuation
     /// One caller at a time dials an address; who comes second finds what the first made.
-    let gate = KeyedFlights<PeerAddress>()
-    private let streamGate = KeyedFlights<PeerAddress>()
+    let gate = SingleFlight<PeerAddress>()
+    private let streamGate = SingleFlight<PeerAddress>()
     let absenceMax: Duration
     private let measured: @Sendable (_ roundTrip: Duration, _ node: String) -> Void
     let state = Mutex(State())
@@ -160,7 +160,7 @@ package final class PeerLinks: NodeLinks {
 
     // MARK: Calls
 
-    /// The node behind `address`, with a link to it. Throws `NodeTrouble`.
+    /// The node behind `address`, with a link to it. Throws `TransientNodeError`.
     package func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
         let address = try await resolve(address)
         let failed = failedDials(address)
@@ -174,7 +174,7 @@ package final class PeerLinks: NodeLinks {
         }
     }
 
-    /// For HTTP requests with small bodies: the connection for calls if there is one, to save a handshake. Throws `NodeTrouble`.
+    /// For HTTP requests with small bodies: the connection for calls if there is one, to save a handshake. Throws `TransientNodeError`.
     package func connection(to address: PeerAddress) async throws -> PeerConnection {
         let address = try await resolve(address)
         let open = state.withLock { $0.calls[address]?.connection } ?? router.resolvedConnection(to: address)
@@ -202,7 +202,7 @@ package final class PeerLinks: NodeLinks {
             let (head, incoming) = try await connection.exchange(.peer(.post, PeerPath.calls), body: outgoing)
             guard head.status == .ok else {
                 let reason = await Self.text(of: incoming, head)
-                throw NodeTrouble("\(address) refused: \(reason)", rejection: head.status == .forbidden ? reason : nil)
+                throw TransientNodeError("\(address) refused: \(reason)", rejection: head.status == .forbidden ? reason : nil)
             }
             measured(asked.duration(to: .now), peer.name)
             let time = PeerTime(head, asked: asked)
@@ -210,15 +210,15 @@ package final class PeerLinks: NodeLinks {
                 peer: peer, incoming: incoming, outgoing: outgoing, executor: connection.executor, isDialed: true)
             if let end = await greet(link, at: address, over: connection, time) {
                 connection.close()
-                throw NodeTrouble("no connection to \(address): \(end)")
+                throw TransientNodeError("no connection to \(address): \(end)")
             }
             return peer.name
-        } catch let trouble as NodeTrouble {
+        } catch let trouble as TransientNodeError {
             throw trouble
         } catch is CancellationError {
             throw CancellationError()
         } catch {
-            throw NodeTrouble("no connection to \(address): \(error)")
+            throw TransientNodeError("no connection to \(address): \(error)")
         }
     }
 
@@ -244,10 +244,10 @@ package final class PeerLinks: NodeLinks {
             return value
         } catch {
             try Task.checkCancellation()
-            let trouble = NodeTrouble(connecting: address, error)
-            // A `NodeTrouble` is about a peer that was reached.
+            let trouble = TransientNodeError(connecting: address, error)
+            // A `TransientNodeError` is about a peer that was reached.
             state.withLock {
-                $0.failures[address] = error is NodeTrouble ? nil : (($0.failures[address]?.count ?? 0) + 1, trouble)
+                $0.failures[address] = error is TransientNodeError ? nil : (($0.failures[address]?.count ?? 0) + 1, trouble)
             }
             throw trouble
         }
@@ -267,7 +267,7 @@ package final class PeerLinks: NodeLinks {
 
     // MARK: Bytes
 
-    /// A connection for blobs and files, apart from calls, which they would hold up. Throws `NodeTrouble`.
+    /// A connection for blobs and files, apart from calls, which they would hold up. Throws `TransientNodeError`.
     package func stream(to address: PeerAddress) async throws -> PeerConnection {
         let address = try await resolve(address)
         let failed = failedDials(address)

@@ -1,7 +1,7 @@
 // How long a peer may take over an answer: others have the same, and are asked then.
 package import Transport
 
-package enum PeerPatience {
+package enum PeerTimeouts {
     /// From the first packet to the peer's hello.
     static let connectTimeMax = Duration.seconds(5)
     /// For a small answer, from the question to its end.

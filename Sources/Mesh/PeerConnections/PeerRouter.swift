@@ -120,7 +120,7 @@ final class PeerRouter: Sendable {
             while isInHandshake.withLock({ $0 }), start.duration(to: .now) < Self.handshakeHeadStart {
                 try await Task.sleep(for: Self.shortHeadStart)
             }
-            let left = PeerPatience.connectTimeMax - start.duration(to: .now)
+            let left = PeerTimeouts.connectTimeMax - start.duration(to: .now)
             return try await Deadline.within(left, otherwise: TransportFailure.deadlineExceeded) {
                 (try await relays.connect(to: address, for: kind), route)
             }

@@ -21,7 +21,7 @@ final class RelayPool: Sendable {
     }
 
     private let connector: NodeConnector
-    private let gate = KeyedFlights<TrafficKind>()
+    private let gate = SingleFlight<TrafficKind>()
     private let state: Mutex<State>
 
     init(_ connector: NodeConnector, entries: [PeerAddress]) {
@@ -52,12 +52,12 @@ final class RelayPool: Sendable {
         }
         let (found, failures) = try await firstAnswer(of: entries) { entry in
             let node = try await self.enter(at: entry)
-            guard node.canRelay else { throw NodeTrouble("\(node.peer.name) is too old to relay") }
+            guard node.canRelay else { throw TransientNodeError("\(node.peer.name) is too old to relay") }
             return node
         }
         guard let found else {
             let reasons = failures.map { "\($0)" }.joined(separator: "; ")
-            if let rejection = MeshOutage.rejection(in: failures) { throw NodeTrouble(reasons, rejection: rejection) }
+            if let rejection = MeshOutage.rejection(in: failures) { throw TransientNodeError(reasons, rejection: rejection) }
             throw TransportFailure.unreachable("no relay: " + reasons)
         }
         state.withLock { $0.current[kind] = (found, 1) }

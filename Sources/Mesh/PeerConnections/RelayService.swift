@@ -47,7 +47,7 @@ package final class RelayService: Sendable {
             let names = view.nearest.filter { $0.address == target }.map(\.name)
             guard names.isEmpty else { return names.contains(try await links.node(at: target).name) }
             guard view.rows.contains(where: { PeerAddress($0.card.peerAddress) == target }) else { return false }
-            throw NodeTrouble("the node there is dead or has left", isAbsent: true)
+            throw TransientNodeError("the node there is dead or has left", isAbsent: true)
         }
     }
 
@@ -67,7 +67,7 @@ package final class RelayService: Sendable {
         do {
             guard try await isMember(target) else { return .text(.notFound, "no running member has that address") }
             let socket = try await TunnelSocket.connect(
-                to: target.host, port: target.port, deadline: PeerPatience.connectTimeMax)
+                to: target.host, port: target.port, deadline: PeerTimeouts.connectTimeMax)
             slot.socket.withLock { $0 = socket }
             socket.send(request.body) { self.bytes.add($0, ordering: .relaxed) }
             return ServedResponse(
@@ -80,7 +80,7 @@ package final class RelayService: Sendable {
                     }
                 })
         } catch {
-            let trouble = NodeTrouble(connecting: target, error)
+            let trouble = TransientNodeError(connecting: target, error)
             return .text(trouble.isAbsent ? .gone : .badGateway, trouble.description)
         }
     }

@@ -8,27 +8,27 @@ import Tasks
 
 /// Each segment and index gets a new tag. So writers need no lock, tags may be immutable, and no manifest is left without
 /// a tag.
-package final class CacheEndpoint: Sendable {
+package final class RemoteCacheEndpoint: Sendable {
     /// A blob is missing because its tag was deleted since the listing, which is no damage.
     private struct DeletedTag: Error {}
 
-    let storage: any CacheStorage
-    let host: CacheHost
-    let transfers: CacheTransfers
+    let storage: any RemoteCacheStorage
+    let host: RemoteCacheHost
+    let transfers: RemoteCacheTransfers
     private let reads: TimedReads
-    private let lister: CacheLister
+    private let lister: RemoteCacheLister
     /// By class.
-    private let logs = Mutex<[String: CacheLog]>([:])
+    private let logs = Mutex<[String: RemoteCacheLog]>([:])
     private let sequence = Mutex<Int64>(0)
     /// The latest segment with a refresh, until its `RefreshMarker` is written. A retry does not write that segment again.
     private let unmarked = Mutex<EncodedDocument?>(nil)
 
-    package init(_ storage: any CacheStorage, on host: CacheHost) {
+    package init(_ storage: any RemoteCacheStorage, on host: RemoteCacheHost) {
         self.storage = storage
         self.host = host
         reads = TimedReads(budget: storage.repository.flatMap(host.budget))
-        transfers = CacheTransfers(storage, on: host, reads: reads)
-        lister = CacheLister(storage, reads: reads, usesMarkers: host.isNode)
+        transfers = RemoteCacheTransfers(storage, on: host, reads: reads)
+        lister = RemoteCacheLister(storage, reads: reads, usesMarkers: host.isNode)
     }
 
     var name: String { storage.name }
@@ -46,40 +46,40 @@ package final class CacheEndpoint: Sendable {
 
     /// A failure is a warning and a miss.
     ///
-    /// - Parameter time: as in `CacheLister.listing`.
-    func lookUp(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?) async -> CacheLookup
+    /// - Parameter time: as in `RemoteCacheLister.listing`.
+    func lookUp(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?) async -> RemoteCacheLookup
     {
-        guard !keys.isEmpty, !reads.isPaused else { return CacheLookup() }
+        guard !keys.isEmpty, !reads.isPaused else { return RemoteCacheLookup() }
         do {
             guard host.isNode else { return try await listAndRead(keys, of: partition, since: time) }
             // A node has no budget, and must answer within the timeout of its client's RPC.
             return try await reads.run { try await self.listAndRead(keys, of: partition, since: time) }
         } catch {
-            guard !Task.isCancelled else { return CacheLookup() }
+            guard !Task.isCancelled else { return RemoteCacheLookup() }
             reads.noteFailure()
             warn("\(error)")
-            return CacheLookup()
+            return RemoteCacheLookup()
         }
     }
 
     /// A writer's lookup, which must not take a failure for a miss.
     func existing(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?) async throws
-        -> CacheLookup
+        -> RemoteCacheLookup
     {
         try await read(keys, of: partition, in: try await lister.listing(since: time))
     }
 
     /// The segment's entries under the key that count.
-    func trusted(_ key: StageDigest, in segment: CacheSegment, of partition: String) -> [CacheEntry] {
+    func trusted(_ key: StageDigest, in segment: RemoteCacheSegment, of partition: String) -> [RemoteCacheEntry] {
         let refreshMax = StepChoice.refreshMax(at: host.now() * 1_000)
         return segment[key].filter { $0.generation <= refreshMax && host.trust.accepts($0, of: partition) }
     }
 
     /// 0.3.0 did not list tags, so its users' credentials may lack that right.
     private func listAndRead(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?)
-        async throws -> CacheLookup
+        async throws -> RemoteCacheLookup
     {
-        let listing: CacheListing
+        let listing: RemoteCacheListing
         do {
             listing = try await lister.listing(since: time)
         } catch let error as RegistryError where ![.rateLimited, .unavailable, .unreachable].contains(error.kind) {
@@ -91,13 +91,13 @@ package final class CacheEndpoint: Sendable {
     }
 
     /// Without a listing, only entries of format 1 can be found.
-    private func read(_ keys: [StageDigest], of partition: String, in listing: CacheListing?) async throws
-        -> CacheLookup
+    private func read(_ keys: [StageDigest], of partition: String, in listing: RemoteCacheListing?) async throws
+        -> RemoteCacheLookup
     {
-        async let older = mapBounded(keys, atOnce: CacheLog.readsAtOnce) {
+        async let older = mapBounded(keys, atOnce: RemoteCacheLog.readsAtOnce) {
             try await self.format1Segment($0, of: partition, listed: listing?.format1Tags)
         }
-        var needed = [[CacheSegment]](repeating: [], count: keys.count)
+        var needed = [[RemoteCacheSegment]](repeating: [], count: keys.count)
         var open = listing
         while let listing = open.take() {
             do { needed = try await log(of: partition).segments(for: keys, in: listing) } catch is DeletedTag {
@@ -107,7 +107,7 @@ package final class CacheEndpoint: Sendable {
         let format1 = try await older.map { [isLost = log(of: partition).hasLostRefresh] in
             isLost ? $0?.withoutResults : $0
         }
-        var lookup = CacheLookup()
+        var lookup = RemoteCacheLookup()
         var seen: Set<ObjectIdentifier> = []
         for (key, segments) in zip(keys, zip(needed, format1).map { $0 + [$1].compactMap(\.self) }) {
             lookup.entries[key] = segments.flatMap { trusted(key, in: $0, of: partition) }
@@ -117,7 +117,7 @@ package final class CacheEndpoint: Sendable {
     }
 
     private func format1Segment(_ key: StageDigest, of partition: String, listed: Set<String>?) async throws
-        -> CacheSegment?
+        -> RemoteCacheSegment?
     {
         guard listed?.isEmpty != true else { return nil }
         let tag = Format1.tag(of: key, partition: partition, scope: storage.scope)
@@ -133,11 +133,11 @@ package final class CacheEndpoint: Sendable {
         return segment
     }
 
-    private func log(of partition: String) -> CacheLog {
+    private func log(of partition: String) -> RemoteCacheLog {
         logs.withLock { logs in
             if let log = logs[partition] { return log }
-            let log = CacheLog(
-                CacheTag.log(scope: storage.scope, partition: partition),
+            let log = RemoteCacheLog(
+                RemoteCacheTag.log(scope: storage.scope, partition: partition),
                 noteDamage: { [host, damage] in host.warn(damage) },
                 fetch: { [storage, reads, lister] tag in
                     if let blob = try await reads.run({ try await storage.document(tag.blob) }) { return blob }
@@ -160,11 +160,11 @@ package final class CacheEndpoint: Sendable {
     /// Adds the entries as one segment, and an index if one is due. The cache must have their blobs.
     ///
     /// - Parameter isRefresh: an entry outdates what the cache had under its key.
-    func append(_ entries: [CacheEntry], of partition: String, isRefresh: Bool = false) async throws {
+    func append(_ entries: [RemoteCacheEntry], of partition: String, isRefresh: Bool = false) async throws {
         let log = log(of: partition)
         if !entries.isEmpty {
-            let segment = CacheSegment(entries.map { [now = host.now()] in stamped($0, at: now, for: partition) })
-            let kind = CacheImage.Kind.segment(
+            let segment = RemoteCacheSegment(entries.map { [now = host.now()] in stamped($0, at: now, for: partition) })
+            let kind = RemoteCacheImage.Kind.segment(
                 isRefresh: entries.contains { $0.generation > 0 }, usedAt: segment.usedAt)
             let image = try await put(kind, in: log, segment.encoded, naming: segment.blobs)
             log.note(segment, at: image.tag)
@@ -190,7 +190,7 @@ package final class CacheEndpoint: Sendable {
         }
     }
 
-    private func stamped(_ entry: CacheEntry, at now: Int64, for partition: String) -> CacheEntry {
+    private func stamped(_ entry: RemoteCacheEntry, at now: Int64, for partition: String) -> RemoteCacheEntry {
         var entry = entry
         entry.usedAt = now
         entry.seal = entry.seal ?? host.trust.seal(of: entry, for: partition)
@@ -202,15 +202,15 @@ package final class CacheEndpoint: Sendable {
     }
 
     /// The sequence number is above all that this writer has seen, whatever clocks gave those.
-    private func put(_ kind: CacheImage.Kind, in log: CacheLog, _ contents: [UInt8], naming blobs: [CacheBlob])
-        async throws -> CacheImage
+    private func put(_ kind: RemoteCacheImage.Kind, in log: RemoteCacheLog, _ contents: [UInt8], naming blobs: [RemoteCacheBlob])
+        async throws -> RemoteCacheImage
     {
         let (listed, now) = (try await lister.listing(since: nil)[log.name].sequence, host.now())
         let number = sequence.withLock { last in
             last = min(max(now, max(listed, last) + 1), LogTag.sequenceMax)
             return last
         }
-        let image = try CacheImage(kind, log: log.name, sequence: number, contents: contents, blobs: blobs)
+        let image = try RemoteCacheImage(kind, log: log.name, sequence: number, contents: contents, blobs: blobs)
         try await withinBudget {
             _ = try await mapBounded(image.parts, atOnce: image.parts.count) { [storage] part in
                 try await storage.write(part.descriptor, mountFrom: nil, replacing: true, source: part.source)

@@ -10,7 +10,7 @@ package import Stages
 import Synchronization
 
 /// Whose entries count (RemoteCache.md#trust).
-package enum CacheTrust: Sendable {
+package enum RemoteCacheTrust: Sendable {
     /// Whether a node of the mesh signed the result for this key and class, and is not revoked.
     package typealias Check = @Sendable (StepRecord, _ key: StageDigest, _ partition: String) -> Bool
 
@@ -19,10 +19,10 @@ package enum CacheTrust: Sendable {
     /// Each result must be signed.
     case client(Check)
     /// The entry must be sealed, too.
-    case node(Check, any StepWitness)
+    case node(Check, any StepSigner)
 
     /// Whether the entry's blobs are known to be those that its text means.
-    func vouches(for entry: CacheEntry, of partition: String) -> Bool {
+    func vouches(for entry: RemoteCacheEntry, of partition: String) -> Bool {
         switch self {
         case .writers: return true
         case .client(let check), .node(let check, _):
@@ -33,7 +33,7 @@ package enum CacheTrust: Sendable {
     }
 
     /// A client takes an omitted step unsigned, as that can only cause a miss.
-    func accepts(_ entry: CacheEntry, of partition: String) -> Bool {
+    func accepts(_ entry: RemoteCacheEntry, of partition: String) -> Bool {
         func isSigned(_ check: Check) -> Bool {
             entry.record.map { record in entry.keys.allSatisfy { check(record, $0, partition) } } ?? true
         }
@@ -44,20 +44,20 @@ package enum CacheTrust: Sendable {
         }
     }
 
-    func seal(of entry: CacheEntry, for partition: String) -> StepStatement? {
+    func seal(of entry: RemoteCacheEntry, for partition: String) -> StepSignature? {
         guard case .node(_, let witness) = self else { return nil }
         let (key, step) = entry.sealed(for: partition)
         return witness.statement(of: step, as: key, for: partition)
     }
 }
 
-package final class CacheHost: Sendable {
+package final class RemoteCacheHost: Sendable {
     /// A build loses at most this long to the failures and rate limits of one cache repository.
     private static let waitMax = Duration.seconds(18)
 
     let store: Store
     let threads: BlockingThreads
-    let trust: CacheTrust
+    let trust: RemoteCacheTrust
     /// Unix seconds.
     let now: @Sendable () -> Int64
     let warn: @Sendable (String) -> Void
@@ -68,7 +68,7 @@ package final class CacheHost: Sendable {
     private let budgets = Mutex<[RepositoryName: RetryBudget]>([:])
 
     package init(
-        store: Store, threads: BlockingThreads, trust: CacheTrust, now: @escaping @Sendable () -> Int64,
+        store: Store, threads: BlockingThreads, trust: RemoteCacheTrust, now: @escaping @Sendable () -> Int64,
         warn: @escaping @Sendable (String) -> Void, report: @escaping @Sendable (BuildEvent) -> Void = { _ in }
     ) {
         self.store = store
@@ -90,14 +90,14 @@ package final class CacheHost: Sendable {
         }
     }
 
-    func isDamaged(_ blob: CacheBlob) -> Bool { damaged.withLock { $0[blob.descriptor.digest] ?? false } }
+    func isDamaged(_ blob: RemoteCacheBlob) -> Bool { damaged.withLock { $0[blob.descriptor.digest] ?? false } }
 
-    func note(_ blob: CacheBlob, isDamaged: Bool) {
+    func note(_ blob: RemoteCacheBlob, isDamaged: Bool) {
         damaged.withLock { $0[blob.descriptor.digest] = isDamaged ? true : nil }
     }
 
     /// Whether the entry's blobs and its time of use need no update.
-    func isFresh(_ entry: CacheEntry) -> Bool {
-        abs(now() - entry.usedAt) < CacheEntry.useInterval && !entry.blobs.contains(where: isDamaged)
+    func isFresh(_ entry: RemoteCacheEntry) -> Bool {
+        abs(now() - entry.usedAt) < RemoteCacheEntry.useInterval && !entry.blobs.contains(where: isDamaged)
     }
 }

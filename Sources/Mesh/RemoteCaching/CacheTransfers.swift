@@ -9,13 +9,13 @@ import Registry
 import Reports
 import Tasks
 
-final class CacheTransfers: Sendable {
-    private let storage: any CacheStorage
-    private let host: CacheHost
+final class RemoteCacheTransfers: Sendable {
+    private let storage: any RemoteCacheStorage
+    private let host: RemoteCacheHost
     private let reads: TimedReads
-    private let downloads = KeyedFlights<BlobDigest>()
+    private let downloads = SingleFlight<BlobDigest>()
 
-    init(_ storage: any CacheStorage, on host: CacheHost, reads: TimedReads) {
+    init(_ storage: any RemoteCacheStorage, on host: RemoteCacheHost, reads: TimedReads) {
         self.storage = storage
         self.host = host
         self.reads = reads
@@ -24,14 +24,14 @@ final class CacheTransfers: Sendable {
     private var name: String { storage.name }
 
     /// Afterwards the store has the blob, verified.
-    func download(_ blob: CacheBlob) async throws {
+    func download(_ blob: RemoteCacheBlob) async throws {
         let (store, digest, size) = (host.store, blob.descriptor.digest, blob.descriptor.size)
         try store.pins.leaseBlobs([digest])
         try await downloads.run(digest) {
             let stored = try? await host.threads.run { try store.blobs.verifiedSize(digest, inProcess: true) }
             if stored == size { return }
             guard size <= BlobDownloader.blobBytesMax else {
-                throw CacheError("a blob has more than \(BlobDownloader.blobBytesMax) bytes")
+                throw RemoteCacheError("a blob has more than \(BlobDownloader.blobBytesMax) bytes")
             }
             await store.evictor?.makeSpace(forUnpacking: size)
             do {
@@ -54,7 +54,7 @@ final class CacheTransfers: Sendable {
     }
 
     /// Brings the layer to the store. A fault of the cache is a warning, and gives false.
-    func fetchLayer(_ blob: CacheBlob) async throws -> Bool {
+    func fetchLayer(_ blob: RemoteCacheBlob) async throws -> Bool {
         let store = host.store
         try store.pins.leaseLayers([blob.diffID])
         if store.layers.contains(blob.diffID) { return true }
@@ -73,7 +73,7 @@ final class CacheTransfers: Sendable {
     }
 
     /// - Parameter source: a cache that has the blob, from which it is mounted or else downloaded; nil for a blob of the store.
-    func upload(_ blob: CacheBlob, from source: CacheEndpoint? = nil) async throws {
+    func upload(_ blob: RemoteCacheBlob, from source: RemoteCacheEndpoint? = nil) async throws {
         let (host, descriptor, isDamaged) = (host, blob.descriptor, host.isDamaged(blob))
         let file = LazyBlob {
             try await source?.transfers.download(blob)

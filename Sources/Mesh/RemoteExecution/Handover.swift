@@ -77,7 +77,7 @@ package struct Handover: Sendable {
                     let left = max(ContinuousClock.now.duration(to: deadline), .milliseconds(1))
                     let lacking = try await CallTimeout.$current.withValue(left) { try await desk.takeOver(request) }
                     guard lacking.layers.isEmpty || !needsAll && lacking.layers.count < request.layers.count else {
-                        throw NodeTrouble("it could not fetch \(lacking.layers[0])")
+                        throw TransientNodeError("it could not fetch \(lacking.layers[0])")
                     }
                 }
                 return peer

@@ -10,7 +10,7 @@ import Stages
 struct ImportedSteps: StepSource {
     let host: NodeHost
     let shipped: ShippedOrder
-    let voice: StageVoice
+    let voice: StageLogBroadcaster
 
     func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
         let records = await voice.askImports(StepQuery(steps: keys, partition: scope.partition))?.steps ?? [:]

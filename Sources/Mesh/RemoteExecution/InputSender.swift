@@ -25,7 +25,7 @@ struct InputSender {
         self.build = build
     }
 
-    func send(_ wanted: [BlobDigest], of shipment: OrderShipment, isFramed: Bool) async throws {
+    func send(_ wanted: [BlobDigest], of shipment: RequestFiles, isFramed: Bool) async throws {
         let connection = try await build.links.stream(to: address)
         let body = Body()
         var head = HTTPRequest.peer(.post, PeerPath.files)
@@ -51,7 +51,7 @@ struct InputSender {
     }
 
     func send(layer diffID: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void) async throws {
-        try await BlobFolder.retryingAfterDamage {
+        try await BlobDirectory.retryingAfterDamage {
             let blob = try await build.threads.run { [store = build.store] in
                 do {
                     return try store.layers.compressed(diffID, cores: 2) { try Task.checkCancellation() }
@@ -70,7 +70,7 @@ struct InputSender {
         _ blob: Descriptor, holding diffID: BlobDigest, of image: BaseImage,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
-        try await BlobFolder.retryingAfterDamage {
+        try await BlobDirectory.retryingAfterDamage {
             try await build.fetcher.blobs.fetch(blob, of: image.reference, report: report)
             try await send(blob: blob.digest, blob.size, of: diffID, report)
         }
@@ -106,11 +106,11 @@ struct InputSender {
     private func unpack(_ layer: ShippedLayer) async throws {
         let desk = try await build.links.node(at: address).desk
         let lacking = try await desk.lacking(NeedsQuery(objects: [], layers: [layer]))
-        guard lacking.layers.isEmpty else { throw NodeTrouble("\(address) did not accept the layer \(layer.diffID)") }
+        guard lacking.layers.isEmpty else { throw TransientNodeError("\(address) did not accept the layer \(layer.diffID)") }
     }
 
     private func check(_ answer: (head: HTTPResponse, body: Body), _ what: String) async throws {
         guard answer.head.status.kind != .successful else { return answer.body.abandon() }
-        throw NodeTrouble("\(address) did not accept \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
+        throw TransientNodeError("\(address) did not accept \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
     }
 }

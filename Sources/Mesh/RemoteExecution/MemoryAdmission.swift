@@ -26,7 +26,7 @@ final class MemoryAdmission: Sendable {
     ///   - share: bytes to reserve for an unknown step, and for each step of a class with a lower limit than the node's.
     ///   - limits: those under which `execute` runs it, with a meter.
     func run(
-        _ order: ShippedOrder, share: Int64, _ limits: StepLimits, _ voice: StageVoice,
+        _ order: ShippedOrder, share: Int64, _ limits: StepLimits, _ voice: StageLogBroadcaster,
         _ execute: () async throws -> StageResult
     ) async throws -> StageResult? {
         guard order.order.work.runsProgram, let meter = limits.meter else {
@@ -83,7 +83,7 @@ final class MemoryAdmission: Sendable {
                 + "`capacity.memory`, or add a larger node)", memory: total)
     }
 
-    private func announceRetry(of title: StageTitle, with bytes: Int64, _ voice: StageVoice) {
+    private func announceRetry(of title: StageTitle, with bytes: Int64, _ voice: StageLogBroadcaster) {
         let size = ReadableNumber.bytes(bytes)
         logger.warning("stage killed for the shared memory limit", metadata: ["stage": "\(title)", "next": "\(size)"])
         voice.add(

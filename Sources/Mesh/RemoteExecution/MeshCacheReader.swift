@@ -72,7 +72,7 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         return hits
     }
 
-    func noteHeld(_ layers: [LayerName]) { state.withLock { $0.held.formUnion(layers.map(\.diffID)) } }
+    func noteHeld(_ layers: [LayerID]) { state.withLock { $0.held.formUnion(layers.map(\.diffID)) } }
 
     package func knows(_ diffID: BlobDigest) -> Bool {
         state.withLock { $0.layers[diffID] != nil && !$0.held.contains(diffID) }
@@ -107,7 +107,7 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         }
     }
 
-    package func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
+    package func bring(_ layer: LayerID, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
         guard state.withLock({ $0.layers[layer.diffID] != nil }) else { return false }
         await restoreOnNode(layer.diffID)
         if try await peers.bring(layer, report: report) { return true }

@@ -6,7 +6,7 @@ import MeshProtocol
 import RemoteCaching
 import Stages
 
-extension NodeCache {
+extension NodeRemoteCache {
     func answer(_ query: StepQuery, by scope: StepScope, on host: NodeHost) async -> RememberedSteps {
         var hits = await candidates(for: query.steps, by: scope, since: query.isRepeated ? nil : .now)
         if query.restores {

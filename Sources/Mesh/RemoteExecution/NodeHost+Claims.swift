@@ -10,7 +10,7 @@ import Solver
 import Stages
 
 extension NodeHost {
-    func noteWaiting(_ order: StageOrder, for node: String?, _ voice: StageVoice) {
+    func noteWaiting(_ order: ExecRequest, for node: String?, _ voice: StageLogBroadcaster) {
         logger.info("stage waiting for another build", metadata: ["stage": "\(order.title)", "peer": "\(node ?? "")"])
         guard let node else { return }
         voice.add(.detail("\(order.title) is being built on \(node) for another build"))

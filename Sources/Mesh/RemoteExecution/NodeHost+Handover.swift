@@ -17,10 +17,10 @@ extension NodeHost {
     /// Called before the step runs, so that it is known when the node counts it as finished.
     func noteUse(of order: ShippedOrder) {
         let steps = order.order.isRemembered ? [order.order.digest].compactMap(\.self) : []
-        noteUse(steps, order.layers.map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }, order.partition)
+        noteUse(steps, order.layers.map { LayerID(diffID: $0.diffID, byteCount: $0.byteCount) }, order.partition)
     }
 
-    func noteUse(_ steps: [StageDigest], _ layers: [LayerName], _ partition: String) {
+    func noteUse(_ steps: [StageDigest], _ layers: [LayerID], _ partition: String) {
         clients.use(ClientTable.Results(steps: steps, layers: layers), of: partition)
     }
 
@@ -42,7 +42,7 @@ extension NodeHost {
                 await self.inputs.bring($0)
             }
             let steps = keep(request.steps.steps, of: request.partition, from: peer.name)
-            let layers = request.layers.map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }
+            let layers = request.layers.map { LayerID(diffID: $0.diffID, byteCount: $0.byteCount) }
             gate.access.reader(in: CachePartition(name: request.partition))?.grant(layers.map(\.diffID))
             clients.inherit(ClientTable.Results(steps: steps, layers: layers), of: request.partition)
             return Lacking(objects: [], layers: zip(request.layers, brought).filter { !$1 }.map(\.0.diffID))
@@ -65,7 +65,7 @@ extension NodeHost {
 }
 
 extension ResultsInUse.Results {
-    fileprivate init(steps: [StageDigest], layers: [LayerName]) {
+    fileprivate init(steps: [StageDigest], layers: [LayerID]) {
         self.init(steps: Set(steps), layers: Dictionary(layers.map { ($0.diffID, $0.byteCount) }) { $1 })
     }
 }

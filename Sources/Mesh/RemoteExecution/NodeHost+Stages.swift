@@ -19,7 +19,7 @@ import Transport
 
 extension NodeHost {
     @concurrent package func perform(_ shard: ShippedOrder, events: EventQueue) async -> ShardOutcome {
-        var layers: [StageIndex: LayerName?] = [:]
+        var layers: [StageIndex: LayerID?] = [:]
         var taints: [StageIndex: StepTaint] = [:]
         var outcomes: [StageOutcome] = []
         let client = IncomingCall.current?.peer.name ?? ""
@@ -81,7 +81,7 @@ extension NodeHost {
     }
 
     /// What is not going on already.
-    private func perform(_ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageVoice) async -> StageOutcome {
+    private func perform(_ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageLogBroadcaster) async -> StageOutcome {
         // A stage that says more than its watcher hears waits for it; it reports on a thread of its own.
         let report: @Sendable (BuildEvent) -> Void = { event in
             if case .stageOutput = event { while voice.isFull, !Task.isCancelled { BlockingThreads.pause() } }
@@ -130,7 +130,7 @@ extension NodeHost {
     }
 
     private func make(
-        _ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageVoice,
+        _ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageLogBroadcaster,
         _ execute: @Sendable () async throws -> StageResult
     ) async -> StageOutcome {
         let (title, trials) = ("\(order.order.title)", health.history)
@@ -148,7 +148,7 @@ extension NodeHost {
             return .made(result)
         } catch {
             if let outcome = StageOutcome(interruptionOf: title, error, on: facts.name, logger) { return outcome }
-            guard (error as? StageTrouble)?.cause != .base, let fault = await health.fault(since: trials) else {
+            guard (error as? TransientStageError)?.cause != .base, let fault = await health.fault(since: trials) else {
                 return StageOutcome(failureOf: title, error, logger)
             }
             logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(error)"])
@@ -170,7 +170,7 @@ extension StageOutcome {
             logger.info("queued stage recalled", metadata: ["stage": "\(title)"])
             self = .recalled
         case is ClassChanged: self = .refused(reason: "the step's class has changed on \(node)")
-        case is CacheUnavailable: self = .lacksCache(message: "on \(node), \(error)")
+        case is CacheMountUnavailable: self = .lacksCache(message: "on \(node), \(error)")
         case let small as NodeTooSmall:
             logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(small)"])
             self = .outOfMemory(message: "\(small)", memory: small.memory)
@@ -180,7 +180,7 @@ extension StageOutcome {
 
     /// Of a step that failed on a healthy host.
     fileprivate init(failureOf title: String, _ error: any Error, _ logger: Logger) {
-        guard let trouble = error as? StageTrouble else {
+        guard let trouble = error as? TransientStageError else {
             logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
             self = .failed(message: "\(error)", isRetryable: error is any RetryableFailure)
             return
@@ -194,7 +194,7 @@ extension StageOutcome {
 
 extension NodeHost.Facts {
     /// Nil if the node can run the step's programs.
-    fileprivate func refusal(of order: StageOrder, _ logger: Logger) -> StageOutcome? {
+    fileprivate func refusal(of order: ExecRequest, _ logger: Logger) -> StageOutcome? {
         guard let platform = order.programPlatform, platforms.mode(for: platform) == nil else { return nil }
         logger.info(
             "refused a stage for another platform", metadata: ["stage": "\(order.title)", "platform": "\(platform)"])

@@ -92,7 +92,7 @@ package final class NodeHost: NodeServices {
         /// Empty for a node that builds every class.
         package var classSlots: @Sendable () -> [ClassSlots] = { [] }
         package var given: GivenBlobs?
-        package var remoteCache: NodeCache?
+        package var remoteCache: NodeRemoteCache?
         let recentSteps = RecentSteps()
 
         /// Lets the runner use the remote cache for mounts, and records the steps that it uses for that and for a handover.

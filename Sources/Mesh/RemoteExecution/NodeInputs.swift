@@ -66,7 +66,7 @@ struct NodeInputs: Sendable {
         if store.layers.contains(layer.diffID) { return true }
         layers.note(layer.holders, have: layer.diffID)
         do {
-            return try await layers.bring(LayerName(diffID: layer.diffID, byteCount: layer.byteCount)) { _ in }
+            return try await layers.bring(LayerID(diffID: layer.diffID, byteCount: layer.byteCount)) { _ in }
         } catch {
             logger.warning("failed to fetch a layer", metadata: ["layer": "\(layer.diffID)", "reason": "\(error)"])
             return false

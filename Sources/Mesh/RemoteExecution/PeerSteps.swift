@@ -18,11 +18,11 @@ final class PeerSteps: StepSource {
     private let host: NodeHost
     private let claims: ClaimKeeper
     private let shipped: ShippedOrder
-    private let voice: StageVoice
+    private let voice: StageLogBroadcaster
     private let holder: ClaimHolder
 
     /// Nil on a node without peers.
-    init?(host: NodeHost, shipped: ShippedOrder, voice: StageVoice, holder: ClaimHolder) {
+    init?(host: NodeHost, shipped: ShippedOrder, voice: StageLogBroadcaster, holder: ClaimHolder) {
         guard let claims = host.surroundings.claims else { return nil }
         self.host = host
         self.claims = claims
@@ -45,7 +45,7 @@ final class PeerSteps: StepSource {
     private func candidates(for key: StageDigest, by scope: StepScope) async -> [StepCandidate] {
         var nodes: [String] = if case .peer(let node) = holder.place { [node] } else { [] }
         for scoped in scope.keys(of: key) {
-            nodes += await host.surroundings.availability.holders(of: HeldName(step: scoped)).map(\.text)
+            nodes += await host.surroundings.availability.holders(of: HeldDigest(step: scoped)).map(\.text)
         }
         var seen: Set = [host.facts.name]
         let asked = Array(nodes.filter { seen.insert($0).inserted }.prefix(Self.askedMax))

@@ -23,8 +23,8 @@ extension RemoteWorker {
 
     /// The order with bases in place of stages of the repo, which the node may not be able to read, and every layer that no
     /// registry has. Changes to the image's config are left out, since no node reads them.
-    func rooted(_ order: StageOrder) async throws -> (StageOrder, [ShippedLayer]) {
-        var layers: [LayerName] = []
+    func rooted(_ order: ExecRequest) async throws -> (ExecRequest, [ShippedLayer]) {
+        var layers: [LayerID] = []
         func root(_ content: StageContent) async throws -> StageContent {
             defer { layers += content.layers }
             guard let image = try await build.fetcher.image(of: content) else {
@@ -32,7 +32,7 @@ extension RemoteWorker {
             }
             if build.fetcher.isLocal(content.root) {
                 for (layer, diffID) in zip(image.manifest.layers, image.config.diffIDs) {
-                    layers.append(LayerName(diffID: diffID, byteCount: layer.size))
+                    layers.append(LayerID(diffID: diffID, byteCount: layer.size))
                 }
             }
             return StageContent(root: .base(image), layers: content.layers)
@@ -48,13 +48,13 @@ extension RemoteWorker {
     }
 
     /// Makes sure that the node has a layer which the node `holder` built.
-    package func provide(_ layer: LayerName, from holder: String) async throws {
+    package func provide(_ layer: LayerID, from holder: String) async throws {
         let shipped = ShippedLayer(layer, holders: holder.isEmpty ? [] : [holder])
         try await provide([shipped], try await build.links.node(at: address).desk) { _ in }
     }
 
     /// Sends the files that neither the node nor its peers have.
-    func provide(_ shipment: OrderShipment, _ desk: NodeDesk) async throws {
+    func provide(_ shipment: RequestFiles, _ desk: NodeDesk) async throws {
         func lacking(_ objects: [BlobDigest]) async throws -> [BlobDigest] {
             let takers = build.claims.takers(of: objects)
             let query = NeedsQuery(objects: objects, layers: [], takers: takers, sender: build.name)
@@ -83,7 +83,7 @@ extension RemoteWorker {
             let wanted = await build.remoteCache?.restore(wanted, at: address) ?? wanted
             // This host may reach a holder that the node can't.
             let names = layers.filter { wanted.contains($0.diffID) }
-                .map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }
+                .map { LayerID(diffID: $0.diffID, byteCount: $0.byteCount) }
             try await build.fetcher.bring(names, report: report)
             for diffID in wanted { try await sender.send(layer: diffID, report) }
         }
@@ -114,13 +114,13 @@ extension RemoteWorker {
 }
 
 extension RemoteWorker.Build {
-    fileprivate func shipped(_ layer: LayerName, _ order: StageOrder) -> ShippedLayer {
+    fileprivate func shipped(_ layer: LayerID, _ order: ExecRequest) -> ShippedLayer {
         ShippedLayer(layer, holders: order.holders[layer.diffID, default: []].compactMap { nodeName($0.raw) })
     }
 }
 
 extension ShippedLayer {
-    init(_ layer: LayerName, holders: [String]) {
+    init(_ layer: LayerID, holders: [String]) {
         self.init(
             diffID: layer.diffID, blob: nil, byteCount: layer.byteCount, holders: Array(holders.prefix(Self.holdersMax))
         )

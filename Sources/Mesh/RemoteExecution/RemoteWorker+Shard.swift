@@ -16,7 +16,7 @@ import Transport
 
 extension RemoteWorker {
     package func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress tell: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         do {
@@ -27,7 +27,7 @@ extension RemoteWorker {
             let progress = ShardProgress(shard) {
                 tell(bases.withSource($0))
             } check: { [build] result, order in
-                if let problem = build.problem(of: result, order, from: node) { throw NodeTrouble(problem) }
+                if let problem = build.problem(of: result, order, from: node) { throw TransientNodeError(problem) }
             }
             var returns = 0
             while let open = progress.open {
@@ -57,23 +57,23 @@ extension RemoteWorker {
             }
         } catch let error as TransportFailure {
             try Task.checkCancellation()
-            throw NodeTrouble("\(address): \(error)")
+            throw TransientNodeError("\(address): \(error)")
         } catch let error as Body.Failure {
-            throw NodeTrouble("\(address): \(error)")
+            throw TransientNodeError("\(address): \(error)")
         } catch let error as LinkLost {
-            throw NodeTrouble("\(error)")
+            throw TransientNodeError("\(error)")
         } catch let error as CallError where error.isRetryable {
-            throw NodeTrouble("\(error)")
+            throw TransientNodeError("\(error)")
         }
     }
 
     /// The scheduler places work by version, but the node may have been restarted with an older one since.
-    private func requireVersion(of orders: [StageOrder], at node: String) throws {
+    private func requireVersion(of orders: [ExecRequest], at node: String) throws {
         let version = build.links.system.protocolVersion(of: node)
         guard let order = orders.first(where: { $0.protocolVersion > version ?? ProtocolVersion.oldest }) else {
             return
         }
-        guard version != nil else { throw NodeTrouble("the connection to \(node) was lost") }
+        guard version != nil else { throw TransientNodeError("the connection to \(node) was lost") }
         throw NodeRefusal(description: "\(order.title) needs version \(order.protocolVersion) of the mesh protocol")
     }
 
@@ -88,7 +88,7 @@ extension RemoteWorker {
     ///
     /// - Returns: also an earlier request whose layers the order need not name.
     private func prepared(
-        _ open: [StageOrder], _ desk: NodeDesk, _ tell: (StageProgress) -> Void,
+        _ open: [ExecRequest], _ desk: NodeDesk, _ tell: (StageProgress) -> Void,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> (order: ShippedOrder, earlier: RequestLayers?) {
         // Whoever was given an order can speak to its watcher: no two have one.
@@ -112,7 +112,7 @@ extension RemoteWorker {
         return (first.followed(by: following), earlier)
     }
 
-    private func shipped(_ order: StageOrder, _ watcher: String) async throws -> (ShippedOrder, OrderShipment) {
+    private func shipped(_ order: ExecRequest, _ watcher: String) async throws -> (ShippedOrder, RequestFiles) {
         let shipment = try await withTaskExecutorPreference(build.threads) { [build] in
             try await build.shipment(order)
         }
@@ -166,7 +166,7 @@ extension RemoteWorker {
 
 extension RemoteWorker.Build {
     /// Why the node's result is rejected, or nil. It comes with the signature of the node that built it or vouches for it.
-    fileprivate func problem(of result: StageResult, _ order: StageOrder, from node: String) -> String? {
+    fileprivate func problem(of result: StageResult, _ order: ExecRequest, from node: String) -> String? {
         guard let digest = order.digest else { return nil }
         guard var record = order.step(making: result.layer)?.signed(result.statement) else {
             return "cannot verify the result of \(order.title): its input layers are unknown"
@@ -193,12 +193,12 @@ extension StageOutcome {
         switch self {
         case .made: break
         case .recalled: throw StageRecalled()
-        case .failed(let message, isRetryable: true): throw NodeTrouble(message)
+        case .failed(let message, isRetryable: true): throw TransientNodeError(message)
         case .failed(let message, isRetryable: false): throw StageFailure(description: message)
         case .outOfMemory(let message, let memory): throw NodeTooSmall(message, memory: memory)
-        case .stopped: throw NodeTrouble("the node stopped it")
-        case .unsupplied(let message): throw NodeTrouble(message)
-        case .lacksCache(let message): throw CacheUnavailable(message)
+        case .stopped: throw TransientNodeError("the node stopped it")
+        case .unsupplied(let message): throw TransientNodeError(message)
+        case .lacksCache(let message): throw CacheMountUnavailable(message)
         case .refused(let reason): throw NodeRefusal(description: reason)
         }
     }

@@ -18,7 +18,7 @@ package import Stages
 import Transport
 
 /// The node did not take the order.
-package struct NodeRefusal: RefusedOrder, CustomStringConvertible {
+package struct NodeRefusal: RefusedRequest, CustomStringConvertible {
     package let description: String
 }
 
@@ -35,7 +35,7 @@ package struct RemoteWorker: WorkerLink {
         package let links: PeerLinks
         package let fetcher: LayerFetcher
         /// What an order takes from the project. Blocks its thread.
-        package let shipment: @Sendable (StageOrder) async throws -> OrderShipment
+        package let shipment: @Sendable (ExecRequest) async throws -> RequestFiles
         package let store: Store
         package let threads: BlockingThreads
         /// The name of a node by its number.
@@ -61,7 +61,7 @@ package struct RemoteWorker: WorkerLink {
 
         package init(
             name: String, links: PeerLinks, fetcher: LayerFetcher,
-            shipment: @escaping @Sendable (StageOrder) async throws -> OrderShipment, store: Store,
+            shipment: @escaping @Sendable (ExecRequest) async throws -> RequestFiles, store: Store,
             threads: BlockingThreads, nodeName: @escaping @Sendable (UInt32) -> String?,
             newName: @escaping @Sendable () -> String, partition: String,
             verdicts: StepVerdicts, sshExchange: @escaping @Sendable (String) throws -> SSHExchange
@@ -95,7 +95,7 @@ package struct RemoteWorker: WorkerLink {
         try await build.results(of: steps, at: address)
     }
 
-    package func caches(_ query: CacheQuery) async throws -> CacheReport {
+    package func caches(_ query: CacheMountQuery) async throws -> CacheMountReport {
         let (_, desk) = try await build.links.node(at: address)
         return try await desk.remembered(StepQuery(steps: [], partition: build.partition, caches: query)).caches
     }

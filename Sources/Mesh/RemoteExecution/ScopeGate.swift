@@ -16,7 +16,7 @@ struct ScopeGate: Sendable {
 
     let access: ScopeAccess
     private let downloader: @Sendable (ShippedOrder) -> BlobDownloader?
-    private let proofs = KeyedFlights<BlobDigest>()
+    private let proofs = SingleFlight<BlobDigest>()
 
     /// - Parameter downloader: gives the one for a request's bases, which has no credentials.
     init(_ access: ScopeAccess, downloader: @escaping @Sendable (ShippedOrder) -> BlobDownloader?) {
@@ -105,7 +105,7 @@ struct ScopeGate: Sendable {
     }
 }
 
-extension StageOrder {
+extension ExecRequest {
     /// The images of registries that the step is built on or reads.
     var bases: [BaseImage] {
         ([parent] + sources.values).compactMap { if case .base(let image) = $0.root { image } else { nil } }

@@ -9,17 +9,17 @@ import Stages
 import Synchronization
 
 final class ShardBases: Sendable {
-    private let shard: [StageOrder]
+    private let shard: [ExecRequest]
     private let fetcher: LayerFetcher
     private let areLayoutsSent = Atomic(false)
     private let sent = Mutex<[StageIndex: BaseSource?]>([:])
 
-    init(_ shard: [StageOrder], _ fetcher: LayerFetcher) { (self.shard, self.fetcher) = (shard, fetcher) }
+    init(_ shard: [ExecRequest], _ fetcher: LayerFetcher) { (self.shard, self.fetcher) = (shard, fetcher) }
 
     func areSent(for stage: StageIndex) -> Bool { sent.withLock { $0.keys.contains(stage) } }
 
     /// Sends the bases and repo stages of `order`, which the node could not pull. It gets their bytes, never credentials.
-    func send(for order: StageOrder, to worker: RemoteWorker, _ report: @escaping @Sendable (BuildEvent) -> Void)
+    func send(for order: ExecRequest, to worker: RemoteWorker, _ report: @escaping @Sendable (BuildEvent) -> Void)
         async throws
     {
         func send(_ content: StageContent) async throws -> BaseSource? {

@@ -15,10 +15,10 @@ package struct ShippedInputs: StageInputs {
     private let contexts: [ShippedContext]
     private let secrets: [ShippedSecret]
     /// Leads to the client, which has the SSH agents.
-    private let voice: StageVoice?
+    private let voice: StageLogBroadcaster?
     private let gitIDs: VerifiedGitIDs
 
-    package init(_ order: ShippedOrder, store: Store, gitIDs: VerifiedGitIDs, voice: StageVoice? = nil) {
+    package init(_ order: ShippedOrder, store: Store, gitIDs: VerifiedGitIDs, voice: StageLogBroadcaster? = nil) {
         self.gitIDs = gitIDs
         self.voice = voice
         self.store = store
@@ -55,7 +55,7 @@ package struct ShippedInputs: StageInputs {
         }
         try snapshot(of: stage, key).tree.write(into: directory)
         let name = String(decoding: entry.path, as: UTF8.self)
-        try HostFolder.setMode(directory.appending(name), FetchedFile.mode)
+        try HostDirectory.setMode(directory.appending(name), FetchedFile.mode)
         return FetchedFile(folder: directory, name: name, digest: entry.digest, modified: entry.modified ?? 0)
     }
 
@@ -76,7 +76,7 @@ package struct ShippedInputs: StageInputs {
 private struct StoredFiles: FileContents {
     private static let chunkBytes = 256 << 10
 
-    let blobs: BlobFolder
+    let blobs: BlobDirectory
     /// By path.
     let names: [PathBytes: [UInt8]?]
 

@@ -10,7 +10,7 @@ import Synchronization
 
 /// A result counts when a node's key signed it for the step and partition that are asked for, the mesh's authority had signed
 /// the node's certificate for that time, and nobody has denied the node since.
-package final class StepVerdicts: StepWitness {
+package final class StepVerdicts: StepSigner {
     /// What results are signed with.
     package struct Signer: Sendable {
         let key: NodeKey
@@ -67,13 +67,13 @@ package final class StepVerdicts: StepWitness {
 
     package func statement(
         of step: StepRecord, as digest: StageDigest, for partition: String
-    ) -> StepStatement? {
+    ) -> StepSignature? {
         guard let signer = signer.withLock({ $0 }) else { return nil }
         let madeAt = now()
-        let text = StepStatement.text(
+        let text = StepSignature.text(
             of: step, as: digest, partition: partition, maker: signer.name, madeAt: madeAt)
         guard let signature = try? signer.key.sign(text) else { return nil }
-        return StepStatement(
+        return StepSignature(
             certificate: signer.certificate, partition: partition, madeAt: madeAt, signature: signature)
     }
 
@@ -81,7 +81,7 @@ package final class StepVerdicts: StepWitness {
         record.statement.flatMap(signer(of:)) != nil && revokedActor(of: record) == nil
     }
 
-    package func signer(of statement: StepStatement) -> String? { try? maker(of: statement).get().actor }
+    package func signer(of statement: StepSignature) -> String? { try? maker(of: statement).get().actor }
 
     private func revokedActor(of record: StepRecord) -> String? {
         guard !record.taint.actors.isEmpty else { return nil }
@@ -111,7 +111,7 @@ package final class StepVerdicts: StepWitness {
         return problem
     }
 
-    /// As `CacheTrust.Check`.
+    /// As `RemoteCacheTrust.Check`.
     @Sendable package func acceptsCached(_ record: StepRecord, as digest: StageDigest, for partition: String) -> Bool {
         refusal(of: record, as: digest, for: [partition], from: "the remote cache") == nil
     }
@@ -130,7 +130,7 @@ package final class StepVerdicts: StepWitness {
         case .success(let maker): peer = maker
         case .failure(let doubt): return doubt.reason
         }
-        let text = StepStatement.text(
+        let text = StepSignature.text(
             of: record, as: digest, partition: statement.partition, maker: peer.name, madeAt: statement.madeAt)
         let name = BlobDigest(of: peer.publicKey + statement.signature + text)
         if state.withLock({ $0.good[name] != nil }) { return nil }
@@ -144,7 +144,7 @@ package final class StepVerdicts: StepWitness {
     private struct Doubt: Error { let reason: String }
 
     // Asked anew each time: the deny list and the clock go on.
-    private func maker(of statement: StepStatement) -> Result<CertifiedPeer, Doubt> {
+    private func maker(of statement: StepSignature) -> Result<CertifiedPeer, Doubt> {
         guard let peer = certificates.peer(of: statement.certificate) else {
             return .failure(Doubt(reason: "the signer's certificate was not issued by the mesh CA"))
         }

@@ -40,7 +40,7 @@ extension NodeLedger {
         guard health.agrees, let others = try? await voter.world.voters(health.members.map(\.name)) else {
             return false
         }
-        return RoomTurn.has(member.member, among: health.members, others)
+        return DefragmentationTurn.has(member.member, among: health.members, others)
     }
 
     /// Gives the bytes of the database afterwards.
@@ -70,7 +70,7 @@ extension NodeLedger {
         let (used, quota) = (member.databaseBytesInUse, Int64(voter.own.quota))
         let isShort = MemberUpkeep.isShort(used: used, quota: quota)
         if isShort, !wasShort {
-            logger.warning("\(ShortRoom.warning)", metadata: ["bytes": "\(used)", "quota": "\(quota)"])
+            logger.warning("\(LowLedgerSpace.warning)", metadata: ["bytes": "\(used)", "quota": "\(quota)"])
         } else if wasShort, !isShort {
             logger.notice("ledger quota usage is back to normal", metadata: ["bytes": "\(used)"])
         }

@@ -63,7 +63,7 @@ extension NodeLedger {
     }
 
     /// This node starts a new member among those of the order; whatever it had is of a member that is no more.
-    func join(_ order: VoterOrder) async throws -> VoterStatus {
+    func join(_ order: VoterAssignment) async throws -> VoterStatus {
         try refuseForeign()
         guard let voter else { return await status() }
         guard !health.agrees else { throw LedgerError.refused("\(voter.name) is a healthy voter") }

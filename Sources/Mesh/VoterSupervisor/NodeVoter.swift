@@ -22,7 +22,7 @@ package struct NodeVoter: Sendable {
     /// Those that begin the ledger.
     let named: [String]
     package let own: VoterSettings
-    let folder: VoterFolder
+    let folder: VoterDirectory
     let crl: VoterCRL
     let world: World
     /// Where the others reach this node's member.
@@ -38,7 +38,7 @@ package struct NodeVoter: Sendable {
         named = names
         self.own = own
         self.world = world
-        folder = VoterFolder(own)
+        folder = VoterDirectory(own)
         crl = VoterCRL(in: FilePath(own.data))
         url = Self.url(settings.peers?.advertise.host ?? own.listen.host, own.listen.port)
     }

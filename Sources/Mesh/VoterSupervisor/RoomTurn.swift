@@ -2,7 +2,7 @@
 import Etcd
 import MeshProtocol
 
-enum RoomTurn {
+enum DefragmentationTurn {
     /// All others with a vote are well, none is at it, and none that comes before `own` has as much room to give back.
     /// - Parameter others: what their nodes say of them.
     static func has(_ own: UInt64, among members: [LedgerMember], _ others: [VoterStatus]) -> Bool {

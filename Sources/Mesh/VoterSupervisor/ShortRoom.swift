@@ -2,7 +2,7 @@
 import Etcd
 package import MeshProtocol
 
-package enum ShortRoom {
+package enum LowLedgerSpace {
     package static let warning =
         "the ledger uses more than \(MemberUpkeep.usedPercentMax) % of its quota: raise `ledger.quota` in all voters' "
         + "configs, or publishing will soon fail"

@@ -7,7 +7,7 @@ import PKI
 package import Settings
 import SystemPackage
 
-struct VoterFolder: Sendable {
+struct VoterDirectory: Sendable {
     private let path: FilePath
     let files: LedgerFiles
 
@@ -57,7 +57,7 @@ struct VoterFolder: Sendable {
     }
 
     /// The note comes last: a node that dies before it is what it was.
-    func join(_ order: VoterOrder) throws {
+    func join(_ order: VoterAssignment) throws {
         if let sent = order.files {
             try CertificateFiles.makeFolder(path)
             func write(_ bytes: [UInt8], _ path: String, isSecret: Bool) throws {
@@ -93,12 +93,12 @@ struct VoterFolder: Sendable {
 }
 
 extension VoterSettings {
-    package var hasData: Bool { VoterFolder(self).hasData }
+    package var hasData: Bool { VoterDirectory(self).hasData }
 
-    package func cancelNewLedger() throws { try VoterFolder(self).cancelNewCluster() }
+    package func cancelNewLedger() throws { try VoterDirectory(self).cancelNewCluster() }
 
     /// Has the node start a new etcd cluster of one member at its next start, and at no later one.
     package func beginLedger() throws {
-        try VoterFolder(self).join(VoterOrder(members: [], files: nil, token: "weft-ledger-" + EpochKey.draw()))
+        try VoterDirectory(self).join(VoterAssignment(members: [], files: nil, token: "weft-ledger-" + EpochKey.draw()))
     }
 }

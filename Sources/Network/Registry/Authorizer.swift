@@ -32,11 +32,11 @@ actor Authorizer {
     /// What each origin asked for last.
     private var challenges: [String: Challenge] = [:]
     private var kept: [TokenKey: Token] = [:]
-    private let gate = KeyedFlights<TokenKey>()
+    private let gate = SingleFlight<TokenKey>()
     /// What 401 responses named beyond the scope of their request: ACR wants `metadata_read` for a listing.
     private var extraScopes: [TokenKey: [String]] = [:]
     private var passwords: [PasswordKey: Token] = [:]
-    private let passwordGate = KeyedFlights<PasswordKey>()
+    private let passwordGate = SingleFlight<PasswordKey>()
 
     /// Most tokens kept; when there are more, all are forgotten and asked for again.
     private static let tokensMax = 10_000

@@ -63,7 +63,7 @@ actor EndpointFinder {
     private let identity: RegistryIdentity?
     private let credentials: any CredentialSource
     private var found: [Key: Endpoint] = [:]
-    private let gate = KeyedFlights<Key>()
+    private let gate = SingleFlight<Key>()
 
     init(_ exchange: HTTPExchange, _ configuration: RegistryConfiguration) {
         self.exchange = exchange

@@ -23,7 +23,7 @@ struct LinkFailure: Error {
         certificates: OriginTLS.Known
     ) {
         reason = PrintableText.escaped("\(failure)", charactersMax: Self.reasonCharactersMax)
-        let folder = CertificateFolders.usualFolder(of: address)
+        let folder = CertificateDirectories.usualFolder(of: address)
         switch failure {
         case .notTLS, .handshakeFailed:
             tls = .notSpoken

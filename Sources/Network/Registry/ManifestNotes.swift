@@ -7,7 +7,7 @@ final class ManifestNotes: Sendable {
     private let dockerForm = Mutex<[RepositoryName: Bool]>([:])
     private let scanningHosts = Mutex<Set<String>>([])
     /// One caller at a time finds out which form a repository takes.
-    let probes = KeyedFlights<RepositoryName>()
+    let probes = SingleFlight<RepositoryName>()
 
     /// Nil until such a manifest was put there.
     func acceptsDockerForm(_ repository: RepositoryName) -> Bool? { dockerForm.withLock { $0[repository] } }

@@ -8,13 +8,13 @@ import TLS
 final class OriginTLS: Sendable {
     /// What an error can say about a server's files.
     struct Known: Sendable {
-        var contents = CertificateFolders.Contents(CertificateFolders.Files())
+        var contents = CertificateDirectories.Contents(CertificateDirectories.Files())
         /// False if the route shows no client certificate to this server.
         var mayIdentify = true
     }
 
     private struct Entry {
-        let files: CertificateFolders.Files
+        let files: CertificateDirectories.Files
         let known: Known
         let settings: ClientTLS
         var readAt: Duration
@@ -56,9 +56,9 @@ final class OriginTLS: Sendable {
     }
 
     private func newEntry(
-        _ files: CertificateFolders.Files, at address: WebAddress, _ now: Duration, _ shared: inout ClientTLS?
+        _ files: CertificateDirectories.Files, at address: WebAddress, _ now: Duration, _ shared: inout ClientTLS?
     ) -> Entry {
-        let known = Known(contents: CertificateFolders.Contents(files), mayIdentify: mayIdentify(at: address))
+        let known = Known(contents: CertificateDirectories.Contents(files), mayIdentify: mayIdentify(at: address))
         let identity = known.mayIdentify ? known.contents.identity : nil
         let isShared =
             known.contents.authorities.isEmpty && identity == nil && configuration.identity?.names(address) != true
@@ -72,7 +72,7 @@ final class OriginTLS: Sendable {
     /// It goes by the address and not by the route alone, because a mirror may redirect to any server.
     private func mayIdentify(at address: WebAddress) -> Bool {
         guard route.role == .registry || route.role == .mirror else { return false }
-        return configuration.certificateHosts?.isDisjoint(with: CertificateFolders.names(of: address)) != true
+        return configuration.certificateHosts?.isDisjoint(with: CertificateDirectories.names(of: address)) != true
             || route.role == .mirror && configuration.hosts.isMirror(address.hostAndPort)
     }
 }

@@ -10,7 +10,7 @@ import Tasks
 package final class RegistryClient: Sendable {
     let configuration: RegistryConfiguration
     let exchange: HTTPExchange
-    let pushes = KeyedFlights<PushedBlob>()
+    let pushes = SingleFlight<PushedBlob>()
     let manifestNotes = ManifestNotes()
     let outages: Outages
     let pushTargets = Mutex<Set<RepositoryName>>([])

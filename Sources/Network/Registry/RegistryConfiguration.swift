@@ -20,7 +20,7 @@ package struct RegistryConfiguration: Sendable {
     /// The registries that are shown their client certificate of `certs.d`, as `host[:port]`; nil for all. The mirrors
     /// in `hosts` always are.
     package var certificateHosts: Set<String>?
-    var certificateFolders: CertificateFolders
+    var certificateFolders: CertificateDirectories
     package var proxies: ProxySettings
     /// Authorities that are trusted beside the system's.
     package var certificates: CertificatePlaces
@@ -45,7 +45,7 @@ package struct RegistryConfiguration: Sendable {
     ) {
         proxies = ProxySettings(environment)
         certificates = CertificatePlaces(environment)
-        certificateFolders = CertificateFolders(environment: environment)
+        certificateFolders = CertificateDirectories(environment: environment)
         self.timing = timing
         self.now = now
         self.jitter = jitter

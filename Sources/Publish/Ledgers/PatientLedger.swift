@@ -11,7 +11,7 @@ package enum LedgerNews: Hashable, Sendable {
 
 /// One that is full is waited for, too: voters make room. Waiting is over when the ledger answers, or when it did not for
 /// `limit`, whoever began to wait when: builds don't add up the patience of their stages.
-package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Duration {
+package final class RetryingLedger<Time: Clock>: Ledger where Time.Duration == Duration {
     private let ledger: any Ledger
     private let limit: Duration
     private let clock: Time

@@ -70,7 +70,7 @@ package struct LockService: HTTPService {
             return try Self.json(LockAnswer(lockHandle: handle))
         } catch let refusal as LockRefusal {
             return try Self.json(LockAnswer(lockHandle: LockHandle.none, err: refusal.rawValue))
-        } catch let trouble as KeeperTrouble {
+        } catch let trouble as TransientKeeperError {
             var answer = LockAnswer(lockHandle: LockHandle.none, err: LockRefusal.shouldWait.rawValue)
             answer.trouble = trouble.reason
             return try Self.json(answer)

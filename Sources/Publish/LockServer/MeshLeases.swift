@@ -70,7 +70,7 @@ package final class MeshLeases: LeaseKeeper {
         }
         guard let failure else { throw LockRefusal.shouldWait }
         note(failure)
-        throw KeeperTrouble(reason: "a voter's etcd gives none: \(failure.reason)")
+        throw TransientKeeperError(reason: "a voter's etcd gives none: \(failure.reason)")
     }
 
     /// Nil when somebody was quicker.

@@ -2,7 +2,7 @@
 import Digests
 import Synchronization
 
-/// `acquire`, `renew` and `release` ask once. They throw `LockTrouble` where no answer came, `CancellationError`, and the
+/// `acquire`, `renew` and `release` ask once. They throw `TransientLockError` where no answer came, `CancellationError`, and the
 /// last two `LockRefusal`.
 protocol LeasedLocks: Sendable {
     var times: LeaseTimes { get }
@@ -27,7 +27,7 @@ package enum LockNews: Hashable, Sendable {
 }
 
 /// No answer, or one of no use.
-struct LockTrouble: Error, Hashable, CustomStringConvertible {
+struct TransientLockError: Error, Hashable, CustomStringConvertible {
     let reason: String
     /// The next answer would be the same.
     let isLasting: Bool
@@ -54,18 +54,18 @@ extension LeasedLocks {
         var excused = Duration.zero
         while true {
             let asked = start.duration(to: clock.now)
-            var trouble: LockTrouble?
+            var trouble: TransientLockError?
             do {
                 if let handle = try await acquireInFull(name) {
                     return KeptLease(self, handle, HeldLease(askedAt: asked, times), since: start)
                 }
-            } catch let error as LockTrouble {
+            } catch let error as TransientLockError {
                 guard !error.isLasting else { throw failure(name, error) }
                 trouble = error
             }
             let now = start.duration(to: times.now()) - excused
             guard let next = tries.next(after: trouble == nil ? .heldByOther : .silence, at: now) else {
-                throw failure(name, trouble ?? LockTrouble("no response"))
+                throw failure(name, trouble ?? TransientLockError("no response"))
             }
             if next.isNew { report(news(name, trouble)) }
             let waitStart = times.now()
@@ -89,12 +89,12 @@ extension LeasedLocks {
         }
     }
 
-    private func news(_ name: String, _ trouble: LockTrouble?) -> LockNews {
+    private func news(_ name: String, _ trouble: TransientLockError?) -> LockNews {
         guard let trouble else { return .detail("Waiting for locked \"\(name)\"") }
         return .warning("cannot acquire a lock from \(keeper): \(trouble.reason). Retrying for up to \(times.patience)")
     }
 
-    private func failure(_ name: String, _ trouble: LockTrouble) -> LockError {
+    private func failure(_ name: String, _ trouble: TransientLockError) -> LockError {
         let advice =
             isMesh && !trouble.isLasting
             ? "Check the voters with `weft mesh status`, and build again when they are healthy"
@@ -158,7 +158,7 @@ private final class KeptLease<Keeper: LeasedLocks>: HeldLock {
         let released = Task(name: "release a lock") {
             do {
                 try await locks.release(handle)
-            } catch is LockTrouble {
+            } catch is TransientLockError {
                 // A connection that lay idle may have gone.
                 try await locks.release(handle)
             }

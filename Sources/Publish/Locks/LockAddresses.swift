@@ -8,7 +8,7 @@ final class LockAddresses: Sendable {
 
     init(_ find: @escaping @Sendable () async throws -> [String]) { self.find = find }
 
-    /// Throws `LockError` when there are none for good, and `LockTrouble` while nobody says where they are.
+    /// Throws `LockError` when there are none for good, and `TransientLockError` while nobody says where they are.
     func all() async throws -> [String] {
         let known = known.withLock { $0 }
         guard known.isEmpty else { return known }
@@ -20,7 +20,7 @@ final class LockAddresses: Sendable {
             throw error
         } catch {
             if error is CancellationError || Task.isCancelled { throw CancellationError() }
-            throw LockTrouble("\(error)")
+            throw TransientLockError("\(error)")
         }
     }
 

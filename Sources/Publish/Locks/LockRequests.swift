@@ -9,16 +9,16 @@ extension APIClient.Limits {
 
 extension APIResponse {
     /// For an unexpected status. A 3xx or 4xx other than these says that the request was wrong.
-    var trouble: LockTrouble {
-        LockTrouble(text, isLasting: (300..<500).contains(status) && ![408, 425, 429].contains(status))
+    var trouble: TransientLockError {
+        TransientLockError(text, isLasting: (300..<500).contains(status) && ![408, 425, 429].contains(status))
     }
 }
 
-extension LockTrouble {
-    /// Throws `LockTrouble` in place of `APIFailure`.
+extension TransientLockError {
+    /// Throws `TransientLockError` in place of `APIFailure`.
     static func catching(_ request: () async throws -> APIResponse) async throws -> APIResponse {
         do {
             return try await request()
-        } catch let failure as APIFailure { throw LockTrouble(failure.description, isLasting: failure.isPermanent) }
+        } catch let failure as APIFailure { throw TransientLockError(failure.description, isLasting: failure.isPermanent) }
     }
 }

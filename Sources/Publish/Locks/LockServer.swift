@@ -39,7 +39,7 @@ package struct LockServer: Sendable {
     func newClientID() async throws -> String {
         let (answer, _) = try await ask(ClientIDAnswer.self, "new-client-id", [String: String](), Self.answerTime)
         guard answer.err.isEmpty, ClientID.isName(answer.clientID) else {
-            throw LockTrouble("it returned no client id: \(APIClient.shown(Array(answer.err.utf8)))")
+            throw TransientLockError("it returned no client id: \(APIClient.shown(Array(answer.err.utf8)))")
         }
         return answer.clientID
     }
@@ -48,7 +48,7 @@ package struct LockServer: Sendable {
     func acquire(_ name: String, client: String) async throws -> LockHandle? {
         let request = AcquireRequest(lockName: name, opts: .init(shared: false, acquirerId: ""))
         let (answer, address) = try await ask(LockAnswer.self, Self.path(.acquire, client), request, Self.answerTime) {
-            if let trouble = $0.trouble { throw LockTrouble(APIClient.shown(Array(trouble.utf8))) }
+            if let trouble = $0.trouble { throw TransientLockError(APIClient.shown(Array(trouble.utf8))) }
         }
         switch (LockRefusal(rawValue: answer.err), answer.lockHandle) {
         case (.shouldWait?, _):
@@ -72,8 +72,8 @@ package struct LockServer: Sendable {
         guard answer.err.isEmpty else { throw Self.trouble(answer) }
     }
 
-    private static func trouble(_ answer: LockAnswer) -> LockTrouble {
-        LockTrouble(answer.err.isEmpty ? "it returned a different lock" : APIClient.shown(Array(answer.err.utf8)))
+    private static func trouble(_ answer: LockAnswer) -> TransientLockError {
+        TransientLockError(answer.err.isEmpty ? "it returned a different lock" : APIClient.shown(Array(answer.err.utf8)))
     }
 
     private static func path(_ verb: LockVerb, _ client: String) -> String { client + "/locker/" + verb.rawValue }
@@ -84,15 +84,15 @@ package struct LockServer: Sendable {
         check: (Written) throws -> Void = { _ in }
     ) async throws -> (Written, address: String) {
         let sent = Array(try JSONEncoder().encode(body))
-        var trouble = LockTrouble("none of its voters responds")
+        var trouble = TransientLockError("none of its voters responds")
         for address in try await addresses.all() {
             do {
                 let answer = try await ask(type, at: address + "/" + path, sent, limit)
                 try check(answer)
                 return (answer, address)
-            } catch let error as LockTrouble {
+            } catch let error as TransientLockError {
                 trouble =
-                    isMesh ? LockTrouble("its voter at \(address): \(error.reason)", isLasting: error.isLasting) : error
+                    isMesh ? TransientLockError("its voter at \(address): \(error.reason)", isLasting: error.isLasting) : error
                 guard !trouble.isLasting else { throw trouble }
                 addresses.postpone(address)
             }
@@ -105,12 +105,12 @@ package struct LockServer: Sendable {
     private func ask<Written: Decodable>(
         _ type: Written.Type, at address: String, _ sent: [UInt8], _ limit: Duration
     ) async throws -> Written {
-        let answer = try await LockTrouble.catching {
+        let answer = try await TransientLockError.catching {
             try await client.send(.post, address, body: sent, timeout: limit)
         }
         guard answer.status == 200 else { throw answer.trouble }
         do {
             return try JSONDecoder().decode(type, from: Data(answer.body))
-        } catch { throw LockTrouble("it is not a lock server: \(answer.text)", isLasting: true) }
+        } catch { throw TransientLockError("it is not a lock server: \(answer.text)", isLasting: true) }
     }
 }

@@ -6,7 +6,7 @@ import Reports
 import Solver
 import Tasks
 
-extension Agreement {
+extension PublishProtocol {
     enum Choice {
         case adopted(PublishedStage)
         /// Somebody wrote to the ledger meanwhile: it is to be read again.
@@ -45,7 +45,7 @@ extension Agreement {
     }
 
     /// A stage of which the ledger does not know is recorded before it is adopted.
-    func choose(_ order: PublishOrder, _ list: PublicationList, _ listing: TagListing) async throws -> Choice {
+    func choose(_ order: PublishRequest, _ list: PublicationList, _ listing: TagListing) async throws -> Choice {
         var search = StageSearch(order, among: try await candidates(of: order.digest, list.publications, listing))
         while let published = try await search.next(reading: { try await read($0, list) }) {
             guard let known = list.find(published.id) else {

@@ -5,7 +5,7 @@ import Ledgers
 import Solver
 import Stages
 
-extension Agreement {
+extension PublishProtocol {
     /// Milliseconds that this host's clock may be off half of the others (Publishing.md).
     private static let clockOffsetMax: Int64 = 2_000
 
@@ -36,12 +36,12 @@ extension Agreement {
     }
 
     /// Later than those `given`, and than what the stage supersedes, whose tag may be gone.
-    static func timestamp(of order: PublishOrder, now: Int64, after given: [Int64?]) -> Int64 {
+    static func timestamp(of order: PublishRequest, now: Int64, after given: [Int64?]) -> Int64 {
         let greatest = (given + [order.selection.supersedes]).compactMap { $0 }.max()
         return Timestamps.next(now: now, greatestGiven: greatest, parent: order.parent?.timestamp)
     }
 
-    static func stageID(_ order: PublishOrder, _ timestamp: Int64) throws -> StageID {
+    static func stageID(_ order: PublishRequest, _ timestamp: Int64) throws -> StageID {
         guard timestamp <= Timestamps.greatest else {
             throw PublishingError(
                 "the stage \(order.title) can't be published: a tag of its digest already has the maximum timestamp")
@@ -51,7 +51,7 @@ extension Agreement {
 
     /// Records the publication and makes its tag; nil when somebody was faster.
     func record(
-        _ order: PublishOrder, _ manifest: EncodedDocument, _ image: Publication.Image, _ list: PublicationList,
+        _ order: PublishRequest, _ manifest: EncodedDocument, _ image: Publication.Image, _ list: PublicationList,
         _ listing: TagListing
     ) async throws -> PublishedStage? {
         let timestamp = Self.timestamp(
@@ -127,7 +127,7 @@ extension Agreement {
 
     /// What the stage was made of, as this host knows it: the ledger compares, and is not asked before. That which it was
     /// built on comes first; more than a record takes are not compared.
-    private func parents(_ order: PublishOrder) async throws -> [Publication.Parent] {
+    private func parents(_ order: PublishRequest) async throws -> [Publication.Parent] {
         var parents: [Publication.Parent] = []
         for id in ((order.parent.map { [$0] } ?? []) + order.sources).prefix(PublicationLimits.parentsMax) {
             parents.append(Publication.Parent(id: id, manifest: try await tags.summary(id).manifestDigest))

@@ -8,7 +8,7 @@ import Reports
 import Solver
 import Tasks
 
-extension Agreement {
+extension PublishProtocol {
     /// A publication without its tag is another builder's, who may be at it: for 5 s it is left to that one.
     private static let lookInterval = Duration.milliseconds(250)
     private static let looksMax = 20

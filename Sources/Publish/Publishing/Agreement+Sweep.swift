@@ -13,7 +13,7 @@ struct SweptPage {
     let last: StageID?
 }
 
-extension Agreement {
+extension PublishProtocol {
     /// Tags that are asked for at once.
     private static let sweptAtOnce = 8
 

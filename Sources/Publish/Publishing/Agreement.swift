@@ -6,7 +6,7 @@ import Locks
 import Reports
 import Solver
 
-struct Agreement: Sendable {
+struct PublishProtocol: Sendable {
     let tags: any StageTags
     let ledger: any Ledger
     let locks: any PublishLock
@@ -26,7 +26,7 @@ struct Agreement: Sendable {
     /// Under the lock: look again, choose, and only where nobody published record and tag. A lock that was lost on the way
     /// is taken again, and everything is looked at again.
     func decide(
-        _ order: PublishOrder, _ manifest: EncodedDocument, _ image: Publication.Image
+        _ order: PublishRequest, _ manifest: EncodedDocument, _ image: Publication.Image
     ) async throws -> (PublishedStage, isAdopted: Bool) {
         for _ in 0..<Self.lockingsMax {
             let decided = try await locks.holding(project: project, digest: order.digest) { held in
@@ -41,7 +41,7 @@ struct Agreement: Sendable {
 
     /// Nil when the lock was lost before anything was published.
     private func decide(
-        _ order: PublishOrder, _ manifest: EncodedDocument, _ image: Publication.Image, under held: any HeldLock
+        _ order: PublishRequest, _ manifest: EncodedDocument, _ image: Publication.Image, under held: any HeldLock
     ) async throws -> (PublishedStage, isAdopted: Bool)? {
         var own: StageID?
         var attempts = PublishAttempts()
@@ -122,7 +122,7 @@ struct Agreement: Sendable {
     /// Equal digests and other bytes: whoever built later goes on with what was published first. That accuses nobody: files
     /// bear the time at which a step wrote them, and theirs are not here to be compared.
     private func noteDifference(
-        _ published: PublishedStage, _ image: Publication.Image, _ order: PublishOrder
+        _ published: PublishedStage, _ image: Publication.Image, _ order: PublishRequest
     ) async throws {
         guard try await tags.summary(published.id).diffIDs != image.diffIDs else { return }
         let theirs = published.facts.manifestDigest?.description ?? published.id.description
@@ -135,7 +135,7 @@ struct Agreement: Sendable {
 
     /// Whether another host published a stage at the same time that the selection prefers: later builds choose that one,
     /// so this build does, too (Publishing.md).
-    private func isOutrun(_ own: PublishedStage, _ order: PublishOrder) async throws -> Bool {
+    private func isOutrun(_ own: PublishedStage, _ order: PublishRequest) async throws -> Bool {
         if try await tags.listed(startingWith: order.digest.hex) == [own.id.description] { return false }
         var search = StageSearch(order, among: try await tags.listed().candidates(of: order.digest))
         search.add(own)

@@ -10,7 +10,7 @@ package struct ExportedImage: Sendable {
     let layers: [ImageLayer]
 
     /// The files of one step alone.
-    package init(_ layer: LayerName, for platform: Platform) {
+    package init(_ layer: LayerID, for platform: Platform) {
         self.init(config: ImageConfig(platform: platform), layers: [ImageLayer(layer)], addedLabels: [:])
     }
 

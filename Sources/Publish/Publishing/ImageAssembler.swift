@@ -37,7 +37,7 @@ package struct ImageAssembler: Sendable {
     }
 
     /// - Parameter isDryRun: the store does not remember the image's time.
-    package func image(of order: AssemblyOrder, isDryRun: Bool = false) throws -> FinishedImage {
+    package func image(of order: AssemblyRequest, isDryRun: Bool = false) throws -> FinishedImage {
         let root: BaseImage? = if case .base(let image) = order.content.root { image } else { nil }
         var base = order.linked?.config ?? root?.config ?? ImageConfig(platform: order.platform)
         if order.isPlatformExplicit { base.platform = order.platform }
@@ -45,7 +45,7 @@ package struct ImageAssembler: Sendable {
         let draft = ImageDraft(order.content, on: base, root: root, created: Timestamp.text(milliseconds: stamp.time))
         var config = draft.config
         // A base that is a stage of a repo has these labels, and they would be wrong here.
-        for name in [StageLabel.parentName, InputRecord.label, WrittenCaches.label] { config.config.labels[name] = nil }
+        for name in [StageLabel.parentName, InputRecord.label, WrittenCacheMounts.label] { config.config.labels[name] = nil }
         config.config.labels.merge(order.labels) { $1 }
         return FinishedImage(
             platform: order.platform, config: config, key: stamp.key,
@@ -57,7 +57,7 @@ package struct ImageAssembler: Sendable {
 
     /// The time of the top layer, or of a newer base. The records of 0.3.0 have none, so the store remembers the time that it
     /// first gave an image with such a layer, and times that it has from earlier releases still count.
-    private func stamp(of order: AssemblyOrder, on base: ImageConfig, isDryRun: Bool) throws -> Stamp {
+    private func stamp(of order: AssemblyRequest, on base: ImageConfig, isDryRun: Bool) throws -> Stamp {
         let layers = order.content.layers.map(\.diffID)
         let key = BlobDigest(of: Array(([order.digest.hex] + layers.map(\.hex)).joined(separator: " ").utf8))
         if let known = Stamp.parse(store.imageTimes.text(for: key)) { return known }
@@ -70,7 +70,7 @@ package struct ImageAssembler: Sendable {
     }
 
     /// Its key is the old manifest's digest, so an image that is linked to this one finds its old time, too.
-    private func legacyStamp(of order: AssemblyOrder) throws -> Stamp? {
+    private func legacyStamp(of order: AssemblyRequest) throws -> Stamp? {
         let root: [BlobDigest] = if case .base(let image) = order.content.root { image.config.diffIDs } else { [] }
         let built = order.content.layers.map(\.diffID)
         let listing = TagListing(try store.tags.list(Self.legacyRepo, startingWith: order.digest.hex), now: now())

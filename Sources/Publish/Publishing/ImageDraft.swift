@@ -30,7 +30,7 @@ struct ImageDraft: Sendable {
         if !config.history.isEmpty { config.alignHistory() }
     }
 
-    init(_ order: PublishOrder, root: BaseImage?, platform: Platform, created: String) {
+    init(_ order: PublishRequest, root: BaseImage?, platform: Platform, created: String) {
         var base = root?.config ?? ImageConfig(platform: platform)
         base.platform = order.platform ?? base.platform
         self.init(order.content, on: base, root: root, created: created)

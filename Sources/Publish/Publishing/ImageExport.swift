@@ -69,14 +69,14 @@ package struct ImageExport: Sendable {
     }
 
     /// The blob of a step's layer, which the store has afterwards.
-    package func storedBlob(of layer: LayerName) async throws -> Descriptor {
+    package func storedBlob(of layer: LayerID) async throws -> Descriptor {
         try await blobs.fetchVerified(ImageLayer(layer))
     }
 
     /// Pushes a step's layer alone.
     ///
     /// - Parameter other: a repository that may have it.
-    package func push(_ layer: LayerName, to repository: RepositoryName, near other: RepositoryName?) async throws
+    package func push(_ layer: LayerID, to repository: RepositoryName, near other: RepositoryName?) async throws
         -> Descriptor
     {
         let known = PushHistory(store).pushes(of: layer.diffID).map(\.repository).first {

@@ -38,7 +38,7 @@ struct ImageLayer: Sendable {
 }
 
 extension ImageLayer {
-    init(_ built: LayerName) { self.init(diffID: built.diffID, source: .built(tarByteCount: built.byteCount)) }
+    init(_ built: LayerID) { self.init(diffID: built.diffID, source: .built(tarByteCount: built.byteCount)) }
 }
 
 extension BaseImage {

@@ -16,7 +16,7 @@ struct ImageUpload: Sendable {
     private static let layersAtOnce = 8
     private static let platformsAtOnce = 4
     /// By registry and diff ID. Of the builds of this process that share a layer, one uploads it and the others mount it.
-    private static let firstPushes = KeyedFlights<[String]>()
+    private static let firstPushes = SingleFlight<[String]>()
 
     init(_ pusher: LayerPusher) { self.pusher = pusher }
 

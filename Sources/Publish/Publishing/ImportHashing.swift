@@ -27,8 +27,8 @@ package struct ImportHashing: Sendable {
     private let local: Local
     private let remote: Remote
     private let report: @Sendable (BuildEvent) -> Void
-    private let localSlots = KeyedFlights<Slot>(width: Self.localMax)
-    private let slots = KeyedFlights<Slot>(width: Self.totalMax)
+    private let localSlots = SingleFlight<Slot>(width: Self.localMax)
+    private let slots = SingleFlight<Slot>(width: Self.totalMax)
 
     /// - Parameter secondaries: of a run that copies no stage to its own repo.
     package init(

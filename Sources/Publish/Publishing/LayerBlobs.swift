@@ -15,7 +15,7 @@ struct LayerBlobs: Sendable {
     let report: @Sendable (BuildEvent) -> Void
 
     /// By the store's root and the diff ID. The store itself lets every caller compress a layer that has no blob yet.
-    private static let packing = KeyedFlights<[String]>()
+    private static let packing = SingleFlight<[String]>()
 
     var compression: CompressionSetting { fetcher.compression ?? .standard }
 
@@ -28,7 +28,7 @@ struct LayerBlobs: Sendable {
             guard try store.blobs.verifiedSize(blob.digest) != nil else { throw LostLayer(inStore: layer.diffID) }
             return (blob, false)
         case .built(let byteCount):
-            try await fetcher.bring([LayerName(diffID: layer.diffID, byteCount: byteCount)], report: report)
+            try await fetcher.bring([LayerID(diffID: layer.diffID, byteCount: byteCount)], report: report)
             if let evictor = store.evictor, store.layers.record(of: layer.diffID)?.blobs.isEmpty == true {
                 await evictor.makeSpace(for: byteCount)
             }
@@ -49,7 +49,7 @@ struct LayerBlobs: Sendable {
 
     /// Hashes the blob in this process, and calls `obtain` again if it was damaged.
     private func verified(_ obtain: () async throws -> Descriptor) async throws -> Descriptor {
-        try await BlobFolder.retryingAfterDamage {
+        try await BlobDirectory.retryingAfterDamage {
             let blob = try await obtain()
             try store.blobs.verifyInProcess(blob.digest)
             return blob
@@ -144,7 +144,7 @@ struct LayerBlobs: Sendable {
         async throws -> Value
     {
         var fetched = fetched
-        return try await BlobFolder.retryingAfterDamage {
+        return try await BlobDirectory.retryingAfterDamage {
             if let blob = fetched.take() { return try await read(blob.digest) }
             return try await read(fetch(layer).blob.digest)
         }

@@ -36,7 +36,7 @@ struct LayerPusher: Sendable {
         if let blob = try await blobs.fetcher.uploads?.upload(upload, with: client, report: blobs.report) {
             return (blob, false)
         }
-        return try await BlobFolder.retryingAfterDamage { try await send(layer, mountFrom: source) }
+        return try await BlobDirectory.retryingAfterDamage { try await send(layer, mountFrom: source) }
     }
 
     /// Pushes the config and the layers of a stage side by side.

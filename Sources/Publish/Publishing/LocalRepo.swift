@@ -92,7 +92,7 @@ package struct LocalRepo: AdoptingRepo {
         _ = try store.tags.create(id.description + TagListing.rejectedSuffix, of: project, Array("rejected".utf8))
     }
 
-    package func publish(_ order: PublishOrder) async throws -> PublishOutcome {
+    package func publish(_ order: PublishRequest) async throws -> PublishOutcome {
         let clock = ContinuousClock()
         let start = clock.now
         let root = try await fetcher.image(of: order.content)
@@ -109,15 +109,15 @@ package struct LocalRepo: AdoptingRepo {
     }
 
     /// What is there, or what it now writes.
-    private func decide(_ order: PublishOrder, _ root: BaseImage?) async throws -> (PublishedStage, Bool) {
+    private func decide(_ order: PublishRequest, _ root: BaseImage?) async throws -> (PublishedStage, Bool) {
         let listing = try listing(of: order.digest)
         var search = StageSearch(order, among: listing.candidates(of: order.digest))
         if let published = try await search.next(reading: describeFromDisk) { return (published, true) }
         return (try write(order, root, after: listing), false)
     }
 
-    private func write(_ order: PublishOrder, _ root: BaseImage?, after listing: TagListing) throws -> PublishedStage {
-        var timestamp = Agreement.timestamp(of: order, now: now(), after: [listing.greatestTimestamp(of: order.digest)])
+    private func write(_ order: PublishRequest, _ root: BaseImage?, after listing: TagListing) throws -> PublishedStage {
+        var timestamp = PublishProtocol.timestamp(of: order, now: now(), after: [listing.greatestTimestamp(of: order.digest)])
         let draft = ImageDraft(
             order, root: root, platform: platform, created: Timestamp.text(milliseconds: timestamp))
         let config = draft.config.encoded()
@@ -125,7 +125,7 @@ package struct LocalRepo: AdoptingRepo {
         var summary = try keep(manifest, draft.config, config).summary
         summary.boot = store.layers.boot
         while true {
-            let id = try Agreement.stageID(order, timestamp)
+            let id = try PublishProtocol.stageID(order, timestamp)
             // A tag that exists is never touched: another moment is tried.
             if case .created = try store.tags.create(
                 id.description, of: project, Array(summary.text.utf8))

@@ -14,7 +14,7 @@ final class MarkerBatch: Sendable {
     private let markers: MarkerImages
     /// A denial is kept, so that a read-only registry is asked once.
     private let blobs = Mutex<Result<MarkerImages.Blobs, RegistryError>?>(nil)
-    private let blobPushes = KeyedFlights<Int>()
+    private let blobPushes = SingleFlight<Int>()
     private let firstForm = Atomic(Form.docker.rawValue)
 
     init(_ markers: MarkerImages) { self.markers = markers }

@@ -23,7 +23,7 @@ package final class MeshSummaries: Sendable {
     private let isLockNamed: Bool
     private let report: @Sendable (BuildEvent) -> Void
     /// One call at a time; the stages that are asked for meanwhile share the next.
-    private let calls = KeyedFlights<Int>()
+    private let calls = SingleFlight<Int>()
     private let state = Mutex(State())
 
     private struct State {

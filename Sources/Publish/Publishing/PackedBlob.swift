@@ -8,7 +8,7 @@ enum PackedBlob {
     private static let chunkBytes = 256 << 10
 
     /// Gives all bytes to `sink`; throws at the end when they are not those that `layer` names.
-    static func copy(_ layer: Descriptor, from blobs: BlobFolder, to sink: ([UInt8]) throws -> Void) throws {
+    static func copy(_ layer: Descriptor, from blobs: BlobDirectory, to sink: ([UInt8]) throws -> Void) throws {
         let file = try OwnedBlob(blobs.open(layer.digest))
         var hasher = Digests.Hasher(.sha256)
         var offset: Int64 = 0

@@ -134,6 +134,6 @@ extension RegistryRepo: StageTags {
 extension RegistryRepo {
     /// Whether a repo with these tags is published to by a mesh's ledger.
     package static func hasLedger(_ tags: [String]) -> Bool {
-        tags.contains { $0.hasPrefix(Agreement.ledgerTagPrefix) }
+        tags.contains { $0.hasPrefix(PublishProtocol.ledgerTagPrefix) }
     }
 }

@@ -45,7 +45,7 @@ package final class RegistryRepo: RejectingRepo {
     let lister: TagLister
     let listings = SharedRead<(names: [String], listing: TagListing)>()
     let uploadedLayers = UploadedLayers()
-    let markerWrites = KeyedFlights<String>()
+    let markerWrites = SingleFlight<String>()
     /// Tags that `putMarker` has written.
     let writtenMarkers = Mutex<Set<String>>([])
     private let isClockReported = Atomic(false)
@@ -142,8 +142,8 @@ package final class RegistryRepo: RejectingRepo {
 
     var images: RegistryImages { RegistryImages(client: client, repository: repository, store: store) }
 
-    var agreement: Agreement {
-        Agreement(
+    var agreement: PublishProtocol {
+        PublishProtocol(
             tags: self, ledger: ledger, locks: locks, project: project, isSharedUnknown: isSharedUnknown, now: now,
             nonce: nonce, clock: ContinuousClock(), report: report)
     }
@@ -172,7 +172,7 @@ package final class RegistryRepo: RejectingRepo {
             subject: subject)
     }
 
-    package func publish(_ order: PublishOrder) async throws -> PublishOutcome {
+    package func publish(_ order: PublishRequest) async throws -> PublishOutcome {
         let clock = ContinuousClock()
         let start = clock.now
         noteUnknownBuilders()
@@ -213,7 +213,7 @@ package final class RegistryRepo: RejectingRepo {
     }
 
     /// The registry refused the manifest: perhaps it has lost a layer of the stage that this one is built on.
-    private func noteLoss(_ order: PublishOrder, _ root: BaseImage?, _ error: RegistryError) async throws {
+    private func noteLoss(_ order: PublishRequest, _ root: BaseImage?, _ error: RegistryError) async throws {
         for layer in root?.manifest.layers ?? [] {
             guard try await !client.blobExists(layer.digest, of: repository) else { continue }
             return fetcher.note(error, in: order.content)

@@ -16,7 +16,7 @@ package final class RepoImportChecksums: ImportChecksums {
     private let records: StoredTexts
     private let compute: Compute
     /// By importSourceID, so that one tag has one writer.
-    private let flights = KeyedFlights<String>()
+    private let flights = SingleFlight<String>()
     private let answers = Mutex<[ImportSource: ImportChecksum]>([:])
 
     /// - Parameter tags: nil for `:local`, where the record takes the place of the tag.

@@ -88,7 +88,7 @@ package final class RepoWithSecondaries: RejectingRepo {
 
     package var importTags: (any ImportTags)? { own.importTags }
     package func otherTags() async -> Set<String> { await own.otherTags() }
-    package func publish(_ order: PublishOrder) async throws -> PublishOutcome { try await own.publish(order) }
+    package func publish(_ order: PublishRequest) async throws -> PublishOutcome { try await own.publish(order) }
     package func rejectNoted() async throws -> Bool { try await own.rejectNoted() }
     package func rejectBroken() async throws -> Bool { try await own.rejectBroken() }
     package func index(_ request: IndexRequest) async throws -> IndexOutcome? { try await own.index(request) }

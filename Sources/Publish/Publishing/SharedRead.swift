@@ -10,7 +10,7 @@ final class SharedRead<Value: Sendable>: Sendable {
     }
 
     private let state = Mutex(State())
-    private let turns = KeyedFlights<Int>()
+    private let turns = SingleFlight<Int>()
 
     /// Errors are shared too, or each waiter would sit through a timeout of its own. A cancellation is not.
     func value(_ read: () async throws -> Value) async throws -> Value {

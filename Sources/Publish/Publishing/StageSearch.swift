@@ -29,7 +29,7 @@ struct StageSearch {
         candidates = ids.map { Candidate(id: $0) }
     }
 
-    init(_ order: PublishOrder, among ids: [StageID]) {
+    init(_ order: PublishRequest, among ids: [StageID]) {
         self.init(order.selection, among: ids, isAncestor: order.isAncestor, isCurrent: order.isCurrent)
     }
 

@@ -11,7 +11,7 @@ struct StoredImage: Sendable {
     let configDigest: BlobDigest
 
     /// Nil when a part is not in the store, or not whole.
-    static func read(_ manifestDigest: BlobDigest, from blobs: BlobFolder) throws -> StoredImage? {
+    static func read(_ manifestDigest: BlobDigest, from blobs: BlobDirectory) throws -> StoredImage? {
         do {
             let bytes = try blobs.read(manifestDigest, atMost: Manifest.bytesMax)
             guard case .image(let manifest) = try ManifestDocument(bytes, contentType: nil) else { return nil }

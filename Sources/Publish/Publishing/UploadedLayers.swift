@@ -16,7 +16,7 @@ final class UploadedLayers: Sendable {
     static let ageMax = Duration.seconds(30)
 
     private let known = Mutex<[Key: (descriptor: Descriptor, time: ContinuousClock.Instant)]>([:])
-    private let flights = KeyedFlights<Key>()
+    private let flights = SingleFlight<Key>()
     private let now: @Sendable () -> ContinuousClock.Instant
 
     init(now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }) { self.now = now }

@@ -147,7 +147,7 @@ package final class InputTable: Sendable {
     }
 
     /// Everything that the stage of `order` reads, for a node that can't.
-    package func shipment(for order: StageOrder) async throws -> OrderShipment {
+    package func shipment(for order: ExecRequest) async throws -> RequestFiles {
         var shipment = try contexts(for: order)
         for remote in order.work.remoteFiles {
             shipment.add(try await shipped(remote, for: order), in: [], as: .download(url: remote.url))
@@ -157,8 +157,8 @@ package final class InputTable: Sendable {
     }
 
     // Inlined into an async function, these two crash the optimizer of Swift 6.3.1.
-    @inline(never) private func contexts(for order: StageOrder) throws -> OrderShipment {
-        var shipment = OrderShipment()
+    @inline(never) private func contexts(for order: ExecRequest) throws -> RequestFiles {
+        var shipment = RequestFiles()
         for key in order.work.contextKeys {
             let (files, folders) =
                 switch key {
@@ -172,13 +172,13 @@ package final class InputTable: Sendable {
         return shipment
     }
 
-    @inline(never) private func secrets(for order: StageOrder) throws -> [ShippedSecret] {
+    @inline(never) private func secrets(for order: ExecRequest) throws -> [ShippedSecret] {
         try order.work.secretIDs.compactMap { id in
             try secret(id, of: order.stage).map { ShippedSecret(id: id, bytes: $0) }
         }
     }
 
-    private func shipped(_ remote: RemoteFile, for order: StageOrder) async throws -> [ShippedFile] {
+    private func shipped(_ remote: RemoteFile, for order: ExecRequest) async throws -> [ShippedFile] {
         let fetched: FetchedFile
         do {
             fetched = try await download(remote, for: order.stage)

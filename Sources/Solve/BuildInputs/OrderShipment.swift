@@ -4,7 +4,7 @@ package import FileTrees
 package import Stages
 
 /// The files of an order by SHA-256 of their bytes: a git id of SHA-1 is no name to trust between builders.
-package struct OrderShipment: Sendable {
+package struct RequestFiles: Sendable {
     package private(set) var contexts: [ShippedContext] = []
     package internal(set) var secrets: [ShippedSecret] = []
     /// With the number of a context that has the file. The files of a context have one `FileContents`.
@@ -32,7 +32,7 @@ package struct OrderShipment: Sendable {
         } + others
     }
 
-    mutating func add(_ shipped: [ShippedFile], in folders: [ContextFolder], as key: ContextKey) {
+    mutating func add(_ shipped: [ShippedFile], in folders: [ContextDirectory], as key: ContextKey) {
         contexts.append(ShippedContext(key: key, entries: shipped.map(\.entry), folders: folders))
         for file in shipped where sources.updateValue((file, contexts.count), forKey: file.entry.digest) == nil {
             files.append(file.entry.digest)

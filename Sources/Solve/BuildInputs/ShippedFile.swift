@@ -23,15 +23,15 @@ extension ShippedFile {
     }
 }
 
-extension ContextFolder {
-    static func sorted(_ times: [PathBytes: Int64]) -> [ContextFolder] {
-        times.map { ContextFolder(path: $0.key, modified: $0.value) }.sorted {
+extension ContextDirectory {
+    static func sorted(_ times: [PathBytes: Int64]) -> [ContextDirectory] {
+        times.map { ContextDirectory(path: $0.key, modified: $0.value) }.sorted {
             $0.path.lexicographicallyPrecedes($1.path)
         }
     }
 }
 
-extension ContextName {
+extension ContextDigest {
     /// Gives what `ShippedContext.name` does for their entries. Only files that are no blobs of git are hashed.
     mutating func add(
         _ files: [TreeFile], at paths: some Sequence<PathBytes>, from contents: any FileContents, _ hashes: BlobHashes

@@ -24,7 +24,7 @@ package final class BaseImages: Sendable {
     private let registry: RegistryClient
     private let own: (any OwnStages)?
     private let check: Check?
-    private let flights = KeyedFlights<String>()
+    private let flights = SingleFlight<String>()
     private let known = Mutex<[String: Resolved]>([:])
 
     /// - Parameters:

@@ -14,7 +14,7 @@ package struct BaseProofs: Sendable {
 
     private let store: Store
     private let lists: AccessLists
-    private let flights = KeyedFlights<BlobDigest>()
+    private let flights = SingleFlight<BlobDigest>()
 
     package init(in store: Store) {
         self.store = store

@@ -6,10 +6,10 @@ import FileTrees
 // Safety: bytes are written within the call that gives them.
 
 package struct BlobSink: FileSink {
-    private let blobs: BlobFolder
+    private let blobs: BlobDirectory
     private var writer: BlobWriter?
 
-    package init(_ blobs: BlobFolder) { self.blobs = blobs }
+    package init(_ blobs: BlobDirectory) { self.blobs = blobs }
 
     package mutating func begin(_ index: Int, byteCount: Int) throws { writer = try blobs.begin() }
 

@@ -23,7 +23,7 @@ package struct CheckoutTimes {
     /// Unix seconds for each path from the top of the work tree, which itself is the empty path. That a file was renamed or
     /// removed shows in its folder's time alone.
     package func times(of paths: [PathBytes]) -> [Int64] {
-        guard let folder = try? DiskFolder(workTree) else { return paths.map { _ in now } }
+        guard let folder = try? DiskDirectory(workTree) else { return paths.map { _ in now } }
         var times = [Int64](repeating: now, count: paths.count)
         let starts = paths.map { $0.lastIndex(of: UInt8(ascii: "/")).map { $0 + 1 } ?? 0 }
         // A name in an open directory takes one system call, and a path three.

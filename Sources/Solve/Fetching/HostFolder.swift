@@ -5,7 +5,7 @@ package import SystemPackage
 
 // Safety: paths are passed to system calls for the length of the call only.
 
-package enum HostFolder {
+package enum HostDirectory {
     package static func make(_ path: FilePath) throws {
         guard unsafe mkdir(path.string, 0o700) == 0 || errno == EEXIST else {
             throw failure("create the directory", path)

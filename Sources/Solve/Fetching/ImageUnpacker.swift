@@ -15,7 +15,7 @@ struct ImageUnpacker: Sendable {
     var blobs: BlobDownloader
     private let elsewhere: (any LayersElsewhere)?
     private let syncsInBackground: Bool
-    var gate = KeyedFlights<BlobDigest>()
+    var gate = SingleFlight<BlobDigest>()
 
     init(store: Store, blobs: BlobDownloader, elsewhere: (any LayersElsewhere)?, syncsInBackground: Bool) {
         self.store = store
@@ -58,7 +58,7 @@ struct ImageUnpacker: Sendable {
         try await gate.run(diffID) {
             guard !store.layers.contains(diffID, as: layer.digest) else { return false }
             if image.repository.registry == RepositoryName.localStore {
-                let name = LayerName(diffID: diffID, byteCount: layer.size)
+                let name = LayerID(diffID: diffID, byteCount: layer.size)
                 guard try await elsewhere?.bring(name, report: report) == true else { throw LostLayer(diffID) }
                 return true
             }

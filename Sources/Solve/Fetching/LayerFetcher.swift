@@ -33,7 +33,7 @@ package struct LayerFetcher: Sendable {
         set { unpacker.blobs = newValue }
     }
     /// Builds of one process share it, so that a layer is fetched and unpacked once.
-    package var gate: KeyedFlights<BlobDigest> {
+    package var gate: SingleFlight<BlobDigest> {
         get { unpacker.gate }
         set { unpacker.gate = newValue }
     }
@@ -122,7 +122,7 @@ package struct LayerFetcher: Sendable {
 
     /// Makes sure that layers of this build are here, whoever made them.
     package func bring(
-        _ layers: [LayerName], report: @escaping @Sendable (BuildEvent) -> Void
+        _ layers: [LayerID], report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         guard !layers.isEmpty else { return }
         try store.pins.leaseLayers(layers.map(\.diffID))
@@ -153,7 +153,7 @@ package struct LayerFetcher: Sendable {
     package func isInRemoteCache(_ diffID: BlobDigest) -> Bool { remoteCaches.contains { $0.knows(diffID) } }
 
     /// The repo has the layers from now on, in `stage`: they are fetched from there when no node has them.
-    package func note(_ layers: [LayerName], publishedIn stage: StageID) {
+    package func note(_ layers: [LayerID], publishedIn stage: StageID) {
         copies.stages.withLock { stages in for layer in layers { stages[layer.diffID] = stage } }
     }
 

@@ -17,7 +17,7 @@ package protocol PublishedLayers: Sendable {
 /// Layers that other nodes have.
 package protocol LayersElsewhere: Sendable {
     /// Brings the layer to this node's store; false when nobody has it who answers.
-    func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
+    func bring(_ layer: LayerID, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
     /// Brings one blob of a base image; false when nobody has it.
     func bring(
         blob: Descriptor, of diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
@@ -33,7 +33,7 @@ package protocol CachedLayers: Sendable {
     /// Has a node fetch the layer, if nodes read this cache.
     func restoreOnNode(_ diffID: BlobDigest) async
     /// Brings the layer to this host's store. After a failure the cache offers the build no layer that may fail.
-    func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
+    func bring(_ layer: LayerID, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
 }
 
 /// A layer that was made in this build, or remembered, and is nowhere to be had.

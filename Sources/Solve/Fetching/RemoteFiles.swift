@@ -49,7 +49,7 @@ package final class RemoteFiles: Sendable {
     private let store: Store
     private let threads: BlockingThreads
     private let source: HTTPSource
-    private let flights = KeyedFlights<Key>()
+    private let flights = SingleFlight<Key>()
     private let known = Mutex<[Key: Download]>([:])
     private let directories = Mutex<[FilePath]>([])
     private let isCacheIgnored = Atomic(false)
@@ -108,14 +108,14 @@ package final class RemoteFiles: Sendable {
     /// An empty one in the process's work area.
     package func makeDirectory() throws -> FilePath {
         let directory = store.work.temporaryPath("remote")
-        try HostFolder.make(directory)
+        try HostDirectory.make(directory)
         directories.withLock { $0.append(directory) }
         return directory
     }
 
     /// For a process that outlives the build. Blocks.
     package func removeAll() {
-        for directory in directories.withLock({ exchange(&$0, with: []) }) { HostFolder.removeTree(directory) }
+        for directory in directories.withLock({ exchange(&$0, with: []) }) { HostDirectory.removeTree(directory) }
     }
 
     private func fetch(_ key: Key, usesStore: Bool) async throws -> Download {
@@ -125,19 +125,19 @@ package final class RemoteFiles: Sendable {
             // Each login has a copy of its own: a server may give them different files under one ETag.
             let stored = StoredDownload(of: key.url + (key.authorization.map { "\0" + $0 } ?? ""), in: store)
             let earlier = store.work.temporaryPath("remote")
-            defer { HostFolder.removeTree(earlier) }
+            defer { HostDirectory.removeTree(earlier) }
             var known =
                 usesStore ? stored.take(as: earlier).flatMap { HTTPSource.File($0, $1, notes: $2, at: earlier) } : nil
             if let checksum = key.checksum, checksum != known?.digest { known = nil }
             let fetched = try await source.fetch(
                 key.url, into: draft, checksum: key.checksum, known: known, authorization: key.authorization)
-            if fetched == known { try HostFolder.rename(earlier, to: draft) }
+            if fetched == known { try HostDirectory.rename(earlier, to: draft) }
             let named = folder.appending(fetched.name)
-            try HostFolder.rename(draft, to: named)
-            try HostFolder.setMode(named, FetchedFile.mode)
+            try HostDirectory.rename(draft, to: named)
+            try HostDirectory.setMode(named, FetchedFile.mode)
             // As BuildKit: the server's time, or none, so that the same file is the same in every build.
             let modified = CheckoutTimes.past(fetched.lastModified ?? 0, now: CheckoutTimes.now)
-            try HostFolder.setTime(named, modified)
+            try HostDirectory.setTime(named, modified)
             if fetched != known {
                 if let notes = fetched.notes(at: named) {
                     try? stored.keep(named, digest: fetched.digest, notes: notes)
@@ -148,7 +148,7 @@ package final class RemoteFiles: Sendable {
             let file = FetchedFile(folder: folder, name: fetched.name, digest: fetched.digest, modified: modified)
             return (file, isVerified: fetched != known)
         } catch {
-            HostFolder.removeTree(folder)
+            HostDirectory.removeTree(folder)
             throw error
         }
     }

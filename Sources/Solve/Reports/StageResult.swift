@@ -4,12 +4,12 @@ package import Stages
 
 package struct StageResult: Sendable {
     /// Nil when the stage changed no file.
-    package let layer: LayerName?
+    package let layer: LayerID?
     /// What it was built on was fetched from there first; nil when the node had it.
     package var pulledFrom: BaseSource?
     package let duration: Duration
     /// Its maker's word for the layer; nil where nobody else is to rely on it.
-    package let statement: StepStatement?
+    package let statement: StepSignature?
     /// The layer is that of an earlier run.
     package let isCached: Bool
     /// Bytes that its program needed at most, without the page cache; 0: not measured.
@@ -18,11 +18,11 @@ package struct StageResult: Sendable {
     package var cacheWrite: BlobDigest?
     /// The step's record, without a signature. Nil for a stage that is not cached, and from nodes of 0.3.0.
     package var record: StepRecord?
-    /// The longest `CacheCopy.moveTime` of the copies that it wrote to.
+    /// The longest `CacheMountCopy.moveTime` of the copies that it wrote to.
     package var cacheMoveTime: Int64 = 0
 
     package init(
-        layer: LayerName?, pulledFrom: BaseSource?, duration: Duration, statement: StepStatement? = nil,
+        layer: LayerID?, pulledFrom: BaseSource?, duration: Duration, statement: StepSignature? = nil,
         isCached: Bool = false
     ) {
         self.layer = layer

@@ -6,16 +6,16 @@ package import Stages
 package protocol StageRunner: Sendable {
     /// Layers of steps that this node remembers; a step without an entry is not known.
     func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord]
-    func caches(_ query: CacheQuery) async -> CacheReport
+    func caches(_ query: CacheMountQuery) async -> CacheMountReport
     /// Blocks its thread while it works on files: never called on an actor.
     ///
     /// - Parameter began: called before the work begins; never for a result that is found in a cache at once.
     @concurrent func run(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
+        _ order: ExecRequest, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult
 }
 
 /// For a node without cache mounts.
 extension StageRunner {
-    package func caches(_ query: CacheQuery) async -> CacheReport { CacheReport() }
+    package func caches(_ query: CacheMountQuery) async -> CacheMountReport { CacheMountReport() }
 }

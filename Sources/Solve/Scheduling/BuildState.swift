@@ -14,7 +14,7 @@ struct BuildState: Sendable {
     var parked: [ParkedStages] = []
     /// Since when parked stages that could be emulated wait for a native node.
     var nativeWaits: [Int: Scheduler.Moment] = [:]
-    var cacheWaiters: [CacheWaiter] = []
+    var cacheWaiters: [CacheMountWaiter] = []
     /// Since when stages wait for a node with warm caches.
     var cacheWaitStarts: [Int: Scheduler.Moment] = [:]
     /// Nanoseconds that a node stood idle while the stage waited for one that has its data.

@@ -61,7 +61,7 @@ extension Scheduler {
             return best.node
         }
         builds[build].cacheWaitStarts[stage] = since
-        builds[build].cacheWaiters.append(CacheWaiter(stage: stage, node: awaited.node, duration: duration))
+        builds[build].cacheWaiters.append(CacheMountWaiter(stage: stage, node: awaited.node, duration: duration))
         hasCacheWaiters = true
         return nil
     }
@@ -82,7 +82,7 @@ extension Scheduler {
         let other = able.isEmpty || able.contains(usual) ? usual : able.first(where: free.contains)
         if let other, nodes[other].idleSlots(.run) > 0 { builds[build].idleWaits[stage, default: 0] += tickLength }
         if let other, builds[build].idleWaits[stage, default: 0] >= holders.map(\.saving).min() ?? 0 { return other }
-        builds[build].cacheWaiters.append(CacheWaiter(stage: stage, node: holders.first?.node ?? able[0], duration: 0))
+        builds[build].cacheWaiters.append(CacheMountWaiter(stage: stage, node: holders.first?.node ?? able[0], duration: 0))
         hasCacheWaiters = true
         return nil
     }
@@ -96,7 +96,7 @@ extension Scheduler {
     mutating func wakeCacheWaiters(all: Bool) {
         hasCacheWaiters = false
         for build in activeBuilds {
-            var kept: [CacheWaiter] = []
+            var kept: [CacheMountWaiter] = []
             for waiter in builds[build].cacheWaiters
             where builds[build].stopping == nil && builds[build].graph.stages[waiter.stage].phase == .ready {
                 let hasRoom =
@@ -165,7 +165,7 @@ extension Scheduler {
 }
 
 /// A ready stage that is out of the queue until its warm node has room.
-struct CacheWaiter: Sendable {
+struct CacheMountWaiter: Sendable {
     let stage: Int
     let node: Int
     /// Nanoseconds that its shard will take there.

@@ -5,7 +5,7 @@ import Tasks
 
 final class AncestryCache: Sendable {
     private let frontend: any Frontend
-    private let flights = KeyedFlights<AncestryQuestion>()
+    private let flights = SingleFlight<AncestryQuestion>()
     private let answers = Mutex<[AncestryQuestion: Bool]>([:])
 
     init(_ frontend: any Frontend) { self.frontend = frontend }

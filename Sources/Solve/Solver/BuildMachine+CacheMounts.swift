@@ -5,8 +5,8 @@ import Scheduling
 import Stages
 
 extension BuildMachine {
-    var cacheWriters: CacheWriters {
-        CacheWriters(
+    var cacheWriters: CacheMountWriters {
+        CacheMountWriters(
             images: images, makers: makers, nodes: carryover.arrivals, now: carryover.unixMilliseconds(at: now),
             build: request.id, round: carryover.round)
     }
@@ -20,7 +20,7 @@ extension BuildMachine {
         return [.findCaches(image: image, query)]
     }
 
-    mutating func cachesFound(_ image: Int?, _ query: CacheQuery, _ reports: [Scheduler.NodeID: CacheReport])
+    mutating func cachesFound(_ image: Int?, _ query: CacheMountQuery, _ reports: [Scheduler.NodeID: CacheMountReport])
         -> [Effect]
     {
         guard let image else {
@@ -48,7 +48,7 @@ extension BuildMachine {
     }
 
     /// The job's node could not get a cache mount: the step is placed again by what the nodes say now.
-    mutating func lackedCache(_ job: Job, _ message: String, _ reports: [Scheduler.NodeID: CacheReport]) -> [Effect] {
+    mutating func lackedCache(_ job: Job, _ message: String, _ reports: [Scheduler.NodeID: CacheMountReport]) -> [Effect] {
         guard case .run(let index) = vertices[job.vertex] else { return [] }
         let effects: [Effect] = [
             .report(.stageStopped(title(of: index))), .report(.detail("\(title(of: index)): \(message)")),

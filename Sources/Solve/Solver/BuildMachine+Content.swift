@@ -72,7 +72,7 @@ extension BuildMachine {
     }
 
     /// The inner nil: the stage has no layer. The outer one: nobody knows yet.
-    func layer(of index: StageIndex) -> LayerName?? {
+    func layer(of index: StageIndex) -> LayerID?? {
         guard images[index.image].stages[index.number].work.changesFiles else { return .some(nil) }
         switch images[index.image].states[index.number].fate {
         case .remembered(let layer): return .some(layer)

@@ -33,7 +33,7 @@ extension BuildMachine {
             && request.tasksLimit != 1
     }
 
-    mutating func publicationBegan(_ job: Job, _ order: PublishOrder) -> [Effect] {
+    mutating func publicationBegan(_ job: Job, _ order: PublishRequest) -> [Effect] {
         let image = order.stage.image
         guard startsEarly, images[image].last == order.stage, images[image].firstPublication == nil,
             images[image].stages[order.stage.number].collectsSteps, !images[image].dependents.isEmpty

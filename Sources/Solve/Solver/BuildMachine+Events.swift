@@ -11,7 +11,7 @@ extension BuildMachine {
         case expandedEarly(image: Int, EarlySteps?)
         /// The records that the build's step sources have for the image.
         case remembered(image: Int, [StepCandidate])
-        case cachesFound(image: Int?, CacheQuery, [Scheduler.NodeID: CacheReport])
+        case cachesFound(image: Int?, CacheMountQuery, [Scheduler.NodeID: CacheMountReport])
         /// Answers `describe` and `inspect`. Nil: the publication can't be used.
         case described(StageID, PublishedStage?)
         case adopted(StageID, PublishedStage?)
@@ -71,7 +71,7 @@ extension BuildMachine {
         case expandEarly(EarlyRequest)
         case remember(image: Int, [StageDigest])
         /// Ask each node about cache mounts, for an image that waits for the answer or for none.
-        case findCaches(image: Int?, CacheQuery)
+        case findCaches(image: Int?, CacheMountQuery)
         case describe(StageID)
         /// Like `describe`, of any repo and without changing it.
         case inspect(StageID, repo: Int)
@@ -80,12 +80,12 @@ extension BuildMachine {
         case verify(VerdictKey, CommitCheck)
         case checkAncestry(AncestryQuestion)
         /// The orders of one shard: its node goes from one to the next, and each job has an end of its own.
-        case run([Job], [StageOrder])
+        case run([Job], [ExecRequest])
         /// Instead of `run`: end the job with `lacksCache`.
-        case relocate(Job, StageOrder)
-        case publish(Job, PublishOrder)
+        case relocate(Job, ExecRequest)
+        case publish(Job, PublishRequest)
         /// Instead of `publish`, for a target that is only returned.
-        case assemble(Job, AssemblyOrder)
+        case assemble(Job, AssemblyRequest)
         case stop(Job)
         /// Take the job back from its node if it did not begin.
         case recall(Job)
@@ -130,7 +130,7 @@ extension BuildMachine {
         /// All of its node's memory, so many bytes, was not enough.
         case outOfMemory(Int64)
         /// Its node could not get a cache mount. With what all nodes said afterwards of the writes that it needs.
-        case lacksCache([Scheduler.NodeID: CacheReport])
+        case lacksCache([Scheduler.NodeID: CacheMountReport])
         /// It was asked to stop.
         case stopped
         /// It was taken back before it began.

@@ -12,7 +12,7 @@ extension BuildMachine {
             noteUser(jobs[0].vertex, of: [order.content])
             let assigned = assigned(jobs[0], index, .publish, isQueued: true)
             guard images[index.image].target.isPublished else {
-                let assembly = AssemblyOrder(replacing: order, in: self)
+                let assembly = AssemblyRequest(replacing: order, in: self)
                 return [assigned, .assemble(jobs[0], assembly)]
             }
             return [assigned, .report(.publishStarted(order.title, repo: request.repo)), .publish(jobs[0], order)]
@@ -21,10 +21,10 @@ extension BuildMachine {
     }
 
     private mutating func assignRuns(_ jobs: [Job]) -> [Effect]? {
-        var orders: [StageOrder] = []
+        var orders: [ExecRequest] = []
         for job in jobs {
             guard case .run(let index) = vertices[job.vertex],
-                var order = StageOrder(index, after: orders.map(\.stage), in: self)
+                var order = ExecRequest(index, after: orders.map(\.stage), in: self)
             else { return nil }
             carryover.caches.complete(&order, for: job, cacheWriters)
             noteUser(job.vertex, of: [order.parent] + order.sources.values)
@@ -60,14 +60,14 @@ extension BuildMachine {
         return .report(.assigned(title(of: index), assignment))
     }
 
-    private mutating func publishOrder(_ index: StageIndex) -> PublishOrder? {
+    private mutating func publishOrder(_ index: StageIndex) -> PublishRequest? {
         let state = images[index.image].states[index.number]
         let stage = images[index.image].stages[index.number]
         guard let digest = state.digest, let below = contentBelow(stage) else { return nil }
         let content = below.adding(layer: state.result?.layer, of: stage)
         let selection = selection(of: index)
         let labels = stage.resolvedLabels(digest: digest, selection).merging(cacheWriters.labels(of: index)) { $1 }
-        var order = PublishOrder(
+        var order = PublishRequest(
             stage: index, title: stage.title, digest: digest, content: content, labels: labels,
             parent: selection.parent,
             sources: publications(behind: stage.sources, of: index.image, but: selection.parent),

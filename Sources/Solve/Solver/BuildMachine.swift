@@ -40,7 +40,7 @@ package struct BuildMachine: Sendable {
     /// Who waits for a publication of this build, by its maker.
     var followers: [StageIndex: [StageIndex]] = [:]
     /// The result of each step that this build has found or built. All its images use that one.
-    var results: [StageKey: (layer: LayerName?, record: StepRecord?)] = [:]
+    var results: [StageKey: (layer: LayerID?, record: StepRecord?)] = [:]
     /// On which nodes the layers lie that no repo has.
     var places = LayerPlaces()
     var nodeNames: [Scheduler.NodeID: String] = [:]
@@ -53,7 +53,7 @@ package struct BuildMachine: Sendable {
     /// Early steps that failed, and whose jobs stay in `running` for now.
     var postponedFailures: [(job: Job, message: String)] = []
     /// By image, what lies below each stage; empty while nobody asked.
-    var grounds: [Int: [StageGround]] = [:]
+    var grounds: [Int: [InputLayers]] = [:]
     /// By the job before it, the next one of a shard: its node goes on with it by itself.
     var upNext: [Job: Job] = [:]
     /// Why the latest try of a vertex came to nothing.

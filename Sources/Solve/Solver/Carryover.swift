@@ -29,7 +29,7 @@ struct Carryover: Sendable {
         self.request = request
         self.hasFixedNodes = hasFixedNodes
         self.startedAt = startedAt
-        caches = CacheMountPlan(renewals: CacheRenewals(reset: request.mountReset))
+        caches = CacheMountPlan(renewals: CacheMountRenewals(reset: request.mountReset))
         for node in nodes { arrivals[node.id] = node }
     }
 

@@ -65,13 +65,13 @@ extension Coordinator.World {
     }
 
     /// A node that does not answer has nothing. One that takes no work is not warm, but may still send its copies.
-    func caches(_ query: CacheQuery, _ nodes: [NodeArrival]) async -> [Scheduler.NodeID: CacheReport] {
-        await withTaskGroup(of: (Scheduler.NodeID, CacheReport?).self) { group in
+    func caches(_ query: CacheMountQuery, _ nodes: [NodeArrival]) async -> [Scheduler.NodeID: CacheMountReport] {
+        await withTaskGroup(of: (Scheduler.NodeID, CacheMountReport?).self) { group in
             for node in nodes.sorted(by: { $0.id.raw < $1.id.raw }) {
-                let query = CacheQuery(uses: node.capacity.run > 0 ? query.uses : [], items: query.items)
+                let query = CacheMountQuery(uses: node.capacity.run > 0 ? query.uses : [], items: query.items)
                 group.addTask { (node.id, try? await node.worker.caches(query)) }
             }
-            var found: [Scheduler.NodeID: CacheReport] = [:]
+            var found: [Scheduler.NodeID: CacheMountReport] = [:]
             for await (node, report) in group { found[node] = report }
             return found
         }

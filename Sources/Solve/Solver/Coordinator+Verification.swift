@@ -17,8 +17,8 @@ package struct Verification: Hashable, Sendable {
 }
 
 /// What a node made of an order.
-struct MadeStage: Sendable {
-    let order: StageOrder
+struct BuiltStage: Sendable {
+    let order: ExecRequest
     let node: Scheduler.NodeID
     let nodeName: String
     let result: StageResult
@@ -26,7 +26,7 @@ struct MadeStage: Sendable {
     var failedAt: [Scheduler.NodeID] = []
 
     static let failedCopiesMax = 3
-    /// `CacheNeed.patience` of the second run, which fetches its cache mounts from the node of the first.
+    /// `CacheMountNeed.patience` of the second run, which fetches its cache mounts from the node of the first.
     static let cachePatience: Int64 = 60_000
 }
 
@@ -44,7 +44,7 @@ extension Coordinator {
         for stage in all where stage.order.work.isStateful {
             world.report(.warning("\(stage.order.title) is not verified: it has a tmp_dir or fromPath mount"))
         }
-        var open: ArraySlice<MadeStage> = []
+        var open: ArraySlice<BuiltStage> = []
         for stage in all where !stage.order.work.isStateful {
             guard !places.hasHost(for: stage) else {
                 open.append(stage)
@@ -89,9 +89,9 @@ struct CopyPlaces {
         if free.isEmpty { free = nodes.prefix(1).map { ($0, 1) } }
     }
 
-    func hasHost(for stage: MadeStage) -> Bool { free.contains { mode(of: stage, on: $0.node) != nil } }
+    func hasHost(for stage: BuiltStage) -> Bool { free.contains { mode(of: stage, on: $0.node) != nil } }
 
-    private func mode(of stage: MadeStage, on node: NodeArrival) -> PlatformSupport.Mode? {
+    private func mode(of stage: BuiltStage, on node: NodeArrival) -> PlatformSupport.Mode? {
         guard let client else { return .native }
         let platform = Platform(nameInDigests: stage.order.origins?.platform)
         return PlatformNeed.of(platform, runsProgram: stage.order.work.process != nil, client: client)
@@ -99,7 +99,7 @@ struct CopyPlaces {
     }
 
     /// Nil: one has to be given back first.
-    mutating func take(for stage: MadeStage) -> NodeArrival? {
+    mutating func take(for stage: BuiltStage) -> NodeArrival? {
         let needs = Scheduler.Requirements(
             version: stage.order.unnamed.protocolVersion, capabilities: stage.order.work.requiredCapabilities.rawValue)
         let hosts = free.indices.filter { mode(of: stage, on: free[$0].node) != nil }
@@ -123,7 +123,7 @@ struct CopyPlaces {
 private struct CopyEnd: Sendable {
     enum Outcome: Sendable {
         case compared(StageTitle, on: String, [String])
-        case again(MadeStage)
+        case again(BuiltStage)
         case stopped
     }
 
@@ -131,10 +131,10 @@ private struct CopyEnd: Sendable {
     let outcome: Outcome
 }
 
-extension MadeStage {
+extension BuiltStage {
     /// Has `node` make it anew, from the layers that it was made from.
     fileprivate func copied(
-        by node: NodeArrival, _ layers: [StageIndex: LayerName?],
+        by node: NodeArrival, _ layers: [StageIndex: LayerID?],
         _ compare: @Sendable (StageCopies) async throws -> [String]
     ) async -> CopyEnd {
         let title = order.title
@@ -160,7 +160,7 @@ extension MadeStage {
             guard !Task.isCancelled else { return CopyEnd(node: node.id, outcome: .stopped) }
             var open = self
             open.failedAt.append(node.id)
-            if error is any RetryableFailure || error is any RefusedOrder, open.failedAt.count < Self.failedCopiesMax {
+            if error is any RetryableFailure || error is any RefusedRequest, open.failedAt.count < Self.failedCopiesMax {
                 return CopyEnd(node: node.id, outcome: .again(open))
             }
             let reason = "the rebuild failed: \(Coordinator.message(of: error))"
@@ -169,9 +169,9 @@ extension MadeStage {
     }
 }
 
-extension StageOrder {
+extension ExecRequest {
     /// To be made anew: without a name no result that is known is taken, and none is kept. Its platform stays.
-    fileprivate var unnamed: StageOrder {
+    fileprivate var unnamed: ExecRequest {
         var order = self
         (order.digest, order.isRemembered, order.ignoresCache) = (nil, false, false)
         order.origins = StepOrigins(platform: origins?.platform, below: [], sources: [:])

@@ -30,8 +30,8 @@ package actor Coordinator {
     private var moves = StageMoves()
     private let isVerified: Bool
     /// What was made, to be made again and compared, and the orders of what runs; both empty where that is not wanted.
-    private(set) var made: [StageIndex: MadeStage] = [:]
-    private var orders: [BuildMachine.Job: StageOrder] = [:]
+    private(set) var made: [StageIndex: BuiltStage] = [:]
+    private var orders: [BuildMachine.Job: ExecRequest] = [:]
     /// Questions that are asked when another is answered, in order.
     private var questions: ArraySlice<BuildMachine.Effect> = []
     private var questionsUnderWay = 0
@@ -123,7 +123,7 @@ package actor Coordinator {
             case .run(let jobs, let orders): run(jobs, orders, in: &group)
             case .rerunWriters(let image, let caches): world.rerunWriters(image, caches)
             case .relocate(let job, let order):
-                let reason = CacheUnavailable("its node does not have what earlier steps wrote to a cache mount")
+                let reason = CacheMountUnavailable("its node does not have what earlier steps wrote to a cache mount")
                 start([job], in: &group) { _ in throw await self.located(reason, order) }
             case .publish(let job, var order):
                 world.willBuild(order.stage)
@@ -173,7 +173,7 @@ package actor Coordinator {
         case .ran(let job, let result):
             if let order = orders[job] {
                 let name = nodes[job.node]?.name ?? ""
-                made[order.stage] = MadeStage(order: order, node: job.node, nodeName: name, result: result)
+                made[order.stage] = BuiltStage(order: order, node: job.node, nodeName: name, result: result)
             }
             forget(job)
         case .published(let job, _), .assembled(let job, _): forget(job)
@@ -229,7 +229,7 @@ package actor Coordinator {
         return .jobFailed(job, message: message, .returned)
     }
 
-    private func run(_ jobs: [BuildMachine.Job], _ orders: [StageOrder], in group: inout DiscardingTaskGroup) {
+    private func run(_ jobs: [BuildMachine.Job], _ orders: [ExecRequest], in group: inout DiscardingTaskGroup) {
         guard let node = nodes[jobs[0].node] else {
             sender.yield(.jobFailed(jobs[0], message: "its node was lost", .retryable))
             return
@@ -254,14 +254,14 @@ package actor Coordinator {
                         end(.ran(jobs[number], result))
                     }
                 }
-            } catch let reason as CacheUnavailable { throw await self.located(reason, orders[0]) }
+            } catch let reason as CacheMountUnavailable { throw await self.located(reason, orders[0]) }
         }
     }
 
     /// Asks all nodes for the writes that the step needs. Only the first step of a shard needs any.
-    private func located(_ reason: CacheUnavailable, _ order: StageOrder) async -> LocatedCaches {
-        let reports = await world.caches(CacheQuery(refreshing: order.cacheNeeds), Array(nodes.values))
-        return LocatedCaches(description: reason.description, reports: reports)
+    private func located(_ reason: CacheMountUnavailable, _ order: ExecRequest) async -> LocatedCacheMounts {
+        let reports = await world.caches(CacheMountQuery(refreshing: order.cacheNeeds), Array(nodes.values))
+        return LocatedCacheMounts(description: reason.description, reports: reports)
     }
 
     /// Runs jobs, one after the other, that the machine can stop; the end of each, whatever it is, becomes an event.
@@ -298,15 +298,15 @@ package actor Coordinator {
     }
 }
 
-private struct LocatedCaches: Error, CustomStringConvertible {
+private struct LocatedCacheMounts: Error, CustomStringConvertible {
     let description: String
-    let reports: [Scheduler.NodeID: CacheReport]
+    let reports: [Scheduler.NodeID: CacheMountReport]
 }
 
 private func end(_ error: any Error, isStopped: Bool) -> BuildMachine.JobEnd {
     if isStopped || error is StageRecalled { return .stopped }
-    if let located = error as? LocatedCaches { return .lacksCache(located.reports) }
-    if error is any RefusedOrder { return .refused }
+    if let located = error as? LocatedCacheMounts { return .lacksCache(located.reports) }
+    if error is any RefusedRequest { return .refused }
     if let small = error as? NodeTooSmall { return .outOfMemory(small.memory) }
     if let missed = error as? any MissedLayer { return .missed(missed.layer) }
     return error is any RetryableFailure ? .retryable : .failed

@@ -6,7 +6,7 @@ package import Stages
 package struct UnpublishedImage: Sendable {
     /// Its root is scratch or a base.
     package let content: StageContent
-    /// As `PublishOrder.platform`.
+    /// As `PublishRequest.platform`.
     package let platform: Platform?
 
     package init(content: StageContent, platform: Platform?) {

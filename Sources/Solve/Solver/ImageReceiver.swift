@@ -6,13 +6,13 @@ package import Stages
 
 package protocol ImageReceiver: Sendable {
     /// Makes the image's config. It reads no layer.
-    func assemble(_ order: AssemblyOrder) async throws -> FinishedImage
+    func assemble(_ order: AssemblyRequest) async throws -> FinishedImage
     /// Uses the images, in the order of the targets. After a `MissedLayer` the build starts over and calls it again.
     func deliver(_ images: [FinishedImage]) async throws
 }
 
 /// An image whose steps are all done.
-package struct AssemblyOrder: Sendable {
+package struct AssemblyRequest: Sendable {
     /// Covers the base, the keys of the steps and the config, but not the layers: `--no-cache` gives others under one key.
     package let digest: StageDigest
     /// With the root and layers of `linked`, and without its changes.
@@ -25,8 +25,8 @@ package struct AssemblyOrder: Sendable {
     package var labels: [String: String] = [:]
     /// As in `FinishedImage`.
     package var holders: [BlobDigest: [String]] = [:]
-    package var scan: LayerName?
-    package var cacheMounts: LinkedCaches?
+    package var scan: LayerID?
+    package var cacheMounts: LinkedCacheMounts?
     /// `StepRecord.createdAt` of the top layer that this build adds, and below a linked copy of the next one too. Lower
     /// layers do not count: one that is evicted and built again with the same bytes must not change the image.
     package var layerTimes: [Int64?]
@@ -39,9 +39,9 @@ package struct AssemblyOrder: Sendable {
     }
 }
 
-extension AssemblyOrder {
+extension AssemblyRequest {
     /// For a target that is not published, what takes the place of `order`.
-    init(replacing order: PublishOrder, in machine: BuildMachine) {
+    init(replacing order: PublishRequest, in machine: BuildMachine) {
         let image = machine.images[order.stage.image]
         self.init(digest: order.digest, content: order.content, platform: image.target.platform)
         isPlatformExplicit = image.target.isPlatformExplicit

@@ -5,14 +5,14 @@ import Stages
 extension ImageState {
     /// Names all that can be named, from the start: also after a stage that was chosen is not there.
     mutating func nameStages() {
-        (namer, ready, postponed) = (Namer(), [], [])
+        (namer, ready, postponed) = (DigestMachine(), [], [])
         for number in states.indices where !states[number].isSettled {
             let open = stages[number].inputs.count { input in
                 stages[input.number].publicity == .published && !states[input.number].isSettled
             }
             states[number].waits = 1 + open
         }
-        var events: [Namer.Event] = []
+        var events: [DigestMachine.Event] = []
         for (number, stage) in stages.enumerated() {
             if case .base(let base) = stage.work {
                 events.append(.resolved(index(number), manifest: base.manifestDigest))
@@ -30,7 +30,7 @@ extension ImageState {
         note(namer.step(.chosen(index(number), imageName: imageName)))
     }
 
-    private mutating func note(_ effects: [Namer.Effect]) {
+    private mutating func note(_ effects: [DigestMachine.Effect]) {
         for case .named(let stage, let digest) in effects {
             states[stage.number].digest = digest
             release(stage.number)

@@ -36,8 +36,8 @@ struct ImageState: Sendable {
     var carriedState: StageState?
     /// What all sources have cached of its steps; nil while they were not asked.
     var cachedSteps: [StepCandidate]?
-    var caches = WarmCaches()
-    private(set) var cacheGraph = CacheGraph()
+    var caches = WarmCacheMounts()
+    private(set) var cacheGraph = CacheMountGraph()
     var published: PublishedStage?
     /// Takes the place of `published` for a target that is only returned.
     var finished: FinishedImage?
@@ -57,7 +57,7 @@ struct ImageState: Sendable {
     /// Its vertices that have no end yet, and its stages that wait for a publication of another image.
     var underWay = 0
 
-    var namer = Namer()
+    var namer = DigestMachine()
     /// Stages that have a stage as their parent or source, once for each.
     private(set) var followings: [[Int]] = []
     /// Stages that can be settled.
@@ -131,14 +131,14 @@ struct ImageState: Sendable {
             followings.append([])
         }
         if let carried = carriedState.take(), !states.isEmpty { states[states.count - 1] = carried }
-        (cachedSteps, expectedAfter, cacheGraph) = (nil, [], CacheGraph(stages))
+        (cachedSteps, expectedAfter, cacheGraph) = (nil, [], CacheMountGraph(stages))
     }
 
     mutating func removeLast() -> Stage {
         let stage = stages.removeLast()
         states.removeLast()
         followings.removeLast()
-        if !cacheGraph.isEmpty { cacheGraph = CacheGraph(stages) }
+        if !cacheGraph.isEmpty { cacheGraph = CacheMountGraph(stages) }
         for input in stage.inputs { followings[input.number].removeAll { $0 == stages.count } }
         return stage
     }

@@ -23,11 +23,11 @@ struct LayerPlaces: Sendable {
     mutating func add(_ layer: BlobDigest, alsoAt node: Scheduler.NodeID) { nodes[layer]?.insert(node) }
 
     /// Of `layers` those that `user` was given came to the node: others may have been made in their stead meanwhile.
-    mutating func add(_ layers: [LayerName], givenTo user: Scheduler.StageIndex, alsoAt node: Scheduler.NodeID) {
+    mutating func add(_ layers: [LayerID], givenTo user: Scheduler.StageIndex, alsoAt node: Scheduler.NodeID) {
         for layer in layers where users[layer.diffID]?.contains(user) == true { add(layer.diffID, alsoAt: node) }
     }
 
-    mutating func add(user: Scheduler.StageIndex, of layers: [LayerName]) {
+    mutating func add(user: Scheduler.StageIndex, of layers: [LayerID]) {
         for layer in layers { users[layer.diffID, default: []].insert(user) }
     }
 

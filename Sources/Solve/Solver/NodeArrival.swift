@@ -75,4 +75,4 @@ package protocol UnreachedNode: Error {
 }
 
 /// A node did not take an order, or gave it back.
-package protocol RefusedOrder: Error {}
+package protocol RefusedRequest: Error {}

@@ -5,7 +5,7 @@ package import Scheduling
 package import Stages
 
 /// One stage to publish.
-package struct PublishOrder: Sendable {
+package struct PublishRequest: Sendable {
     package let stage: StageIndex
     package let title: StageTitle
     package let digest: StageDigest

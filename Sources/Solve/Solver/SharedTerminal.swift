@@ -13,7 +13,7 @@ package protocol SharedTerminal: Sendable {
 extension NodeArrival {
     /// As `WorkerLink.perform`, with shells if both `purpose` and `terminal` are given.
     func perform(
-        _ orders: [StageOrder], introspecting purpose: Introspection?, on terminal: (any SharedTerminal)?,
+        _ orders: [ExecRequest], introspecting purpose: Introspection?, on terminal: (any SharedTerminal)?,
         report: @escaping @Sendable (BuildEvent) -> Void, progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         guard let purpose, let terminal else {

@@ -4,7 +4,7 @@ import Reports
 package import Stages
 
 /// What a build decided about a stage.
-package enum StageFate: Hashable, Sendable {
+package enum StageResolution: Hashable, Sendable {
     /// An image of a registry.
     case base
     /// A cache hit in the repo.
@@ -40,7 +40,7 @@ package struct SolvedImage: Sendable {
     package func digest(_ number: Int) -> StageDigest? { state.states[number].digest }
 
     /// The inner nil: the step changed no file. The outer one: the build neither ran it nor found it.
-    package func layer(_ number: Int, among images: [SolvedImage]) -> LayerName?? {
+    package func layer(_ number: Int, among images: [SolvedImage]) -> LayerID?? {
         switch state.states[number].fate {
         case .remembered(let layer): .some(layer)
         case .made: state.states[number].result.map(\.layer)
@@ -147,7 +147,7 @@ package struct SolvedImage: Sendable {
         }
     }
 
-    package var fates: [StageFate] {
+    package var fates: [StageResolution] {
         let used = usedStages
         return stages.indices.map { number in
             let stage = stages[number]

@@ -1,7 +1,7 @@
 // The request for one stage of a build.
 import Stages
 
-extension StageOrder {
+extension ExecRequest {
     /// Nil when what the stage is built on is not there.
     ///
     /// - Parameter shard: the stages that the same node makes before it.

@@ -47,10 +47,10 @@ extension BuildMachine {
     private static let likelyLayerBytes: Int64 = 16 << 20
 
     /// The layers that a stage looks at, but for those that a registry had before this build.
-    mutating func ground(below index: StageIndex) -> StageGround {
-        guard hasOtherNodes else { return StageGround() }
+    mutating func ground(below index: StageIndex) -> InputLayers {
+        guard hasOtherNodes else { return InputLayers() }
         if let known = grounds[index.image] { return known[index.number] }
-        var below = [StageGround](repeating: StageGround(), count: images[index.image].stages.count)
+        var below = [InputLayers](repeating: InputLayers(), count: images[index.image].stages.count)
         for (number, stage) in images[index.image].stages.enumerated() {
             for input in stage.inputs {
                 below[number].add(below[input.number])
@@ -61,26 +61,26 @@ extension BuildMachine {
         return below[index.number]
     }
 
-    private mutating func layerGround(_ index: StageIndex) -> StageGround {
+    private mutating func layerGround(_ index: StageIndex) -> InputLayers {
         if let content = unpublishedContent(of: index) {
-            return content.layers.reduce(into: StageGround()) {
-                $0.add(StageGround(bytes: $1.byteCount, at: places.nodes(with: $1.diffID)))
+            return content.layers.reduce(into: InputLayers()) {
+                $0.add(InputLayers(bytes: $1.byteCount, at: places.nodes(with: $1.diffID)))
             }
         }
         if let known = layer(of: index) {
-            guard let layer = known else { return StageGround() }
-            return StageGround(bytes: layer.byteCount, at: places.nodes(with: layer.diffID))
+            guard let layer = known else { return InputLayers() }
+            return InputLayers(bytes: layer.byteCount, at: places.nodes(with: layer.diffID))
         }
         switch images[index.image].states[index.number].fate {
-        case .reused, .given: return StageGround()
+        case .reused, .given: return InputLayers()
         case .unknown, .remembered, .made, .follows:
-            return StageGround(bytes: durations.known(DurationKey.bytes(runKey(index))) ?? Self.likelyLayerBytes)
+            return InputLayers(bytes: durations.known(DurationKey.bytes(runKey(index))) ?? Self.likelyLayerBytes)
         }
     }
 }
 
 /// Layers together: how much they are, and how much of that each node has.
-struct StageGround: Sendable {
+struct InputLayers: Sendable {
     private(set) var bytes: Int64
     private(set) var held: [Scheduler.NodeID: Int64]
 
@@ -89,7 +89,7 @@ struct StageGround: Sendable {
         held = Dictionary(uniqueKeysWithValues: nodes.map { ($0, bytes) })
     }
 
-    mutating func add(_ other: StageGround) {
+    mutating func add(_ other: InputLayers) {
         bytes = bytes.clampedSum(other.bytes)
         held.merge(other.held) { $0.clampedSum($1) }
     }

@@ -33,12 +33,12 @@ package struct StageShell: Sendable {
             do {
                 return try await node.perform([order], introspecting: .stage, on: world.terminal, report: world.report)
                 { _ in }
-            } catch let refusal as any RefusedOrder { failure = refusal }
+            } catch let refusal as any RefusedRequest { failure = refusal }
         }
         throw failure
     }
 
-    private func order(_ image: ImageConfig) -> StageOrder {
+    private func order(_ image: ImageConfig) -> ExecRequest {
         let (process, config) = (stage.work.process, image.config)
         let work = RunWork(
             arguments: ["/bin/sh"], environment: process?.environment ?? config.environment.entries,
@@ -49,7 +49,7 @@ package struct StageShell: Sendable {
             wantsHostNetwork: process?.wantsHostNetwork ?? false, hosts: process?.hosts ?? [], script: nil,
             scriptName: nil)
         let platform = stage.origins.map(\.platform) ?? stage.rule.platform
-        return StageOrder(
+        return ExecRequest(
             stage: index, title: stage.title, digest: nil, work: .run(work), parent: content, sources: [:],
             isRemembered: false, origins: StepOrigins(platform: platform, below: [], sources: [:]), holders: holders)
     }

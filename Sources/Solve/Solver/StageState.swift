@@ -14,7 +14,7 @@ struct StageState: Sendable {
         /// Is to be built by these vertices; a dry run has none.
         case made(run: Scheduler.StageIndex?, publish: Scheduler.StageIndex?)
         /// A step whose layer is known without running it here.
-        case remembered(LayerName?)
+        case remembered(LayerID?)
         /// A base image.
         case given
     }
@@ -28,7 +28,7 @@ struct StageState: Sendable {
     var result: StageResult?
     /// Of a cache hit, its record. Of a step that the build does not need, the one that later steps were built with.
     var cachedRecord: StepRecord?
-    /// As `StageOrder.refreshedAt`.
+    /// As `ExecRequest.refreshedAt`.
     var refreshedAt: Int64 = 0
     /// The node that built it; empty for the coordinator's own.
     var node: String?

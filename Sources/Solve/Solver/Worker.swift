@@ -12,13 +12,13 @@ package actor Worker: WorkerLink {
         await runner.remembered(steps)
     }
 
-    package nonisolated func caches(_ query: CacheQuery) async -> CacheReport { await runner.caches(query) }
+    package nonisolated func caches(_ query: CacheMountQuery) async -> CacheMountReport { await runner.caches(query) }
 
     package nonisolated func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
-        var layers: [StageIndex: LayerName?] = [:]
+        var layers: [StageIndex: LayerID?] = [:]
         for (number, order) in shard.enumerated() {
             let order = order.filled(by: layers)
             if let missing = UnmadeLayer(order) { throw missing }

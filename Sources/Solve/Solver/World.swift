@@ -24,13 +24,13 @@ package struct PublishOutcome: Sendable {
     /// Somebody else's publication was chosen.
     package let isAdopted: Bool
     /// Those of the order's content; nil when the publication has other files than that.
-    package let layers: [LayerName]?
+    package let layers: [LayerID]?
     /// What it was built on was fetched from there; nil when the node had it, or needed none of it.
     package let pulledFrom: BaseSource?
     package let duration: Duration
 
     package init(
-        published: PublishedStage, isAdopted: Bool, layers: [LayerName]?, pulledFrom: BaseSource?, duration: Duration
+        published: PublishedStage, isAdopted: Bool, layers: [LayerID]?, pulledFrom: BaseSource?, duration: Duration
     ) {
         self.published = published
         self.isAdopted = isAdopted
@@ -80,7 +80,7 @@ package protocol StageRepo: Sendable {
     func rejectNoted() async throws -> Bool
     /// For a failed build: does the same, and may read all the stages that the build used to find more.
     func rejectBroken() async throws -> Bool
-    func publish(_ order: PublishOrder) async throws -> PublishOutcome
+    func publish(_ order: PublishRequest) async throws -> PublishOutcome
     /// The index of published stages, written unless the repo has it. Nil when a check finds none, or a wrong one.
     func index(_ request: IndexRequest) async throws -> IndexOutcome?
     /// Writes the tags that keep a cleanup from deleting what was built. Throws if a cleanup has taken a stage, and
@@ -135,17 +135,17 @@ package enum StageProgress: Sendable {
 /// The way to a worker, in this process or on another node.
 package protocol WorkerLink: Sendable {
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord]
-    func caches(_ query: CacheQuery) async throws -> CacheReport
+    func caches(_ query: CacheMountQuery) async throws -> CacheMountReport
     /// Makes the stages of one shard, each on what those before it made; the first that fails ends it.
     ///
     /// - Parameter report: takes what is only shown to people; nothing is decided by it.
     func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws
 }
 
 /// For a node without cache mounts.
 extension WorkerLink {
-    package func caches(_ query: CacheQuery) async throws -> CacheReport { CacheReport() }
+    package func caches(_ query: CacheMountQuery) async throws -> CacheMountReport { CacheMountReport() }
 }

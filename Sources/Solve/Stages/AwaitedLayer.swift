@@ -19,11 +19,11 @@ package struct AwaitedLayer: Hashable, Sendable {
     }
 }
 
-extension StageOrder {
+extension ExecRequest {
     /// The order with what other stages of its shard made; it still awaits what is not in `made`.
     ///
     /// - Parameter made: the inner nil: the stage changed no file.
-    package func filled(by made: [StageIndex: LayerName?]) -> StageOrder {
+    package func filled(by made: [StageIndex: LayerID?]) -> ExecRequest {
         guard !awaited.isEmpty else { return self }
         var open: [AwaitedLayer] = []
         func fill(_ content: StageContent, _ source: StageIndex?) -> StageContent {
@@ -59,7 +59,7 @@ package struct UnmadeLayer: Error, CustomStringConvertible {
     let title: StageTitle
 
     /// Nil when the order awaits nothing any more.
-    package init?(_ order: StageOrder) {
+    package init?(_ order: ExecRequest) {
         guard !order.awaited.isEmpty else { return nil }
         title = order.title
     }

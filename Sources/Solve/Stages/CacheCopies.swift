@@ -2,7 +2,7 @@
 package import Digests
 
 /// Times are Unix milliseconds.
-package struct CacheCopies: Hashable, Sendable {
+package struct CacheMountCopies: Hashable, Sendable {
     package struct Place: Hashable, Sendable {
         /// The same for all copies, except that a cache with `from=` has one for each content of that source.
         package let directory: BlobDigest
@@ -22,12 +22,12 @@ package struct CacheCopies: Hashable, Sendable {
 
     package struct Entry: Hashable, Sendable {
         package let place: Place
-        package var copy: CacheCopy
+        package var copy: CacheMountCopy
         /// The last write. A copy moves only while no step uses it, so whichever copy has this write has all of this one.
         package var head: BlobDigest
         /// 0 for a spare.
         package var usedAt: Int64
-        /// By `CacheUse.step`, when that step last wrote to it.
+        /// By `CacheMountUse.step`, when that step last wrote to it.
         package var steps: [BlobDigest: Int64] = [:]
         package var origin: Origin?
         /// When `copy.moveTime` is measured again.
@@ -36,7 +36,7 @@ package struct CacheCopies: Hashable, Sendable {
         package var isUpdating = false
         package var log = CopyLog()
 
-        package init(place: Place, copy: CacheCopy, head: BlobDigest, usedAt: Int64) {
+        package init(place: Place, copy: CacheMountCopy, head: BlobDigest, usedAt: Int64) {
             (self.place, self.copy, self.head, self.usedAt) = (place, copy, head, usedAt)
             self.copy.add([head])
         }
@@ -80,7 +80,7 @@ package struct CacheCopies: Hashable, Sendable {
     /// The copies that a step may use, the best first.
     ///
     /// - Parameter step: nil for a client that states no needs: all of its steps must meet in one copy.
-    package func candidates(for need: CacheNeed, in directory: BlobDigest, step: BlobDigest?) -> [Entry] {
+    package func candidates(for need: CacheMountNeed, in directory: BlobDigest, step: BlobDigest?) -> [Entry] {
         let own = entries.filter { $0.place.directory == directory && $0.copy.generation >= need.generation }
         func fitness(_ entry: Entry) -> (Int, Int, Int64) {
             let reservation = entry.log.isReserved(against: need) ? 0 : entry.log.reservation == nil ? 1 : 2
@@ -103,12 +103,12 @@ package struct CacheCopies: Hashable, Sendable {
     }
 
     /// Whether a copy had what the step needs, until another job changed it.
-    package func hasOverwritten(_ need: CacheNeed) -> Bool {
+    package func hasOverwritten(_ need: CacheMountNeed) -> Bool {
         entries.contains { $0.copy.generation >= need.generation && $0.copy.hasOverwritten(need.writes, for: need.job) }
     }
 
     /// The image's next steps will meet in another copy.
-    package mutating func unbind(_ job: CacheJob) {
+    package mutating func unbind(_ job: CacheMountJob) {
         for index in entries.indices {
             entries[index].log.images.removeAll { $0 == job.image }
             if entries[index].log.reservation?.job.owner == job.owner { entries[index].log.reservation = nil }
@@ -122,8 +122,8 @@ package struct CacheCopies: Hashable, Sendable {
     }
 
     /// Records a new directory. It is a stand-in if the step needs any writes.
-    package mutating func addEmpty(for need: CacheNeed, at place: Place, head: BlobDigest) {
-        let copy = CacheCopy(missing: need.writes.map(\.id), generation: max(generation, need.generation))
+    package mutating func addEmpty(for need: CacheMountNeed, at place: Place, head: BlobDigest) {
+        let copy = CacheMountCopy(missing: need.writes.map(\.id), generation: max(generation, need.generation))
         self[place] = Entry(place: place, copy: copy, head: head, usedAt: 0)
         self[place]?.log.checkpoint = 1
     }
@@ -133,7 +133,7 @@ package struct CacheCopies: Hashable, Sendable {
     /// - Parameters:
     ///   - write: nil for a read-only mount.
     ///   - step: as for `candidates`.
-    package mutating func noteUse(of place: Place, need: CacheNeed, write: BlobDigest?, step: BlobDigest?, now: Int64) {
+    package mutating func noteUse(of place: Place, need: CacheMountNeed, write: BlobDigest?, step: BlobDigest?, now: Int64) {
         guard var entry = self[place] else { return }
         generation = max(generation, need.generation)
         entry.usedAt = max(now, 1)
@@ -157,7 +157,7 @@ package struct CacheCopies: Hashable, Sendable {
     }
 
     /// Takes what the query tells, and answers it.
-    package mutating func answer(_ query: CacheQuery.Item) -> CacheReport.Item {
+    package mutating func answer(_ query: CacheMountQuery.Item) -> CacheMountReport.Item {
         generation = max(generation, query.generation)
         for index in entries.indices {
             if query.endsReservations, entries[index].log.reservation?.job.build == query.job.build {
@@ -171,13 +171,13 @@ package struct CacheCopies: Hashable, Sendable {
             }
         }
         let asked = Set(query.writes)
-        let copies = entries.compactMap { entry -> CacheCopy? in
+        let copies = entries.compactMap { entry -> CacheMountCopy? in
             var copy = entry.copy
             copy.keepWrites(where: asked.contains)
             let isRelevant = !copy.writes.isEmpty || copy.missing.contains(where: asked.contains)
             return copy.generation >= 0 && (isRelevant || copy.untrackedUntil != nil) ? copy : nil
         }
-        return CacheReport.Item(cache: query.cache, generation: generation, copies: copies)
+        return CacheMountReport.Item(cache: query.cache, generation: generation, copies: copies)
     }
 
     /// Whether a step without needs would find a copy.

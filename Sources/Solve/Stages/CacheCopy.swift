@@ -2,7 +2,7 @@
 package import Digests
 
 /// What one step left in a cache mount.
-package struct CacheWrite: Hashable, Sendable {
+package struct CacheMountWrite: Hashable, Sendable {
     /// Random for each run of a step; for a published stage, its image ID.
     package let id: BlobDigest
     /// Unix milliseconds. Set when the writer may have run under a release that recorded no writes.
@@ -12,13 +12,13 @@ package struct CacheWrite: Hashable, Sendable {
 }
 
 /// One directory of a cache on one host. A copy's files are never mixed with those of another.
-package struct CacheCopy: Hashable, Sendable {
+package struct CacheMountCopy: Hashable, Sendable {
     /// The least recently needed first.
     package private(set) var writes: [BlobDigest] = []
     /// The writes that were lost when this copy was started empty in their place.
     package private(set) var missing: [BlobDigest] = []
     /// Those of `writes` and `missing` whose files a later step may have changed or removed, each with one of that step's
-    /// `CacheJob.ids`.
+    /// `CacheMountJob.ids`.
     package private(set) var overwritten: [BlobDigest: BlobDigest] = [:]
     /// `--no-cache` in a Docker build begins the next one. Negative for a copy that was damaged.
     package var generation: Int64
@@ -44,19 +44,19 @@ package struct CacheCopy: Hashable, Sendable {
     package var isComplete: Bool { missing.isEmpty }
     package var hasSecrets: Bool { writes.contains(Self.secretWrite) }
 
-    package func contains(_ write: CacheWrite) -> Bool {
+    package func contains(_ write: CacheMountWrite) -> Bool {
         if let time = write.untrackedAt, let until = untrackedUntil, time <= until { return true }
         return writes.contains(write.id)
     }
 
     /// Whether it has each of the writes or stands in for it.
-    package func covers(_ needed: [CacheWrite]) -> Bool {
+    package func covers(_ needed: [CacheMountWrite]) -> Bool {
         needed.allSatisfy { contains($0) || missing.contains($0.id) }
     }
 
     /// Whether one of the writes is no longer as the job would find it in a clean build. A client of 0.3.0 would not run
     /// the writers again, so it gets the copy as it is.
-    package func hasOverwritten(_ needed: [CacheWrite], for job: CacheJob) -> Bool {
+    package func hasOverwritten(_ needed: [CacheMountWrite], for job: CacheMountJob) -> Bool {
         job != .unknown && needed.contains { overwritten[$0.id].map { !job.ids.contains($0) } ?? false }
     }
 
@@ -67,7 +67,7 @@ package struct CacheCopy: Hashable, Sendable {
 
     /// Called before a step writes to the copy. No checkpoint shows that a missing file was overwritten: it looks like an added
     /// one. So a step that may be another version of a lost writer counts as overwriting all that it does not need.
-    package mutating func noteWriter(with need: CacheNeed) {
+    package mutating func noteWriter(with need: CacheMountNeed) {
         guard !isComplete else { return }
         let needed = Set(need.writes.map(\.id))
         // A step that depends on a write of this copy depends on the lost ones too, as that write's step did.
@@ -77,12 +77,12 @@ package struct CacheCopy: Hashable, Sendable {
         for id in writes + missing where !needed.contains(id) { noteOverwritten(id, by: need.job.image) }
     }
 
-    package mutating func acceptOverwrites(by job: CacheJob) {
+    package mutating func acceptOverwrites(by job: CacheMountJob) {
         overwritten = overwritten.filter { !job.ids.contains($0.value) }
     }
 
     /// Makes `id` a write that is overwritten like `others` of `source` together.
-    package mutating func add(_ id: BlobDigest, standingFor others: [BlobDigest], of source: CacheCopy) {
+    package mutating func add(_ id: BlobDigest, standingFor others: [BlobDigest], of source: CacheMountCopy) {
         add([id])
         overwritten[id] = nil
         for job in others.compactMap({ source.overwritten[$0] }) { noteOverwritten(id, by: job) }
@@ -122,7 +122,7 @@ package struct CacheCopy: Hashable, Sendable {
 }
 
 /// What a step's request says about one of its cache mounts.
-package struct CacheNeed: Hashable, Sendable {
+package struct CacheMountNeed: Hashable, Sendable {
     /// What the step may get when no copy has all that it needs.
     package enum Fallback: UInt8, Sendable {
         case none
@@ -144,7 +144,7 @@ package struct CacheNeed: Hashable, Sendable {
 
     /// `MountedCache.id`.
     package let cache: BlobDigest
-    package var writes: [CacheWrite]
+    package var writes: [CacheMountWrite]
     /// Copies of earlier generations are not used.
     package var generation: Int64
     package var fallback = Fallback.none
@@ -154,7 +154,7 @@ package struct CacheNeed: Hashable, Sendable {
     package var patience: Int64 = 0
     /// Other nodes will fetch the copy while this step uses it, so the node first makes one for them.
     package var keepsSpare = false
-    package var job = CacheJob.unknown
+    package var job = CacheMountJob.unknown
     package var onOverwrite = OnOverwrite.fallBack
     /// Without `writes`: milliseconds that a copy of one of the `holders` is expected to save the step.
     package var saving: Int64 = 0
@@ -165,7 +165,7 @@ package struct CacheNeed: Hashable, Sendable {
     package static let countMax = 1_024
     package static let holdersMax = 4
 
-    package init(cache: BlobDigest, writes: [CacheWrite] = [], generation: Int64 = 0) {
+    package init(cache: BlobDigest, writes: [CacheMountWrite] = [], generation: Int64 = 0) {
         (self.cache, self.writes, self.generation) = (cache, writes, generation)
     }
 
@@ -173,7 +173,7 @@ package struct CacheNeed: Hashable, Sendable {
 }
 
 /// A step did not run because its node has no copy with what it needs, and could fetch none.
-package struct CacheUnavailable: Error, CustomStringConvertible {
+package struct CacheMountUnavailable: Error, CustomStringConvertible {
     package let description: String
 
     package init(_ description: String) { self.description = description }

@@ -2,7 +2,7 @@
 package import Digests
 
 /// What a step's request says about its build.
-package struct CacheJob: Hashable, Sendable {
+package struct CacheMountJob: Hashable, Sendable {
     /// Who is kept from the copy between a step and its readers, once the build has had to run writers again.
     package enum Protection: UInt8, Sendable {
         case none
@@ -25,7 +25,7 @@ package struct CacheJob: Hashable, Sendable {
     package var protection = Protection.none
 
     /// Stands for all clients of 0.3.0 and earlier, which say nothing.
-    package static let unknown = CacheJob(build: unknownID, image: unknownID, platform: "")
+    package static let unknown = CacheMountJob(build: unknownID, image: unknownID, platform: "")
     private static let unknownID = BlobDigest(of: Array("weft-unknown-job".utf8))
 
     package init(build: BlobDigest, image: BlobDigest, platform: String) {
@@ -77,13 +77,13 @@ package struct CopyUser: Hashable, Sendable {
 
     /// That of its write.
     package let id: BlobDigest
-    package let job: CacheJob
+    package let job: CacheMountJob
     package let work: Work
     package var flags: Flags
     /// Unix milliseconds.
     package let startedAt: Int64
 
-    package init(id: BlobDigest, job: CacheJob, work: Work, flags: Flags, startedAt: Int64) {
+    package init(id: BlobDigest, job: CacheMountJob, work: Work, flags: Flags, startedAt: Int64) {
         self.id = id
         self.job = job
         self.work = work

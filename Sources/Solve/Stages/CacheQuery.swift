@@ -1,7 +1,7 @@
 // What a build asks hosts about cache mounts, and what each answers.
 package import Digests
 
-package struct CacheQuery: Hashable, Sendable {
+package struct CacheMountQuery: Hashable, Sendable {
     package struct Item: Hashable, Sendable {
         /// `MountedCache.id`.
         package let cache: BlobDigest
@@ -12,7 +12,7 @@ package struct CacheQuery: Hashable, Sendable {
         /// Becomes one more write of each copy that has all of `writes`.
         package var alias: BlobDigest?
         /// Whose alias or reservations these are.
-        package var job = CacheJob.unknown
+        package var job = CacheMountJob.unknown
         /// The job's build has ended.
         package var endsReservations = false
 
@@ -21,29 +21,29 @@ package struct CacheQuery: Hashable, Sendable {
         }
     }
 
-    package var uses: [CacheUse]
+    package var uses: [CacheMountUse]
     package var items: [Item]
 
-    package init(uses: [CacheUse] = [], items: [Item] = []) { (self.uses, self.items) = (uses, items) }
+    package init(uses: [CacheMountUse] = [], items: [Item] = []) { (self.uses, self.items) = (uses, items) }
 }
 
-package struct CacheReport: Hashable, Sendable {
+package struct CacheMountReport: Hashable, Sendable {
     package struct Item: Hashable, Sendable {
         package let cache: BlobDigest
         package let generation: Int64
         /// With only the writes that were asked for.
-        package let copies: [CacheCopy]
+        package let copies: [CacheMountCopy]
 
-        package init(cache: BlobDigest, generation: Int64, copies: [CacheCopy]) {
+        package init(cache: BlobDigest, generation: Int64, copies: [CacheMountCopy]) {
             (self.cache, self.generation, self.copies) = (cache, generation, copies)
         }
     }
 
-    package var warmth: [CacheUse: CacheWarmth]
+    package var warmth: [CacheMountUse: CacheMountWarmth]
     /// None from a node before protocol version 7.
     package var items: [Item]
 
-    package init(warmth: [CacheUse: CacheWarmth] = [:], items: [Item] = []) {
+    package init(warmth: [CacheMountUse: CacheMountWarmth] = [:], items: [Item] = []) {
         (self.warmth, self.items) = (warmth, items)
     }
 }

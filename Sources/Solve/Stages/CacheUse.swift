@@ -2,7 +2,7 @@
 package import Digests
 
 /// Stays the same from commit to commit, and on every client.
-package struct CacheUse: Hashable, Sendable {
+package struct CacheMountUse: Hashable, Sendable {
     /// Of `RunMount.cacheID`.
     package let cache: BlobDigest
     /// Of the step's image and name. Unrelated images share a cache whose id is its target, and each needs its own files there.
@@ -19,7 +19,7 @@ package struct CacheUse: Hashable, Sendable {
 }
 
 /// Of a cache that the host has. Times are milliseconds, and only estimates for the scheduler.
-package struct CacheWarmth: Hashable, Sendable {
+package struct CacheMountWarmth: Hashable, Sendable {
     /// Since the step last used the cache there; nil when only other steps did.
     package var idle: Int64?
     /// Of the step's first successful run there.
@@ -44,16 +44,16 @@ extension RunMount {
 
 /// A cache as one step mounts it, however often.
 package struct MountedCache: Hashable, Sendable {
-    /// Steps that mount the same one see each other's writes. It equals `CacheUse.cache` unless the mount has a `from=`.
+    /// Steps that mount the same one see each other's writes. It equals `CacheMountUse.cache` unless the mount has a `from=`.
     package let id: BlobDigest
-    package let use: CacheUse
+    package let use: CacheMountUse
     package fileprivate(set) var isWritable: Bool
 
     /// Nil for a mount that is no cache.
     package init?(_ mount: RunMount, of step: StageTitle) {
         guard case .cache(_, let from, let source, _, _, let readOnly, _, _, _) = mount, let cacheID = mount.cacheID
         else { return nil }
-        (use, isWritable) = (CacheUse(cacheID: cacheID, of: step), !readOnly)
+        (use, isWritable) = (CacheMountUse(cacheID: cacheID, of: step), !readOnly)
         id = from == nil ? use.cache : BlobDigest(of: Array("\(cacheID)\nfrom \(source)".utf8))
     }
 
@@ -75,5 +75,5 @@ extension Stage {
     /// Also those of a deferred stage.
     package var caches: [MountedCache] { MountedCache.all(in: work.mounts + deferredMounts, of: title) }
 
-    package var cacheUses: [CacheUse] { MountedCache.all(in: work.mounts, of: title).map(\.use) }
+    package var cacheUses: [CacheMountUse] { MountedCache.all(in: work.mounts, of: title).map(\.use) }
 }

@@ -37,7 +37,7 @@ package struct ContextEntry: Hashable, Sendable {
 }
 
 /// A folder of a context.
-package struct ContextFolder: Hashable, Sendable {
+package struct ContextDirectory: Hashable, Sendable {
     /// As that of an entry; empty for the context's own folder.
     package let path: [UInt8]
     /// Unix seconds of its last change where the client has it; in no name.
@@ -55,9 +55,9 @@ package struct ShippedContext: Hashable, Sendable {
     package let key: ContextKey
     package let entries: [ContextEntry]
     /// Those whose times or permissions are known.
-    package let folders: [ContextFolder]
+    package let folders: [ContextDirectory]
 
-    package init(key: ContextKey, entries: [ContextEntry], folders: [ContextFolder] = []) {
+    package init(key: ContextKey, entries: [ContextEntry], folders: [ContextDirectory] = []) {
         self.key = key
         self.entries = entries
         self.folders = folders

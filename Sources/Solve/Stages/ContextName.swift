@@ -3,7 +3,7 @@ import Digests
 
 /// SHA-256 over path, kind and content of each file, in their order. The content is git's object id, and the SHA-256 of
 /// the bytes where git has none. Permissions count where there are any, and so do the folders that have them.
-package struct ContextName: ~Copyable {
+package struct ContextDigest: ~Copyable {
     /// In the place of a `ContextEntry.Kind`.
     private static let folderKind: UInt8 = 0
 
@@ -18,7 +18,7 @@ package struct ContextName: ~Copyable {
         add(path, kind: kind.rawValue, content, isGit: isGit, permissions)
     }
 
-    package mutating func add(_ folder: ContextFolder) {
+    package mutating func add(_ folder: ContextDirectory) {
         guard let permissions = folder.permissions else { return }
         add(folder.path, kind: Self.folderKind, [], isGit: false, permissions)
     }
@@ -37,7 +37,7 @@ package struct ContextName: ~Copyable {
 
 extension ShippedContext {
     package var name: String {
-        var name = ContextName()
+        var name = ContextDigest()
         for entry in entries {
             name.add(
                 path: entry.path, kind: entry.kind, content: entry.objectID ?? entry.digest.rawBytes,

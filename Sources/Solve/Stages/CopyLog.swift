@@ -29,10 +29,10 @@ package struct CopyLog: Hashable, Sendable {
     }
 
     package struct Reservation: Hashable, Sendable {
-        package let job: CacheJob
+        package let job: CacheMountJob
         package let until: Int64
 
-        package init(job: CacheJob, until: Int64) { (self.job, self.until) = (job, until) }
+        package init(job: CacheMountJob, until: Int64) { (self.job, self.until) = (job, until) }
     }
 
     private enum Overlap {
@@ -60,7 +60,7 @@ package struct CopyLog: Hashable, Sendable {
     package var users: [CopyUser] = []
     /// The most recently run last.
     package var commands: [Command] = []
-    /// `CacheJob.image` of recent steps: all steps of an image must meet in one copy.
+    /// `CacheMountJob.image` of recent steps: all steps of an image must meet in one copy.
     package var images: [BlobDigest] = []
     package var dependencies: [Dependency] = []
     package var reservation: Reservation?
@@ -69,7 +69,7 @@ package struct CopyLog: Hashable, Sendable {
 
     // MARK: Starting
 
-    package func isReserved(against need: CacheNeed) -> Bool {
+    package func isReserved(against need: CacheMountNeed) -> Bool {
         guard let holder = reservation?.job, holder.owner != need.job.owner else { return false }
         return holder.protection == .image || holder.build != need.job.build || need.writes.isEmpty
     }
@@ -114,7 +114,7 @@ package struct CopyLog: Hashable, Sendable {
         reserve(for: user.job, now: user.startedAt)
     }
 
-    private mutating func reserve(for job: CacheJob, now: Int64) {
+    private mutating func reserve(for job: CacheMountJob, now: Int64) {
         guard job.protection != .none else { return }
         if job.hasReaders {
             reservation = Reservation(job: job, until: now + Self.reservationTime)
@@ -140,7 +140,7 @@ package struct CopyLog: Hashable, Sendable {
     ///   - rewrittenAt: when a file was last written again with its old content. No write is lost by that, but a step that ran
     ///     meanwhile may have read a part of the file.
     package mutating func noteCheckpoint(
-        oldestOverwritten: Int64?, rewrittenAt: Int64? = nil, newest: Int64?, of copy: inout CacheCopy
+        oldestOverwritten: Int64?, rewrittenAt: Int64? = nil, newest: Int64?, of copy: inout CacheMountCopy
     ) {
         (checkpoint, self.newest) = (checkpoint + 1, newest)
         // No step has caused an earlier ctime: the store may have been copied, for example.
@@ -162,7 +162,7 @@ package struct CopyLog: Hashable, Sendable {
         }
     }
 
-    private func loseWrites(since oldestOverwritten: Int64, to writers: [CopyUser], of copy: inout CacheCopy) {
+    private func loseWrites(since oldestOverwritten: Int64, to writers: [CopyUser], of copy: inout CacheMountCopy) {
         let needed = Set(dependencies)
         for (write, end) in ends where end >= oldestOverwritten {
             // Images that build on one writer change its files in a clean build too.
@@ -177,7 +177,7 @@ package struct CopyLog: Hashable, Sendable {
 
     /// Called after the checkpoint. False when the step's result must not be used.
     @discardableResult
-    package mutating func end(_ id: BlobDigest, hasSucceeded: Bool, of copy: inout CacheCopy, now: Int64) -> Bool {
+    package mutating func end(_ id: BlobDigest, hasSucceeded: Bool, of copy: inout CacheMountCopy, now: Int64) -> Bool {
         guard let index = users.firstIndex(where: { $0.id == id }) else { return true }
         let user = users.remove(at: index)
         if hasSucceeded, user.job.hasReaders { reserve(for: user.job, now: now) }

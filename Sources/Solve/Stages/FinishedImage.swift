@@ -14,17 +14,17 @@ package final class FinishedImage: Sendable {
     /// How many entries of the history came with the registry image.
     package let baseHistoryCount: Int
     /// The layers above `base`, lowest first, those of linked images included.
-    package let builtLayers: [LayerName]
+    package let builtLayers: [LayerID]
     /// By diff ID, the names of the nodes that have a built layer. One without an entry is on the coordinator's host.
     package let holders: [BlobDigest: [String]]
     /// What the SBOM scanner wrote. It is no layer of the image.
-    package let scan: LayerName?
-    package let cacheMounts: LinkedCaches?
+    package let scan: LayerID?
+    package let cacheMounts: LinkedCacheMounts?
 
     package init(
         platform: Platform, config: ImageConfig, key: BlobDigest, base: BaseImage?, baseHistoryCount: Int,
-        builtLayers: [LayerName], holders: [BlobDigest: [String]], scan: LayerName? = nil,
-        cacheMounts: LinkedCaches? = nil
+        builtLayers: [LayerID], holders: [BlobDigest: [String]], scan: LayerID? = nil,
+        cacheMounts: LinkedCacheMounts? = nil
     ) {
         self.cacheMounts = cacheMounts
         self.scan = scan

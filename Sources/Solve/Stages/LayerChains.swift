@@ -32,7 +32,7 @@ package struct LayerChains: Sendable {
     }
 
     /// Sets the layer of the current stage.
-    package mutating func add(_ layer: LayerName?) {
+    package mutating func add(_ layer: LayerID?) {
         isWhole[chains.count - 1] = current?.parent.map { isWhole[$0.number] } ?? true
         guard let layer else { return }
         chains[chains.count - 1] = .chain(layer.diffID, on: chains[chains.count - 1])

@@ -1,8 +1,8 @@
 // What a target and the targets that link to it tell each other about cache mounts.
 package import Digests
 
-package struct LinkedCaches: Sendable {
-    /// `CacheJob.build`.
+package struct LinkedCacheMounts: Sendable {
+    /// `CacheMountJob.build`.
     package let build: BlobDigest
     /// Those that its steps, or those of its own links, wrote to. The image's key is a write in each of them.
     package let written: [MountedCache]

@@ -2,7 +2,7 @@
 package import Digests
 
 /// One word that goes into a digest. Some are known only when another stage was named or chosen.
-package enum NameWord: Hashable, Sendable {
+package enum DigestWord: Hashable, Sendable {
     case text(String)
     /// `REPO:TAG` of the stage that was chosen.
     case imageName(StageIndex)
@@ -11,40 +11,40 @@ package enum NameWord: Hashable, Sendable {
 }
 
 /// An input of a digest with the name that people see; `words` are what is hashed.
-package struct NameInput: Hashable, Sendable {
+package struct DigestRuleInput: Hashable, Sendable {
     package let label: String
-    package let words: [NameWord]
+    package let words: [DigestWord]
 
-    package init(_ label: String, words: [NameWord]) {
+    package init(_ label: String, words: [DigestWord]) {
         self.label = label
         self.words = words
     }
 
     /// werf's form for instructions: the label is hashed in front of its values.
-    package static func labelled(_ label: String, _ values: String...) -> NameInput {
+    package static func labelled(_ label: String, _ values: String...) -> DigestRuleInput {
         labelled(label, values)
     }
 
-    package static func labelled(_ label: String, _ values: [String]) -> NameInput {
-        var words: [NameWord] = []
+    package static func labelled(_ label: String, _ values: [String]) -> DigestRuleInput {
+        var words: [DigestWord] = []
         words.reserveCapacity(1 + values.count)
         words.append(.text(label))
         for value in values { words.append(.text(value)) }
-        return NameInput(label, words: words)
+        return DigestRuleInput(label, words: words)
     }
 }
 
 /// `SHA3(platform?, version, keyword, SHA256(inputs), previous digest?, its commits?, base?)` (Digests.md#stage-digest).
-package struct NameRule: Hashable, Sendable {
+package struct DigestRule: Hashable, Sendable {
     /// Nil for linux/amd64, which stays out of digests.
     package let platform: String?
     /// The stage's name as the digest has it: `RUN`, `dockerfile`.
     package let keyword: String
-    package let inputs: [NameInput]
+    package let inputs: [DigestRuleInput]
     /// The stage before this one in the chain.
     package let previous: StageIndex?
     /// The reference of what the chain starts on; only where werf puts it into the digest.
-    package let base: NameWord?
+    package let base: DigestWord?
     /// Stands for `SHA256(inputs)` where werf hashes hashes or bytes; `inputs` are only shown then.
     package var inputsHash: BlobDigest?
     /// `Stage.commits` of the stage before this one.
@@ -55,7 +55,7 @@ package struct NameRule: Hashable, Sendable {
     package var contentKeyword: String?
 
     package init(
-        platform: String?, keyword: String, inputs: [NameInput], previous: StageIndex? = nil, base: NameWord? = nil
+        platform: String?, keyword: String, inputs: [DigestRuleInput], previous: StageIndex? = nil, base: DigestWord? = nil
     ) {
         self.platform = platform
         self.keyword = keyword

@@ -92,7 +92,7 @@ package struct Stage: Sendable {
     package let changes: [ConfigChange]
     /// `created_by` of its line in the image's history; nil when it leaves none.
     package let history: String?
-    package let rule: NameRule
+    package let rule: DigestRule
     /// What its step keys cover beside its work.
     package let origins: StepOrigins?
     /// Of a published stage, beside its record.
@@ -115,7 +115,7 @@ package struct Stage: Sendable {
 
     package init(
         title: StageTitle, publicity: Publicity, parent: StageIndex?, sources: [StageIndex] = [], work: StageWork,
-        changes: [ConfigChange] = [], history: String? = nil, rule: NameRule, origins: StepOrigins? = nil
+        changes: [ConfigChange] = [], history: String? = nil, rule: DigestRule, origins: StepOrigins? = nil
     ) {
         self.title = title
         self.publicity = publicity

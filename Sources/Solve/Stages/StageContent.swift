@@ -10,7 +10,7 @@ package enum ContentRoot: Sendable {
 }
 
 /// A layer by the digest of its tar, with the tar's size in bytes.
-package struct LayerName: Hashable, Sendable {
+package struct LayerID: Hashable, Sendable {
     package let diffID: BlobDigest
     package let byteCount: Int64
 
@@ -25,10 +25,10 @@ package struct LayerName: Hashable, Sendable {
 package struct StageContent: Sendable {
     package let root: ContentRoot
     /// On top of the root's own, lowest first.
-    package private(set) var layers: [LayerName]
+    package private(set) var layers: [LayerID]
     package private(set) var changes: [ConfigChange]
 
-    package init(root: ContentRoot, layers: [LayerName] = [], changes: [ConfigChange] = []) {
+    package init(root: ContentRoot, layers: [LayerID] = [], changes: [ConfigChange] = []) {
         self.root = root
         self.layers = layers
         self.changes = changes
@@ -36,14 +36,14 @@ package struct StageContent: Sendable {
 
     /// Adds what `stage` made of this content. A stage that turned out to change no file has no layer, and its
     /// line in the history says so: engines count the lines against the layers.
-    package mutating func add(layer: LayerName?, of stage: Stage) {
+    package mutating func add(layer: LayerID?, of stage: Stage) {
         if let layer { layers.append(layer) }
         changes += stage.changes
         if let history = stage.history { changes.append(.history(createdBy: history, isEmptyLayer: layer == nil)) }
     }
 
     /// Copies all layers and changes: a loop over stages must use `add`.
-    package func adding(layer: LayerName?, of stage: Stage) -> StageContent {
+    package func adding(layer: LayerID?, of stage: Stage) -> StageContent {
         var content = self
         content.add(layer: layer, of: stage)
         return content

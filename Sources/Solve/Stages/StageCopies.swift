@@ -8,9 +8,9 @@ package struct StageCopies: Sendable {
         /// As people know it; empty for the coordinator's own process.
         package let nodeName: String
         /// Nil when no file changed.
-        package let layer: LayerName?
+        package let layer: LayerID?
 
-        package init(node: Scheduler.NodeID, nodeName: String, layer: LayerName?) {
+        package init(node: Scheduler.NodeID, nodeName: String, layer: LayerID?) {
             self.node = node
             self.nodeName = nodeName
             self.layer = layer

@@ -33,6 +33,6 @@ package enum StageLabel: Hashable, Sendable {
 
     /// Whether the label is werf's or weft's: only those are kept with a stage's summary.
     package static func isService(_ name: String) -> Bool {
-        name.utf8.starts(with: "werf".utf8) || name == InputRecord.label || name == WrittenCaches.label
+        name.utf8.starts(with: "werf".utf8) || name == InputRecord.label || name == WrittenCacheMounts.label
     }
 }

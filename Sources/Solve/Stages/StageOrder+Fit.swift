@@ -2,7 +2,7 @@
 package import Digests
 import Images
 
-extension StageOrder {
+extension ExecRequest {
     /// Whether the record was built on, and read, exactly the layers of this request.
     package func accepts(_ step: StepRecord) -> Bool {
         guard let sources = sourceChains, sources == step.sources else { return false }
@@ -13,7 +13,7 @@ extension StageOrder {
     }
 
     /// The record of a run of this request that gives `layer`. Nil if the request does not name all its input layers.
-    package func step(making layer: LayerName?) -> StepRecord? {
+    package func step(making layer: LayerID?) -> StepRecord? {
         guard let sources = sourceChains else { return nil }
         if work.needsNothingBelow { return StepRecord(layer: layer, on: .anything, reading: sources) }
         return parent.layerChain.map { StepRecord(layer: layer, on: .chain($0), reading: sources) }

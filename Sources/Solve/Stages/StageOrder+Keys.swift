@@ -1,17 +1,17 @@
 // The cache keys of a step that follow from the layers in its request (StepCache.md#keys).
 package import Digests
 
-extension StageOrder {
+extension ExecRequest {
     /// Its origins with the actual layers in place of the keys of earlier steps. Nil when those layers are not all told, or
     /// when it downloads whatever an address holds by then.
     package var contentOrigins: StepOrigins? {
         guard awaited.isEmpty, work.remoteFiles.allSatisfy({ $0.content != nil }) else { return nil }
-        var below: [NameWord] = []
+        var below: [DigestWord] = []
         if !work.needsNothingBelow {
             guard let chain = parent.layerChain else { return nil }
             below = [StepOrigins.word(for: chain)]
         }
-        var words: [StageIndex: [NameWord]] = [:]
+        var words: [StageIndex: [DigestWord]] = [:]
         for (stage, content) in sources {
             guard let chain = content.layerChain else { return nil }
             words[stage] = [StepOrigins.word(for: chain)]
@@ -24,8 +24,8 @@ extension StageOrder {
     ///
     /// - Parameter files: names what patterns take of the context.
     package func key(by origins: StepOrigins, files: @escaping (ContextKey) throws -> String) throws -> StageDigest? {
-        let rule = try StepNames.rule(of: work, origins, files: files)
-        var namer = Namer()
+        let rule = try StepDigests.rule(of: work, origins, files: files)
+        var namer = DigestMachine()
         guard case .named(_, let digest)? = namer.step(.added(stage, rule)).first else { return nil }
         return digest
     }

@@ -4,7 +4,7 @@ package import Images
 package import Scheduling
 
 /// One stage to run, with everything that its result depends on.
-package struct StageOrder: Sendable {
+package struct ExecRequest: Sendable {
     package let stage: StageIndex
     package let title: StageTitle
     package var digest: StageDigest?
@@ -34,7 +34,7 @@ package struct StageOrder: Sendable {
     /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
     package var existingDirectories: [String] = []
     /// One for each of its caches. None from a client before protocol version 7, whose steps' writes are not tracked.
-    package var cacheNeeds: [CacheNeed] = []
+    package var cacheNeeds: [CacheMountNeed] = []
     /// Stands for the writes to its caches in its content key: equal layers below it do not mean equal files there.
     package var cacheSalt: BlobDigest?
     /// The ID under which this run's writes are recorded. It is not sent: the host that runs the step draws it.

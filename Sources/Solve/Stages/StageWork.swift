@@ -136,7 +136,7 @@ package enum RunNetwork: String, Sendable {
     case none
 }
 
-package enum CacheSharing: String, Sendable {
+package enum CacheMountSharing: String, Sendable {
     case shared
     case `private`
     case locked
@@ -146,7 +146,7 @@ package enum RunMount: Sendable {
     case bind(from: ContentSource, source: String, target: String, writable: Bool)
     /// `mode`, `uid` and `gid` are nil where nothing was written: caches with and without them are different ones.
     case cache(
-        id: String, from: ContentSource?, source: String, target: String, sharing: CacheSharing, readOnly: Bool,
+        id: String, from: ContentSource?, source: String, target: String, sharing: CacheMountSharing, readOnly: Bool,
         mode: UInt32?, uid: UInt32?, gid: UInt32?)
     case tmpfs(target: String, byteCount: Int64?, readOnly: Bool)
     /// `target` nil: only the environment variable is wanted.

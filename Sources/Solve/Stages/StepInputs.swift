@@ -5,7 +5,7 @@ struct StepInputs {
     let origins: StepOrigins
     let files: (ContextKey) throws -> String
 
-    func inputs(of work: StageWork) throws -> [NameInput] {
+    func inputs(of work: StageWork) throws -> [DigestRuleInput] {
         switch work {
         case .run(let run): try inputs(of: run)
         case .copy(let copy): try inputs(of: copy)
@@ -15,8 +15,8 @@ struct StepInputs {
         }
     }
 
-    private func inputs(of work: StapelWork) throws -> [NameInput] {
-        var inputs: [NameInput] = [.measured("emptied", work.emptied)]
+    private func inputs(of work: StapelWork) throws -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput] = [.measured("emptied", work.emptied)]
         for git in work.git {
             let removed = BlobDigest(of: git.removed.flatMap { $0 + [0] }).description
             inputs.append(
@@ -43,9 +43,9 @@ struct StepInputs {
         ]
     }
 
-    private func inputs(of work: RunWork) throws -> [NameInput] {
-        let hostname: [NameInput] = work.hostname.map { [.measured("hostname", $0)] } ?? []
-        let ulimits: [NameInput] = work.ulimits.map { .measured("ulimit", $0.description) }
+    private func inputs(of work: RunWork) throws -> [DigestRuleInput] {
+        let hostname: [DigestRuleInput] = work.hostname.map { [.measured("hostname", $0)] } ?? []
+        let ulimits: [DigestRuleInput] = work.ulimits.map { .measured("ulimit", $0.description) }
         let optional = try work.mounts.flatMap(inputs) + hostname + ulimits
         return optional + [
             .measured("arguments", work.arguments), .measured("environment", work.environment),
@@ -55,7 +55,7 @@ struct StepInputs {
         ]
     }
 
-    private func inputs(of mount: RunMount) throws -> [NameInput] {
+    private func inputs(of mount: RunMount) throws -> [DigestRuleInput] {
         switch mount {
         case .bind(let from, let source, let target, let writable):
             return [.measured("mount", "bind", target, source, writable ? "rw" : "ro")]
@@ -80,8 +80,8 @@ struct StepInputs {
         }
     }
 
-    private func inputs(of work: CopyWork) throws -> [NameInput] {
-        var inputs: [NameInput] = []
+    private func inputs(of work: CopyWork) throws -> [DigestRuleInput] {
+        var inputs: [DigestRuleInput] = []
         if work.source != .context || !work.patterns.isEmpty {
             inputs += try content(of: work.source, work.patterns)
         }
@@ -106,7 +106,7 @@ struct StepInputs {
         return inputs
     }
 
-    private func content(of source: ContentSource, _ patterns: [String]) throws -> [NameInput] {
+    private func content(of source: ContentSource, _ patterns: [String]) throws -> [DigestRuleInput] {
         switch source {
         case .context: [.measured("files", try files(.sources(patterns)))]
         case .directory(let name): [.measured("files", try files(.directory(name, patterns: patterns)))]

@@ -6,13 +6,13 @@ package struct StepOrigins: Hashable, Sendable {
     /// The platform of the step's files and programs; nil for linux/amd64, which stays out of digests.
     package let platform: String?
     /// The words that name the files below it; none where it looks at nothing below.
-    package let below: [NameWord]
+    package let below: [DigestWord]
     /// The same of each stage that it reads.
-    package var sources: [StageIndex: [NameWord]]
+    package var sources: [StageIndex: [DigestWord]]
     /// A hash of the image's `cacheVersion`; nil without one.
     package let salt: BlobDigest?
 
-    package init(platform: String?, below: [NameWord], sources: [StageIndex: [NameWord]], salt: BlobDigest? = nil) {
+    package init(platform: String?, below: [DigestWord], sources: [StageIndex: [DigestWord]], salt: BlobDigest? = nil) {
         self.platform = platform
         self.below = below
         self.sources = sources
@@ -24,11 +24,11 @@ package struct StepOrigins: Hashable, Sendable {
     }
 
     /// The salt counts as the last word of what is below, where a node of protocol version 1 hashes it, too.
-    package var saltedBelow: [NameWord] { below + (salt.map { [.text($0.description)] } ?? []) }
+    package var saltedBelow: [DigestWord] { below + (salt.map { [.text($0.description)] } ?? []) }
 
     /// With every word as a text.
-    package func resolved(_ text: (NameWord) -> String) -> StepOrigins {
-        func texts(_ words: [NameWord]) -> [NameWord] { words.map { .text(text($0)) } }
+    package func resolved(_ text: (DigestWord) -> String) -> StepOrigins {
+        func texts(_ words: [DigestWord]) -> [DigestWord] { words.map { .text(text($0)) } }
         return StepOrigins(platform: platform, below: texts(below), sources: sources.mapValues(texts), salt: salt)
     }
 }
@@ -36,23 +36,23 @@ package struct StepOrigins: Hashable, Sendable {
 /// A step is named by what it does to files and by what lies below; the configuration around it counts only where it
 /// reaches the process. Every field of a work that can change the result has an input; what has none (proxies, the bytes
 /// of secrets, how a cache is shared) must not change it, as in BuildKit.
-package enum StepNames {
+package enum StepDigests {
     /// Stands where a published stage has its instruction, so that the two never meet.
     static let keyword = "weft-step"
     /// Changes when the same inputs begin to give other files, or to have other names. Nodes recompute keys, so a change
     /// needs a new `ProtocolVersion`, and the old formula stays for the requests of older clients.
     static let version = "3"
 
-    /// - Parameter files: gives the `ContextName` of the files of a key.
+    /// - Parameter files: gives the `ContextDigest` of the files of a key.
     package static func rule(
         of work: StageWork, _ origins: StepOrigins, files: @escaping (ContextKey) throws -> String
-    ) throws -> NameRule {
+    ) throws -> DigestRule {
         let inputs = StepInputs(origins: origins, files: files)
-        let below: NameInput =
+        let below: DigestRuleInput =
             work.needsNothingBelow
             ? .measured("below", ["independent"] + (origins.salt.map { [$0.description] } ?? []))
             : .counted("below", origins.saltedBelow)
-        return NameRule(
+        return DigestRule(
             platform: origins.platform, keyword: keyword,
             inputs: [.measured("step", version, work.kind)] + (try inputs.inputs(of: work)) + [below])
     }
@@ -60,7 +60,7 @@ package enum StepNames {
 
 extension StepOrigins {
     /// The word for a chain of layers; nil: there are none.
-    package static func word(for chain: BlobDigest?) -> NameWord { .text(chain?.description ?? scratch) }
+    package static func word(for chain: BlobDigest?) -> DigestWord { .text(chain?.description ?? scratch) }
 
     /// Whether its words are digests or `scratch`: no other text could be told from the inputs that follow it.
     package var isWellFormed: Bool {
@@ -73,19 +73,19 @@ extension StepOrigins {
     package static let scratch = "scratch"
 }
 
-extension NameInput {
+extension DigestRuleInput {
     /// Words are hashed in one line, and may hold whatever separates them there: their lengths in front of them, in bytes,
     /// keep two lists from looking alike.
-    static func measured(_ label: String, _ values: [String]) -> NameInput {
+    static func measured(_ label: String, _ values: [String]) -> DigestRuleInput {
         let lengths = values.map { String($0.utf8.count) }.joined(separator: ",")
-        return NameInput(label, words: ([label + lengthMark + lengths] + values).map(NameWord.text))
+        return DigestRuleInput(label, words: ([label + lengthMark + lengths] + values).map(DigestWord.text))
     }
 
-    static func measured(_ label: String, _ values: String...) -> NameInput { measured(label, values) }
+    static func measured(_ label: String, _ values: String...) -> DigestRuleInput { measured(label, values) }
 
     /// The same for digests, whose lengths are known.
-    static func counted(_ label: String, _ words: [NameWord]) -> NameInput {
-        NameInput(label, words: [.text("\(label)\(lengthMark)\(words.count)")] + words)
+    static func counted(_ label: String, _ words: [DigestWord]) -> DigestRuleInput {
+        DigestRuleInput(label, words: [.text("\(label)\(lengthMark)\(words.count)")] + words)
     }
 
     /// Between a label and the lengths behind it.

@@ -29,7 +29,7 @@ extension StepRecord {
         let lines = text.split(separator: Self.newline, maxSplits: 1, omittingEmptySubsequences: false)
         self.init(words: String(decoding: lines[0], as: UTF8.self).split(separator: " ")[...])
         guard lines.count > 1 else { return }
-        guard let signature = StepStatement(text: Array(lines[1])) else { return nil }
+        guard let signature = StepSignature(text: Array(lines[1])) else { return nil }
         statement = signature
     }
 
@@ -75,14 +75,14 @@ extension StepRecord {
             cacheWrite = id
             words.removeFirst(2)
         }
-        var layer: LayerName?
+        var layer: LayerID?
         switch words.popFirst() {
         case "empty": break
         case "layer":
             guard let diffID = words.popFirst().flatMap({ BlobDigest($0) }),
                 let size = words.popFirst().flatMap({ Int64($0) })
             else { return nil }
-            layer = LayerName(diffID: diffID, byteCount: size)
+            layer = LayerID(diffID: diffID, byteCount: size)
         default: return nil
         }
         guard let base = words.popFirst().flatMap(Self.base) else { return nil }
@@ -106,7 +106,7 @@ extension StepRecord {
     private static func word(_ chain: BlobDigest?) -> String { chain?.description ?? "none" }
 }
 
-extension StepStatement {
+extension StepSignature {
     fileprivate init?(text: [UInt8]) {
         guard let line = String(validating: text, as: UTF8.self) else { return nil }
         let words = line.split(separator: " ", maxSplits: 4, omittingEmptySubsequences: false)

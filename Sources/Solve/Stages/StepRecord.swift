@@ -7,7 +7,7 @@ package struct StepRecord: Hashable, Sendable {
     package static let keysMax = 32
 
     /// Nil for a step that changed no file.
-    package let layer: LayerName?
+    package let layer: LayerID?
     package let base: StepBase
     /// The layer chain of each stage that the step read, in the order of `StageWork.sourceStages`. Nil is an empty stage.
     package let sources: [BlobDigest?]
@@ -18,22 +18,22 @@ package struct StepRecord: Hashable, Sendable {
     package var createdAt: Int64?
     /// The keys that the result was built or found under, beginning with the request's own. 0.3.0 recorded none.
     package var keys: [StageDigest] = []
-    /// `CacheWrite.id` of the run. Nil if it wrote to no cache mount, or that was not tracked.
+    /// `CacheMountWrite.id` of the run. Nil if it wrote to no cache mount, or that was not tracked.
     package var cacheWrite: BlobDigest?
     /// Only nodes record it. Without it the result stays in its partition.
     package var taint = StepTaint()
     /// A node's signature of `layer`, `base` and `sources` for one key: the one that this copy is held under. The other
     /// fields are not signed. They choose among results that are valid by themselves, and give an image its time.
-    package var statement: StepStatement?
+    package var statement: StepSignature?
 
-    package init(layer: LayerName?, on base: StepBase, reading sources: [BlobDigest?] = [], refreshedAt: Int64 = 0) {
+    package init(layer: LayerID?, on base: StepBase, reading sources: [BlobDigest?] = [], refreshedAt: Int64 = 0) {
         self.layer = layer
         self.base = base
         self.sources = sources
         self.refreshedAt = refreshedAt
     }
 
-    package func signed(_ statement: StepStatement?) -> StepRecord {
+    package func signed(_ statement: StepSignature?) -> StepRecord {
         var copy = self
         copy.statement = statement
         return copy

@@ -2,7 +2,7 @@
 package import Digests
 
 /// Whoever copies a result passes its signature on unchanged, so revoking the signer drops all copies.
-package struct StepStatement: Hashable, Sendable {
+package struct StepSignature: Hashable, Sendable {
     /// The signer's certificate at that time, X.509 in DER.
     package let certificate: [UInt8]
     /// `CachePartition.name` of the build that the result was built for.

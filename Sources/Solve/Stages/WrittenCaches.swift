@@ -2,7 +2,7 @@
 package import Digests
 
 /// The value begins with the stage's digest, since an image inherits the labels of its base. Each word is the start of a hash.
-package enum WrittenCaches {
+package enum WrittenCacheMounts {
     package static let label = "weft.cache-mounts"
     private static let digits = 16
 

@@ -36,7 +36,7 @@ struct AuthorityFlags: ParsableArguments {
     @Flag(help: "Print JSON.")
     var json = false
 
-    var files: AuthorityFolder { AuthorityFolder(FilePath(folder)) }
+    var files: AuthorityDirectory { AuthorityDirectory(FilePath(folder)) }
 }
 
 /// What nodes' certificates are good for beside being a node.

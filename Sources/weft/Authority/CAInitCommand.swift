@@ -91,13 +91,13 @@ struct CAInitCommand: AsyncParsableCommand {
                 isSecret: false, replaces: force)
         }
         if authority.json {
-            return Output.line(try JSONText.of(MadeMesh(authority: AuthorityRow(signer.certificate), issued: rows)))
+            return Output.line(try JSONText.of(CreatedMesh(authority: AuthorityRow(signer.certificate), issued: rows)))
         }
         Output.print(try MeshAdvice(mesh: mesh, files: files, authority: signer.certificate, rows: rows).text)
     }
 
     /// Before the nodes' rows are made, which tell of it.
-    private func makeLedger(of mesh: MeshPlan, _ files: AuthorityFolder) throws {
+    private func makeLedger(of mesh: MeshPlan, _ files: AuthorityDirectory) throws {
         guard !mesh.voters.isEmpty else { return }
         let authority = try LedgerAuthority.create(name: name, now: Clock.seconds)
         try authority.write(to: files.path, replaces: force)
@@ -105,7 +105,7 @@ struct CAInitCommand: AsyncParsableCommand {
     }
 
     /// Before anything is written.
-    private func refuseReplacing(_ mesh: MeshPlan, _ files: AuthorityFolder) throws {
+    private func refuseReplacing(_ mesh: MeshPlan, _ files: AuthorityDirectory) throws {
         guard !force else { return }
         let own = [AuthorityCertificate.fileName, MeshAuthority.keyFileName].map { files.path.appending($0) }
         let entries =
@@ -115,7 +115,7 @@ struct CAInitCommand: AsyncParsableCommand {
         }
     }
 
-    private struct MadeMesh: Encodable {
+    private struct CreatedMesh: Encodable {
         let authority: AuthorityRow
         let issued: [IssuedRow]
     }

@@ -72,7 +72,7 @@ struct CacheCommand: AsyncParsableCommand {
 
         func run() async throws {
             let plan = try await prune(
-                CacheLimits(usedSince: olderThan.map { Clock.seconds - $0 + 1 }, bytes: budget, now: Clock.seconds))
+                RemoteCacheLimits(usedSince: olderThan.map { Clock.seconds - $0 + 1 }, bytes: budget, now: Clock.seconds))
             let row = Row(
                 dryRun: dryRun, deletedEntries: plan.deleted.count, deletedBytes: plan.deletedBytes,
                 keptEntries: plan.kept.count, keptBytes: plan.keptBytes)
@@ -84,19 +84,19 @@ struct CacheCommand: AsyncParsableCommand {
                 Output.line("Entries kept: \(row.keptEntries) (\(ReadableNumber.bytes(row.keptBytes)))")
             }
             guard let first = plan.refusals.first else { return }
-            throw CacheError(
+            throw RemoteCacheError(
                 "the registry refused to delete \(plan.refusals.count) of the entries; the first: \(first)")
         }
 
         /// The repo may be in a node's registry.
         var mesh: String? { repo == nil ? "none" : nil }
 
-        private func prune(_ limits: CacheLimits) async throws -> PrunePlan {
-            guard let repo else { return try CacheDirectory(FilePath(dir ?? "")).prune(limits, isDryRun: dryRun) }
+        private func prune(_ limits: RemoteCacheLimits) async throws -> PrunePlan {
+            guard let repo else { return try RemoteCacheDirectory(FilePath(dir ?? "")).prune(limits, isDryRun: dryRun) }
             var flags = try RepoFlags.parse(["--repo=" + repo]).options
             (flags.insecureRegistry, flags.skipTlsVerifyRegistry) = (tls.insecureRegistry, tls.skipTlsVerifyRegistry)
             flags.dockerConfig = credentials.dockerConfig
-            return try await CachePruning.run(flags, vendor: vendor.options, limits, isDryRun: dryRun)
+            return try await RemoteCachePruning.run(flags, vendor: vendor.options, limits, isDryRun: dryRun)
         }
     }
 }

@@ -14,5 +14,5 @@ struct CacheFlags: ParsableArguments {
                 + "Dockerfile stages, and cache mounts; may be repeated.", valueName: "cache"))
     var cacheTo: [String] = []
 
-    var options: CacheOptions { CacheOptions(from: cacheFrom, to: cacheTo) }
+    var options: RemoteCacheOptions { RemoteCacheOptions(from: cacheFrom, to: cacheTo) }
 }

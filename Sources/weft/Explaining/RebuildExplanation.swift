@@ -8,7 +8,7 @@ import Stages
 
 struct RebuildExplanation {
     let image: PreviewedImage
-    let memory: ImageMemory?
+    let memory: ImageInputs?
     let repo: String
     let mask: SecretMask
 
@@ -37,7 +37,7 @@ struct RebuildExplanation {
     }
 
     /// The stage as the last build had it.
-    private func remembered(_ number: Int) -> ImageMemory.Stage? {
+    private func remembered(_ number: Int) -> ImageInputs.Stage? {
         let stage = image.solved.stages[number]
         return memory?.stage(
             image.titles[number], text: stage.collectsSteps ? "" : stage.title.text,
@@ -83,7 +83,7 @@ struct RebuildExplanation {
     }
 
     /// A step has no record, and its key leaves out the image config: the record is that of its `dockerfile` stage.
-    private func changesOutsideDigest(_ number: Int, since before: ImageMemory.Stage) -> [ExplainedChange] {
+    private func changesOutsideDigest(_ number: Int, since before: ImageInputs.Stage) -> [ExplainedChange] {
         let stage = image.solved.stages[number]
         guard let owner = stage.publicity == .step ? image.whole : number, hasOtherRecord(owner) else { return [] }
         var changes: [ExplainedChange] = []

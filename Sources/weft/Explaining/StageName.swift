@@ -27,7 +27,7 @@ struct StageName {
     }
 
     func explained(
-        _ image: PreviewedImage, memory: ImageMemory?, repo: String, mask: SecretMask
+        _ image: PreviewedImage, memory: ImageInputs?, repo: String, mask: SecretMask
     ) throws -> ExplainedRebuild {
         if case .waits(let names) = image.state {
             var result = ExplainedRebuild(

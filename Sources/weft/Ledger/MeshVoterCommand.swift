@@ -109,7 +109,7 @@ struct LedgerAuthorityFlags: ParsableArguments {
         completion: .directory)
     var folder = "mesh"
 
-    var files: AuthorityFolder { AuthorityFolder(FilePath(folder)) }
+    var files: AuthorityDirectory { AuthorityDirectory(FilePath(folder)) }
 }
 
 struct MeshVoterAddCommand: AsyncParsableCommand {

@@ -64,14 +64,14 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
     }
 
     /// A result is told of in the name of the class that it was made for.
-    private static func names(_ text: String, of classes: [String]) throws -> [HeldName] {
+    private static func names(_ text: String, of classes: [String]) throws -> [HeldDigest] {
         if let blob = BlobDigest(text) ?? BlobDigest(hex: text) {
-            return [HeldName(layer: blob), HeldName(blob: blob)]
+            return [HeldDigest(layer: blob), HeldDigest(blob: blob)]
         }
         guard let step = StageDigest(String(text.prefix { $0 != "-" })) else {
             throw UsageError(
                 "invalid digest \(text): expected 56 hex digits for a stage, or sha256: and 64 for a layer or blob")
         }
-        return ([""] + classes).map { HeldName(step: StepScope.key(of: step, $0)) }
+        return ([""] + classes).map { HeldDigest(step: StepScope.key(of: step, $0)) }
     }
 }

@@ -86,7 +86,7 @@ struct MeshStatusCommand: AsyncParsableCommand {
         let rows = try await flags.ask { client, desk in
             try await mapBounded(try await desk.members().rows, atOnce: Self.asksMax) { await Self.row($0, client) }
         }
-        if rows.contains(where: \.ledgerShort) { Failure.note("Warning: " + ShortRoom.warning) }
+        if rows.contains(where: \.ledgerShort) { Failure.note("Warning: " + LowLedgerSpace.warning) }
         guard !flags.json else { return try flags.show(rows) }
         let table = rows.map { row in
             [

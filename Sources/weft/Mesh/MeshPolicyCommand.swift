@@ -31,7 +31,7 @@ struct MeshPolicyCommand: AsyncParsableCommand {
             completion: .directory)
         var directory: String?
 
-        func files() throws -> AuthorityFolder { try FirstNode.authority(in: directory) }
+        func files() throws -> AuthorityDirectory { try FirstNode.authority(in: directory) }
     }
 
     struct Status: AsyncParsableCommand {

@@ -6,7 +6,7 @@ import SystemPackage
 
 struct MeshAdvice {
     let mesh: MeshPlan
-    let files: AuthorityFolder
+    let files: AuthorityDirectory
     let authority: AuthorityCertificate
     let rows: [IssuedRow]
 

@@ -76,8 +76,8 @@ package struct SimulatedMesh {
 
     package static func address(_ name: NodeName) -> String { "\(name):7" }
 
-    package static func card(_ name: NodeName) -> MemberCard {
-        var card = MemberCard(peerAddress: address(name), key: FakeSigner.key(of: name))
+    package static func card(_ name: NodeName) -> MemberInfo {
+        var card = MemberInfo(peerAddress: address(name), key: FakeSigner.key(of: name))
         card.registryAddress = "\(name):5000"
         card.zone = "a"
         card.slots = 4

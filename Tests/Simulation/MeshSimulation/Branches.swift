@@ -85,7 +85,7 @@ extension DrawnImage {
     static let commitMark: Character = "@"
 }
 
-extension StageOrder {
+extension ExecRequest {
     /// Of a git stage.
     var commit: String? {
         words.first?.split(separator: " ").last.flatMap {

@@ -5,9 +5,9 @@ package import Stages
 
 extension DrawnImage {
     /// The rule of the whole image; arguments count as they are given.
-    package func rule(_ arguments: [String: String]) -> NameRule {
+    package func rule(_ arguments: [String: String]) -> DigestRule {
         let texts = stages.map { "\($0.keyword) \($0.text)" } + words(arguments)
-        return NameRule(
+        return DigestRule(
             platform: platform.nameInDigests, keyword: "dockerfile", inputs: [.labelled("Dockerfile", texts)])
     }
 
@@ -34,7 +34,7 @@ extension DrawnImage {
             image: self.title(of: number), name: "\(drawn.keyword)\(number)", text: drawn.text,
             place: "Dockerfile:\(number + 1)")
         if drawn.work == .base {
-            let rule = NameRule(platform: platform.nameInDigests, keyword: "FROM", inputs: [])
+            let rule = DigestRule(platform: platform.nameInDigests, keyword: "FROM", inputs: [])
             let image = (number == 0 ? base : nil) ?? Self.baseImage(drawn.text)
             return Stage(title: title, publicity: .base, parent: nil, work: .base(image), rule: rule)
         }
@@ -87,11 +87,11 @@ extension DrawnImage {
     /// As werf names the stages of staged images: a chain begins with a reference, and goes on with digests.
     private func stagedRule(
         _ number: Int, _ text: String, _ source: StageIndex?, _ index: (Int) -> StageIndex
-    ) -> NameRule {
-        var inputs: [NameInput] = [.labelled(stages[number].keyword, text)]
-        if let source { inputs.append(NameInput("from", words: [.text("from"), .imageName(source)])) }
+    ) -> DigestRule {
+        var inputs: [DigestRuleInput] = [.labelled(stages[number].keyword, text)]
+        if let source { inputs.append(DigestRuleInput("from", words: [.text("from"), .imageName(source)])) }
         var previous: StageIndex?
-        var base: NameWord?
+        var base: DigestWord?
         if let parent = parent(number) {
             if stages[parent].work == .base {
                 base = .text(stages[parent].text)
@@ -103,7 +103,7 @@ extension DrawnImage {
         } else {
             base = .text("scratch")
         }
-        return NameRule(
+        return DigestRule(
             platform: platform.nameInDigests, keyword: stages[number].keyword, inputs: inputs, previous: previous,
             base: base)
     }
@@ -118,16 +118,16 @@ extension DrawnImage {
             sources: source.map { [$0: contentWords($0.number, base, index)] } ?? [:])
     }
 
-    private func stepRule(_ work: StageWork, _ origins: StepOrigins) -> NameRule {
+    private func stepRule(_ work: StageWork, _ origins: StepOrigins) -> DigestRule {
         do {
-            return try StepNames.rule(of: work, origins) { Self.context($0).name }
+            return try StepDigests.rule(of: work, origins) { Self.context($0).name }
         } catch { preconditionFailure("files of a drawn image have a name: \(error)") }
     }
 
     /// The digests that together name the files of stage `number`: that of a linked copy says nothing of what is
     /// below it.
-    private func contentWords(_ number: Int?, _ base: BaseImage?, _ index: (Int) -> StageIndex) -> [NameWord] {
-        var words: [NameWord] = []
+    private func contentWords(_ number: Int?, _ base: BaseImage?, _ index: (Int) -> StageIndex) -> [DigestWord] {
+        var words: [DigestWord] = []
         var number = number
         while let current = number {
             if current == 0, let base { return words + [StepOrigins.word(for: .chain(base.config.diffIDs))] }

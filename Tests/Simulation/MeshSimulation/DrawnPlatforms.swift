@@ -34,7 +34,7 @@ extension PlatformSupport? {
         return runsProgram ? self.mode(for: platform) : .native
     }
 
-    func mode(for order: StageOrder) -> PlatformSupport.Mode? {
+    func mode(for order: ExecRequest) -> PlatformSupport.Mode? {
         Platform(nameInDigests: order.origins?.platform).flatMap {
             mode(for: $0, runsProgram: order.work.process != nil)
         }

@@ -6,5 +6,5 @@ package protocol Publisher: Sendable {
     func tags() async throws -> [String]
     /// Nil when the stage can't be used.
     func describe(_ id: StageID) async throws -> PublishedStage?
-    func publish(_ order: PublishOrder) async throws -> (PublishedStage, isAdopted: Bool)
+    func publish(_ order: PublishRequest) async throws -> (PublishedStage, isAdopted: Bool)
 }

@@ -14,13 +14,13 @@ struct QueueingWorker: WorkerLink {
         try await worker.remembered(steps)
     }
 
-    func caches(_ query: CacheQuery) async throws -> CacheReport { try await worker.caches(query) }
+    func caches(_ query: CacheMountQuery) async throws -> CacheMountReport { try await worker.caches(query) }
 
     func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
-        let layers = Mutex<[StageIndex: LayerName?]>([:])
+        let layers = Mutex<[StageIndex: LayerID?]>([:])
         for (number, order) in shard.enumerated() {
             if world.chance(30) { try await queue(order, number, progress) }
             try await worker.perform([order.filled(by: layers.withLock { $0 })], report: report) { event in
@@ -32,7 +32,7 @@ struct QueueingWorker: WorkerLink {
     }
 
     /// A recall during the last pause comes too late.
-    private func queue(_ order: StageOrder, _ number: Int, _ progress: (StageProgress) -> Void) async throws {
+    private func queue(_ order: ExecRequest, _ number: Int, _ progress: (StageProgress) -> Void) async throws {
         let isRecalled = Mutex(false)
         progress(.waiting(number, .slot, recall: { isRecalled.withLock { $0 = true } }))
         for _ in 0...world.below(30) {

@@ -1,4 +1,4 @@
-// The cache mounts of all nodes, with files in them. Copies are chosen by the real `CacheCopies`.
+// The cache mounts of all nodes, with files in them. Copies are chosen by the real `CacheMountCopies`.
 import Digests
 import Stages
 import Synchronization
@@ -13,10 +13,10 @@ package final class SimulatedCaches: Sendable {
     }
 
     private struct Host {
-        var caches: [BlobDigest: CacheCopies] = [:]
-        var files: [CacheCopies.Place: [Substring: File]] = [:]
-        var users: [CacheCopies.Place: Int] = [:]
-        var usedAt: [CacheUse: Int64] = [:]
+        var caches: [BlobDigest: CacheMountCopies] = [:]
+        var files: [CacheMountCopies.Place: [Substring: File]] = [:]
+        var users: [CacheMountCopies.Place: Int] = [:]
+        var usedAt: [CacheMountUse: Int64] = [:]
     }
 
     private struct State {
@@ -41,23 +41,23 @@ package final class SimulatedCaches: Sendable {
     /// How often a step did not find a file.
     var misses: Int { state.withLock { $0.misses } }
 
-    func answer(_ query: CacheQuery, at node: String) -> CacheReport {
+    func answer(_ query: CacheMountQuery, at node: String) -> CacheMountReport {
         let now = world.milliseconds
         return state.withLock { state in
             let used = state.hosts[node]?.usedAt.filter { query.uses.contains($0.key) } ?? [:]
             let items =
                 older.contains(node) ? [] : query.items.compactMap { state.hosts[node]?.caches[$0.cache]?.answer($0) }
-            return CacheReport(warmth: used.mapValues { CacheWarmth(idle: now - $0) }, items: items)
+            return CacheMountReport(warmth: used.mapValues { CacheMountWarmth(idle: now - $0) }, items: items)
         }
     }
 
     /// Runs the step's program around `work`, and gives the ID of its write.
-    func run(_ order: StageOrder, at node: String, _ work: () async throws -> Void) async throws -> BlobDigest? {
+    func run(_ order: ExecRequest, at node: String, _ work: () async throws -> Void) async throws -> BlobDigest? {
         guard let cache = MountedCache.all(in: order.work.mounts, of: order.title).first else {
             try await work()
             return nil
         }
-        let need = older.contains(node) ? CacheNeed(cache: cache.id) : order.cacheNeeds[0]
+        let need = older.contains(node) ? CacheMountNeed(cache: cache.id) : order.cacheNeeds[0]
         if !has(need, at: node) { try await fetch(need, to: node) }
         if need.keepsSpare { _ = copy(need, from: node, to: node, isSpare: true) }
         var mounted = try mount(need, cache.use, of: order, at: node)
@@ -74,15 +74,15 @@ package final class SimulatedCaches: Sendable {
         return older.contains(node) ? nil : write
     }
 
-    private func has(_ need: CacheNeed, at node: String) -> Bool {
+    private func has(_ need: CacheMountNeed, at node: String) -> Bool {
         need.writes.isEmpty || state.withLock { !Self.candidates(need, $0.hosts[node]).isEmpty }
     }
 
-    private static func candidates(_ need: CacheNeed, _ host: Host?, step: BlobDigest? = nil) -> [CacheCopies.Entry] {
+    private static func candidates(_ need: CacheMountNeed, _ host: Host?, step: BlobDigest? = nil) -> [CacheMountCopies.Entry] {
         host?.caches[need.cache]?.candidates(for: need, in: need.cache, step: step) ?? []
     }
 
-    private func fetch(_ need: CacheNeed, to node: String) async throws {
+    private func fetch(_ need: CacheMountNeed, to node: String) async throws {
         for holder in need.holders {
             world.require(!node.isEmpty && !older.contains(holder), "a copy is to move from '\(holder)' to '\(node)'")
             for _ in 0...need.patience / 500 where has(need, at: holder) {
@@ -95,7 +95,7 @@ package final class SimulatedCaches: Sendable {
     }
 
     /// False unless `source` has an idle copy for the need.
-    private func copy(_ need: CacheNeed, from source: String, to node: String, isSpare: Bool) -> Bool {
+    private func copy(_ need: CacheMountNeed, from source: String, to node: String, isSpare: Bool) -> Bool {
         let now = world.milliseconds
         return state.withLock { state in
             let host = state.hosts[source]
@@ -103,17 +103,17 @@ package final class SimulatedCaches: Sendable {
                 return false
             }
             if isSpare || entry.log.isReserved(against: need) { entry.log.reservation = nil }
-            let (files, place) = (state.newID(), CacheCopies.Place(directory: need.cache, number: state.count))
+            let (files, place) = (state.newID(), CacheMountCopies.Place(directory: need.cache, number: state.count))
             state.hosts[node, default: Host()].files[place] = host?.files[entry.place]
-            state.hosts[node]?.caches[need.cache, default: CacheCopies()]
+            state.hosts[node]?.caches[need.cache, default: CacheMountCopies()]
                 .noteArrival(of: entry, at: place, files: files, replaced: nil, usedAt: isSpare ? 0 : now)
             return true
         }
     }
 
     /// Nil while the step must wait.
-    private func mount(_ need: CacheNeed, _ use: CacheUse, of order: StageOrder, at node: String) throws -> (
-        CacheCopies.Place, BlobDigest
+    private func mount(_ need: CacheMountNeed, _ use: CacheMountUse, of order: ExecRequest, at node: String) throws -> (
+        CacheMountCopies.Place, BlobDigest
     )? {
         let now = world.milliseconds
         return try state.withLock { state in
@@ -122,7 +122,7 @@ package final class SimulatedCaches: Sendable {
             let (write, found) = (state.newID(), Self.candidates(need, host, step: use.step).first)
             let isStopped = need.onOverwrite == .stop && host.caches[need.cache]?.hasOverwritten(need) == true
             guard found != nil || need.mayStartEmpty && !isStopped else {
-                throw CacheUnavailable("\(node) has no copy")
+                throw CacheMountUnavailable("\(node) has no copy")
             }
             var work = CopyUser.Work()
             work.sources = UInt64(leading: BlobDigest(of: Array(order.title.text.utf8)).rawBytes)
@@ -130,9 +130,9 @@ package final class SimulatedCaches: Sendable {
             let user = CopyUser(id: write, job: need.job, work: work, flags: [.writes, .runsAlone], startedAt: now)
             let isTracked = !older.contains(node)
             if isTracked, let log = found?.log, !log.admits(user) || log.isReserved(against: need) { return nil }
-            let place = found?.place ?? CacheCopies.Place(directory: need.cache, number: state.count)
+            let place = found?.place ?? CacheMountCopies.Place(directory: need.cache, number: state.count)
             if found == nil {
-                host.caches[need.cache, default: CacheCopies()].addEmpty(for: need, at: place, head: write)
+                host.caches[need.cache, default: CacheMountCopies()].addEmpty(for: need, at: place, head: write)
             }
             host.caches[need.cache]?.noteUse(of: place, need: need, write: write, step: use.step, now: now)
             if isTracked { host.caches[need.cache]?[place]?.log.begin(user, needing: need.writes.map(\.id)) }
@@ -143,7 +143,7 @@ package final class SimulatedCaches: Sendable {
         }
     }
 
-    private func end(_ write: BlobDigest, on place: CacheCopies.Place, at node: String) {
+    private func end(_ write: BlobDigest, on place: CacheMountCopies.Place, at node: String) {
         let now = world.milliseconds
         state.withLock { state in
             state.hosts[node]?.users[place]? -= 1
@@ -154,7 +154,7 @@ package final class SimulatedCaches: Sendable {
     }
 
     /// Each write is followed by a checkpoint.
-    private func write(_ name: Substring, _ version: Substring, to place: CacheCopies.Place, at node: String) {
+    private func write(_ name: Substring, _ version: Substring, to place: CacheMountCopies.Place, at node: String) {
         state.withLock { state in
             guard var entry = state.hosts[node]?.caches[place.directory]?[place] else { return }
             let old = state.hosts[node]?.files[place]?[name]
@@ -166,7 +166,7 @@ package final class SimulatedCaches: Sendable {
         }
     }
 
-    private func interpret(_ order: StageOrder, _ place: CacheCopies.Place, at node: String) throws {
+    private func interpret(_ order: ExecRequest, _ place: CacheMountCopies.Place, at node: String) throws {
         for command in order.title.text.split(separator: ";").map({ $0.split { $0 == " " || $0 == "@" } }) {
             let (verb, name, version) = (command[0], command[1], command[2])
             guard verb != "write" else {

@@ -71,7 +71,7 @@ package final class SimulatedMesh: Sendable {
     // MARK: Starts
 
     /// Nothing begins that a node which lives makes, or has made, but for copies. Answers the number of the start.
-    func begin(_ order: StageOrder, _ digest: StageDigest, at node: Scheduler.NodeID) -> Int {
+    func begin(_ order: ExecRequest, _ digest: StageDigest, at node: Scheduler.NodeID) -> Int {
         let key = world.key(of: order, digest)
         let (number, others) = state.withLock { state in
             state.startCount += 1
@@ -87,7 +87,7 @@ package final class SimulatedMesh: Sendable {
         return number
     }
 
-    func endInVain(_ number: Int, _ order: StageOrder, _ digest: StageDigest) {
+    func endInVain(_ number: Int, _ order: ExecRequest, _ digest: StageDigest) {
         let key = world.key(of: order, digest)
         state.withLock { state in
             guard let place = state.starts[key]?.firstIndex(where: { $0.number == number }) else { return }

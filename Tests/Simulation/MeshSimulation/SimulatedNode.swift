@@ -16,7 +16,7 @@ package final class SimulatedNode: StageRunner {
         var running = 0
         var runCount = 0
         /// When each step last used its cache.
-        var caches: [CacheUse: Int64] = [:]
+        var caches: [CacheMountUse: Int64] = [:]
         var coldRunCount = 0
     }
 
@@ -79,18 +79,18 @@ package final class SimulatedNode: StageRunner {
         return state.withLock { state in state.steps.filter { steps.contains($0.key) } }
     }
 
-    package func caches(_ query: CacheQuery) async -> CacheReport {
+    package func caches(_ query: CacheMountQuery) async -> CacheMountReport {
         try? await project.ask("warm caches", failing: 0) { try await world.pass(longest: 20) }
-        guard mesh?.isDead(id) != true else { return CacheReport() }
+        guard mesh?.isDead(id) != true else { return CacheMountReport() }
         if let mounts { return mounts.answer(query, at: meshName) }
         let warmth = state.withLock { $0.caches }.filter { query.uses.contains($0.key) }.mapValues {
-            CacheWarmth(idle: world.milliseconds - $0, coldRun: Self.coldCacheTime + 500, warmRun: 500)
+            CacheMountWarmth(idle: world.milliseconds - $0, coldRun: Self.coldCacheTime + 500, warmRun: 500)
         }
-        return CacheReport(warmth: warmth)
+        return CacheMountReport(warmth: warmth)
     }
 
-    private func useCaches(_ order: StageOrder) async throws {
-        for use in order.work.mounts.compactMap(\.cacheID).map({ CacheUse(cacheID: $0, of: order.title) }) {
+    private func useCaches(_ order: ExecRequest) async throws {
+        for use in order.work.mounts.compactMap(\.cacheID).map({ CacheMountUse(cacheID: $0, of: order.title) }) {
             let isCold = state.withLock { $0.caches[use] == nil }
             world.say("\(name) finds the cache of \(order.title) \(isCold ? "cold" : "warm")")
             if isCold {
@@ -102,7 +102,7 @@ package final class SimulatedNode: StageRunner {
     }
 
     @concurrent package func run(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
+        _ order: ExecRequest, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
         state.withLock { $0.running += 1 }
         defer { state.withLock { $0.running -= 1 } }
@@ -118,7 +118,7 @@ package final class SimulatedNode: StageRunner {
         }
     }
 
-    private func make(_ order: StageOrder) async throws -> StageResult {
+    private func make(_ order: ExecRequest) async throws -> StageResult {
         let start = world.clock.now
         try await fetch(order)
         if mounts == nil { try await useCaches(order) }
@@ -148,7 +148,7 @@ package final class SimulatedNode: StageRunner {
 
     private var name: String { mesh == nil ? project.builder : "\(project.builder) on \(id.raw)" }
 
-    private func fetch(_ order: StageOrder) async throws {
+    private func fetch(_ order: ExecRequest) async throws {
         let contents =
             (order.base == .anything ? [] : [order.parent]) + order.sources.sorted { $0.key < $1.key }.map(\.value)
         try project.readLayers(below: contents, for: "a run")
@@ -162,7 +162,7 @@ package final class SimulatedNode: StageRunner {
     }
 
     /// The number of the start, where other nodes may begin the same.
-    private func begin(_ order: StageOrder) -> Int? {
+    private func begin(_ order: ExecRequest) -> Int? {
         world.say("\(name) runs \(order.title)")
         project.requireBusy("run of \(order.title)")
         guard let digest = order.digest else {

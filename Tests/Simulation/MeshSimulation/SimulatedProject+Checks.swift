@@ -21,7 +21,7 @@ extension SimulatedProject {
             if image.isStaged {
                 check(record, image.lowered(image: number, arguments: arguments), number)
             } else {
-                var namer = Namer()
+                var namer = DigestMachine()
                 let named = namer.step(.added(StageIndex(image: number, number: 0), image.rule(arguments)))
                 world.require(
                     digests(named) == [record.facts.id.digest], "\(image.name) has another digest than its inputs")
@@ -60,7 +60,7 @@ extension SimulatedProject {
         guard published.count == record.stages.count else {
             return world.require(false, "\(record.name) has \(record.stages.count) of \(published.count) stages")
         }
-        var namer = Namer()
+        var namer = DigestMachine()
         var ids: [StageIndex: StageID] = [:]
         for (stage, facts) in zip(published, record.stages.map(\.facts)) {
             let index = StageIndex(image: number, number: stage)
@@ -75,7 +75,7 @@ extension SimulatedProject {
         }
     }
 
-    private func digests(_ effects: [Namer.Effect]) -> [StageDigest] {
+    private func digests(_ effects: [DigestMachine.Effect]) -> [StageDigest] {
         effects.map { effect in
             switch effect {
             case .named(_, let digest): digest

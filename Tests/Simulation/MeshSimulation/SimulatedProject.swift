@@ -147,7 +147,7 @@ package final class SimulatedProject: Frontend {
     }
 
     private func note(_ stages: [Stage], of image: Int) {
-        var namer = Namer()
+        var namer = DigestMachine()
         for (number, stage) in stages.enumerated() {
             let index = StageIndex(image: image, number: number)
             guard case .base(let base) = stage.work else {
@@ -162,13 +162,13 @@ package final class SimulatedProject: Frontend {
         }
     }
 
-    private func note(_ effects: [Namer.Effect]) {
+    private func note(_ effects: [DigestMachine.Effect]) {
         for case .named(let stage, let digest) in effects { state.withLock { $0.digests[stage] = digest } }
     }
 
     // MARK: Orders
 
-    func check(_ order: StageOrder) {
+    func check(_ order: ExecRequest) {
         guard let stage = stage(order.stage) else { return }
         check(order.parent, is: stage.parent, for: order.title)
         for source in stage.sources {
@@ -180,7 +180,7 @@ package final class SimulatedProject: Frontend {
         }
     }
 
-    func check(_ order: PublishOrder) {
+    func check(_ order: PublishRequest) {
         guard let stage = stage(order.stage) else { return }
         world.require(stage.publicity == .published, "\(order.title) is published before its image is expanded")
         guard !stage.collectsSteps else { return check(order.content, is: stage.parent, for: order.title) }
@@ -271,7 +271,7 @@ package final class SimulatedProject: Frontend {
         if case .base(let base) = root { base.config.diffIDs.count } else { 0 }
     }
 
-    private func origin(_ layer: LayerName) -> (digest: StageDigest, below: String?)? {
+    private func origin(_ layer: LayerID) -> (digest: StageDigest, below: String?)? {
         world.state.withLock { $0.origins[layer.diffID] }
     }
 

@@ -12,7 +12,7 @@ package final class SimulatedRepo: StageRepo {
         let digest: StageDigest
         let inputs: BlobDigest?
 
-        init(_ order: PublishOrder) { (digest, inputs) = (order.digest, order.selection.inputs) }
+        init(_ order: PublishRequest) { (digest, inputs) = (order.digest, order.selection.inputs) }
     }
 
     private struct Counts {
@@ -34,7 +34,7 @@ package final class SimulatedRepo: StageRepo {
     package typealias Bring = @Sendable (StageContent, [BlobDigest: [Scheduler.NodeID]]) async throws -> Void
 
     /// Hears which stage won where these layers were to be published.
-    package typealias Decided = @Sendable ([LayerName], StageID) -> Void
+    package typealias Decided = @Sendable ([LayerID], StageID) -> Void
 
     /// - Parameters:
     ///   - limit: publications at once.
@@ -120,7 +120,7 @@ package final class SimulatedRepo: StageRepo {
         return isUsable ? published(id) : nil
     }
 
-    package func publish(_ order: PublishOrder) async throws -> PublishOutcome {
+    package func publish(_ order: PublishRequest) async throws -> PublishOutcome {
         counts.withLock { $0.running += 1 }
         defer { counts.withLock { $0.running -= 1 } }
         begin(order)
@@ -142,7 +142,7 @@ package final class SimulatedRepo: StageRepo {
             pulledFrom: nil, duration: start.duration(to: world.clock.now))
     }
 
-    private func begin(_ order: PublishOrder) {
+    private func begin(_ order: PublishRequest) {
         let (count, running) = counts.withLock { counts in
             counts.made += 1
             return (counts.published[Variant(order), default: 0], counts.running)
@@ -163,7 +163,7 @@ package final class SimulatedRepo: StageRepo {
     private func isThere(_ id: StageID) -> Bool { world.state.withLock { $0.tags.contains(id.description) } }
 
     /// The choice of the order's rule, or a new tag. The last listing and the new tag are one step, as under a lock.
-    private func choose(_ order: PublishOrder) async throws -> (PublishedStage, isAdopted: Bool) {
+    private func choose(_ order: PublishRequest) async throws -> (PublishedStage, isAdopted: Bool) {
         if world.chance(world.faults.otherBuilders) { addStranger(order) }
         var verdicts: [String: Bool] = [:]
         var ancestry: [AncestryQuestion: Bool] = [:]
@@ -186,7 +186,7 @@ package final class SimulatedRepo: StageRepo {
     }
 
     /// Never older than the parent, or than what it supersedes.
-    private func add(_ order: PublishOrder, to listing: TagListing) -> PublishedStage {
+    private func add(_ order: PublishRequest, to listing: TagListing) -> PublishedStage {
         let given = [listing.greatestTimestamp(of: order.digest), order.selection.supersedes].compactMap { $0 }
         let timestamp = Timestamps.next(
             now: world.milliseconds, greatestGiven: given.max(), parent: order.parent?.timestamp)
@@ -200,9 +200,9 @@ package final class SimulatedRepo: StageRepo {
     }
 
     /// Half of them have the same files, as of a stage that always comes out the same. Half are werf's, without labels.
-    private func addStranger(_ order: PublishOrder) {
+    private func addStranger(_ order: PublishRequest) {
         let id = StageID(digest: order.digest, timestamp: world.milliseconds - 1)
-        let strange = LayerName(diffID: BlobDigest(of: Array("\(id)".utf8)), byteCount: 1)
+        let strange = LayerID(diffID: BlobDigest(of: Array("\(id)".utf8)), byteCount: 1)
         let content = world.chance(50) ? order.content : StageContent(root: .scratch, layers: [strange])
         let labels = id.timestamp.isMultiple(of: 2) ? order.labels : [:]
         world.state.withLock { state in

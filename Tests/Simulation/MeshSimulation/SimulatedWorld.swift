@@ -152,7 +152,7 @@ package final class SimulatedWorld: Sendable {
     }
 
     /// Whether the layer was made on `below`, or looked at nothing below it.
-    func wasMade(_ layer: LayerName, on below: StageContent) -> Bool {
+    func wasMade(_ layer: LayerID, on below: StageContent) -> Bool {
         state.withLock { state in
             guard let origin = state.origins[layer.diffID] else { return false }
             return origin.below.map { $0 == state.fingerprint(below) } ?? true
@@ -160,7 +160,7 @@ package final class SimulatedWorld: Sendable {
     }
 
     /// Names a stage to be made: by its digest, its work, and what it is made on and from.
-    func key(of order: StageOrder, _ digest: StageDigest) -> String {
+    func key(of order: ExecRequest, _ digest: StageDigest) -> String {
         let contents =
             (order.base == .anything ? [] : [order.parent]) + order.sources.sorted { $0.key < $1.key }.map(\.value)
         return state.withLock { state in
@@ -177,7 +177,7 @@ package final class SimulatedWorld: Sendable {
     }
 
     /// A layer that no other order came to.
-    func makeLayer(_ order: StageOrder) -> LayerName {
+    func makeLayer(_ order: ExecRequest) -> LayerID {
         let isLinked = order.base == .anything
         return state.withLock { state in
             state.layerCount += 1
@@ -185,7 +185,7 @@ package final class SimulatedWorld: Sendable {
             let below = isLinked ? nil : state.fingerprint(order.parent)
             if let digest = order.digest { state.origins[layer] = (digest, below) }
             state.commits[layer] = order.commit
-            return LayerName(diffID: layer, byteCount: 1)
+            return LayerID(diffID: layer, byteCount: 1)
         }
     }
 
@@ -239,7 +239,7 @@ extension Duration {
     package var milliseconds: Int64 { components.seconds * 1_000 + components.attoseconds / 1_000_000_000_000_000 }
 }
 
-extension StageOrder {
+extension ExecRequest {
     var words: [String] {
         switch work {
         case .run(let run): run.arguments

@@ -89,7 +89,7 @@ private func base(_ name: String) throws -> BaseImage {
         config: config)
 }
 
-private struct FixedNames: ContextNames {
+private struct FixedNames: ContextDigests {
     func unstagedChecksum(sources: [String]) -> String { "checksum" }
     func stagedChecksum(globs: [String]) -> String { "checksum" }
     func stagedChecksum(paths: [String]) -> String { "checksum" }

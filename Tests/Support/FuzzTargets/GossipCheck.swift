@@ -32,7 +32,7 @@ private struct GossipMachines {
 
     init() {
         let signer = BelievingSigner()
-        var card = MemberCard(peerAddress: "h:1", key: [1])
+        var card = MemberInfo(peerAddress: "h:1", key: [1])
         card.slots = 1
         let moment = Moment(nanoseconds: 0)
         swim = Swim(
@@ -40,7 +40,7 @@ private struct GossipMachines {
             at: ClockReading(moment: moment, wallMilliseconds: Self.start))
         holdings = Holdings(name: Self.names[0], key: [1], epoch: 7, signer: signer, seed: 1, at: moment)
         _ = holdings.step(.members(Self.names.dropFirst().map { .init(name: $0, key: [1]) }), at: moment)
-        _ = holdings.step(.held([HeldName(.step, [1]), HeldName(.blob, [2])]), at: moment)
+        _ = holdings.step(.held([HeldDigest(.step, [1]), HeldDigest(.blob, [2])]), at: moment)
     }
 
     mutating func hear(_ packet: [UInt8], from number: Int) throws(BrokenProperty) {

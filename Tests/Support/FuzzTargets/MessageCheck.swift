@@ -19,7 +19,7 @@ package enum MessageReaders {
         TerminalReply.self, StageEntry.self, LogEntry.self, ImageEntry.self, UsageQuery.self, NodeUsage.self,
         RegistryQuery.self, RegistryAnswer.self,
         ShardOutcome.self, StageOutcome.self, StageWork.self, StepQuery.self,
-        HandoverRequest.self, BuildDemand.self, BuildSlots.self, CacheTransfer.self, SlotRequest.self, SlotReply.self,
+        HandoverRequest.self, BuildDemand.self, BuildSlots.self, CacheMountTransfer.self, SlotRequest.self, SlotReply.self,
         RecallRequest.self, DurationQuery.self, DurationAnswer.self, FingerprintQuery.self, FingerprintAnswer.self,
         ImageFingerprint.self,
     ]

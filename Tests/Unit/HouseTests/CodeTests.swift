@@ -91,7 +91,7 @@ import Testing
         }
         let ofHost = ["BuildEnvironment", "DefaultStore", "RegistryConfiguration+Host"]
         let neverServed = [
-            "CachePruning+Command", "CleanupSession", "ManagedImages+Project", "ProjectIncludes", "ProjectRepository",
+            "RemoteCachePruning+Command", "CleanupSession", "ManagedImages+Project", "ProjectIncludes", "ProjectRepository",
             "UserTerminal",
         ]
         #expect(Set(readers.map(\.name)) == Set((ofHost + neverServed).map { $0 + ".swift" }))

@@ -8,7 +8,7 @@ import Testing
     /// The types that are above the limit, with their sizes. Do not add one or raise a size.
     static let oversized: [String: Int] = [
         "BlobExchange.PeerLayers": 497,
-        "BlobStore.LayerFolder": 363,
+        "BlobStore.LayerDirectory": 363,
         "BuildDriver.BuildSession": 465,
         "DockerfileStages.DockerfileLowering": 862,
         "Executor.NodeRunner": 497,
@@ -17,7 +17,7 @@ import Testing
         "HTTP2.HTTP2Session": 349,
         "Layers.Unpacker": 320,
         "Linux.Kernel": 367,
-        "Publishing.Agreement": 465,
+        "Publishing.PublishProtocol": 465,
         "Publishing.RegistryRepo": 372,
         "RPC.FieldReader": 325,
         "RPC.LinkSession": 327,

@@ -44,7 +44,7 @@ import Testing
         "Images/DocumentDecoding.swift": "JSONDecoder",
         "Publishing/Referrers/ReferrerLists.swift": "JSONDecoder, JSONEncoder",
         "RegistryCleanup/Inventory/DocumentLinks.swift": "JSONDecoder",
-        "RemoteCaching/Storage/CacheDirectory.swift": "FileManager",
+        "RemoteCaching/Storage/RemoteCacheDirectory.swift": "FileManager",
         "LockServer/LockCall.swift": "JSONDecoder, JSONEncoder",
         "Locks/LockServer.swift": "JSONDecoder, JSONEncoder",
         "Locks/Kubernetes/ConfigMapLocks.swift": "JSONDecoder, JSONEncoder",

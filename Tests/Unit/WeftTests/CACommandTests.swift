@@ -27,7 +27,7 @@ private final class CAFolder: Sendable {
     deinit { try? FileManager.default.removeItem(atPath: path) }
 
     var mesh: String { path + "/mesh" }
-    var files: AuthorityFolder { AuthorityFolder(FilePath(mesh)) }
+    var files: AuthorityDirectory { AuthorityDirectory(FilePath(mesh)) }
 
     func run(_ words: String...) async throws {
         var command = try CACommand.parseAsRoot(words + ["--dir", mesh])

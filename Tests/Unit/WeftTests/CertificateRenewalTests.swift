@@ -236,7 +236,7 @@ import Testing
         ]
         for (answer, expected) in answers {
             let outcome = try await mine.renew(from: nodes) { node, _ in
-                if node.name == "d" { throw NodeTrouble("d does not answer") }
+                if node.name == "d" { throw TransientNodeError("d does not answer") }
                 return answer
             }
             guard case .failed(let reason) = outcome else {

@@ -32,5 +32,5 @@ package protocol BuildCaller: RemoteInputs {
     func rerunWriters(of image: FinishedImage, in caches: Set<BlobDigest>)
     /// Gives a blob of one of the caller's OCI layouts in pieces, unverified.
     func read(_ blob: BlobDigest, inLayout id: String, _ take: ([UInt8]) throws -> Void) async throws
-    func cacheLayout(_ directory: CacheAddress.Directory) -> any CacheLayout
+    func cacheLayout(_ directory: RemoteCacheAddress.Directory) -> any RemoteCacheLayout
 }

@@ -19,7 +19,7 @@ final class BuildContexts: DockerBuildInputs {
     private let images: ContextImages
     private let log: @Sendable (BuildEvent) -> Void
     private let onChange: @Sendable (String) -> Void
-    private let flights = KeyedFlights<String>()
+    private let flights = SingleFlight<String>()
     private let directories = Mutex<[String: DirectorySpec]>([:])
     private let reported = Mutex<Set<CheckFinding>>([])
 

@@ -90,7 +90,7 @@ struct ContextFetcher: Sendable {
 
     private static func directory(_ path: String, called name: String) throws -> FilePath {
         do {
-            _ = try DiskFolder(FilePath(path))
+            _ = try DiskDirectory(FilePath(path))
         } catch FileTreeError.system(_, _, let code) {
             throw UsageError("\(name): cannot open the directory \(path): \(code)")
         }

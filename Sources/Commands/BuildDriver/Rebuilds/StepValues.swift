@@ -38,7 +38,7 @@ struct StepValues {
         // werf's rule for a staged instruction leaves inputs out.
         let rule =
             try stage.publicity == .step
-            ? stage.rule : stage.origins.map { try StepNames.rule(of: stage.work, $0) { _ in "" } }
+            ? stage.rule : stage.origins.map { try StepDigests.rule(of: stage.work, $0) { _ in "" } }
         var settings = ["cacheVersion": [stage.origins?.salt?.hex ?? ""], "platform": [rule?.platform ?? ""]]
         for input in rule?.inputs ?? [] where !Self.skipped.contains(input.label) {
             settings[Self.names[input.label] ?? input.label, default: []] += input.texts.dropFirst()
@@ -80,6 +80,6 @@ struct StepValues {
     }
 }
 
-extension NameInput {
+extension DigestRuleInput {
     fileprivate var texts: [String] { words.compactMap { if case .text(let text) = $0 { text } else { nil } } }
 }

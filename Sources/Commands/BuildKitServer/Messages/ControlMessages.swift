@@ -45,7 +45,7 @@ package struct ControlSolve: ProtoMessage, Sendable {
         }
     }
 
-    /// `CacheOptions`. The attributes of each entry include its `type`.
+    /// `RemoteCacheOptions`. The attributes of each entry include its `type`.
     struct Caches: ProtoMessage, Sendable {
         private(set) var exports: [[String: String]] = []
         private(set) var imports: [[String: String]] = []

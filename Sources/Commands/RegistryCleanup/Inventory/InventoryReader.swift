@@ -26,7 +26,7 @@ package struct InventoryReader: Sendable {
         for repository in repos.all {
             // Those of running cleanups and of remote caches come and go, and share no manifest.
             let tags = try await client.tagsOrNone(of: repository)
-            listings.append((repository, Set(tags.filter { CleanupTag($0) == nil && !CacheTag.matches($0) })))
+            listings.append((repository, Set(tags.filter { CleanupTag($0) == nil && !RemoteCacheTag.matches($0) })))
         }
         var inventory = Inventory(repos)
         for (repository, tags) in listings {

@@ -20,7 +20,7 @@ package final class Pins: Sendable {
 
     private let root: FilePath
     private let work: WorkArea
-    private let blobs: BlobFolder
+    private let blobs: BlobDirectory
     private let state = Mutex(State())
     let owned = OwnedLeases()
 
@@ -37,7 +37,7 @@ package final class Pins: Sendable {
     /// Bytes of one process's file that are read.
     static let fileBytesMax = 256 << 20
 
-    init(root: FilePath, work: WorkArea, blobs: BlobFolder) {
+    init(root: FilePath, work: WorkArea, blobs: BlobDirectory) {
         self.root = root
         self.work = work
         self.blobs = blobs

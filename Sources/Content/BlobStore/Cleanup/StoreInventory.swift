@@ -60,7 +60,7 @@ struct StoreInventory {
         guard let status = Disk.status(path), Disk.isDirectory(status), let diffID = BlobDigest(hex: name.text) else {
             return nil
         }
-        let used = Disk.modified(path.appending(LayerFolder.recordName)) ?? Disk.modified(status)
+        let used = Disk.modified(path.appending(LayerDirectory.recordName)) ?? Disk.modified(status)
         let blobs = store.layers.packedBlobs(of: diffID).map { ItemName(.blob, $0.digest.hex) }
         guard blobs.isEmpty else { return StoredItem(name, byteCount: 0, lastUse: used, needs: blobs) }
         let record = store.layers.record(of: diffID)

@@ -31,7 +31,7 @@ struct StorePlaces: Sendable {
     func marker(of item: ItemName) -> FilePath? {
         guard let path = path(of: item) else { return nil }
         switch item.kind {
-        case .layer: return path.appending(LayerFolder.recordName)
+        case .layer: return path.appending(LayerDirectory.recordName)
         case .flattened: return path.appending(FlatLayers.bootName)
         case .cache: return FilePath(path.string + ".lock")
         default: return path

@@ -9,7 +9,7 @@ package struct FileStreamReader {
         package let description: String
     }
 
-    private let blobs: BlobFolder
+    private let blobs: BlobDirectory
     /// Of the head that comes next, what is there of it.
     private var head: [UInt8] = []
     /// A file without a writer has come in another stream since this one was asked for, and is skipped.
@@ -22,7 +22,7 @@ package struct FileStreamReader {
     private let onProof: ((BlobDigest) -> Void)?
 
     /// - Parameter onProof: gets each file whose bytes match its digest. With it, no file is skipped.
-    package init(_ blobs: BlobFolder, onProof: ((BlobDigest) -> Void)? = nil) {
+    package init(_ blobs: BlobDirectory, onProof: ((BlobDigest) -> Void)? = nil) {
         self.blobs = blobs
         self.onProof = onProof
     }

@@ -10,13 +10,13 @@ package struct CopyMarks: Sendable {
     static let suffixes = [".unsynced", ".released"]
     private static let bootBytesMax = 64
 
-    private let folder: CacheFolder
+    private let folder: CacheMountDirectory
     private let copy: String
     private let files: FilePath
     private let unsynced: FilePath
     private let released: FilePath
 
-    package init(of copy: String, in folder: CacheFolder) {
+    package init(of copy: String, in folder: CacheMountDirectory) {
         (self.folder, self.copy, files) = (folder, copy, folder.path.appending(copy))
         unsynced = folder.path.appending(copy + Self.suffixes[0])
         released = folder.path.appending(copy + Self.suffixes[1])

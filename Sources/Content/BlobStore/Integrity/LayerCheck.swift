@@ -6,10 +6,10 @@ import SystemPackage
 
 /// Changed ctimes only raise the suspicion, since a copy of the store has them too. The contents decide.
 package struct LayerCheck {
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private let checkpoint: Checkpoint
 
-    package init(of layers: LayerFolder, checkpoint: @escaping Checkpoint = { try Task.checkCancellation() }) {
+    package init(of layers: LayerDirectory, checkpoint: @escaping Checkpoint = { try Task.checkCancellation() }) {
         (self.layers, self.checkpoint) = (layers, checkpoint)
     }
 

@@ -9,7 +9,7 @@ extension LayerRecord {
     var isSafe: Bool { unsyncedIn.map { $0 == Boot.current } ?? true }
 }
 
-extension LayerFolder {
+extension LayerDirectory {
     /// Puts the layers' files on the disk, all with one call. A layer that was unpacked needs it: another program's tar
     /// can't be made again from its files, so they can't be verified after a crash.
     package func sync(_ diffIDs: [BlobDigest]) throws {

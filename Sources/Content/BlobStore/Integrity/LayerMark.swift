@@ -12,7 +12,7 @@ struct LayerMark {
 
     private let folder: FilePath
     private var path: FilePath { folder.appending(Self.name) }
-    private var hasImplied: Bool { Disk.status(of: LayerFolder.impliedName, in: folder) != nil }
+    private var hasImplied: Bool { Disk.status(of: LayerDirectory.impliedName, in: folder) != nil }
 
     init(in folder: FilePath) { self.folder = folder }
 
@@ -29,7 +29,7 @@ struct LayerMark {
         defer { try? file.close() }
         let made = try Disk.status(file, path).st_ctim
         let time = time ?? FileTime(seconds: Int64(made.tv_sec), nanoseconds: Int64(made.tv_nsec))
-        let text = "\(time.seconds) \(time.nanoseconds)" + (hasImplied ? " " + LayerFolder.impliedName : "")
+        let text = "\(time.seconds) \(time.nanoseconds)" + (hasImplied ? " " + LayerDirectory.impliedName : "")
         do { try file.writeAll(text.utf8) } catch { throw StoreError(error, "write", path) }
     }
 
@@ -42,7 +42,7 @@ struct LayerMark {
         let limit = FileTime(seconds: seconds, nanoseconds: nanoseconds)
         guard
             words.count == 2
-                || StoredTree.status(folder.appending(LayerFolder.impliedName)).map({ $0.changed <= limit }) == true
+                || StoredTree.status(folder.appending(LayerDirectory.impliedName)).map({ $0.changed <= limit }) == true
         else { return false }
         return TreeChanges(of: files, after: limit).isEmpty
     }

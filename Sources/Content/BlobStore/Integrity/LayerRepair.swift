@@ -20,13 +20,13 @@ struct LayerRepair {
     /// Begins the names of damaged files in a layer's folder.
     static let asidePrefix = "replaced-"
 
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private let diffID: BlobDigest
     private let folder: FilePath
-    private var files: FilePath { folder.appending(LayerFolder.filesName) }
+    private var files: FilePath { folder.appending(LayerDirectory.filesName) }
     private var mark: LayerMark { LayerMark(in: folder) }
 
-    init(of diffID: BlobDigest, in layers: LayerFolder) {
+    init(of diffID: BlobDigest, in layers: LayerDirectory) {
         (self.layers, self.diffID, folder) = (layers, diffID, layers.folder(of: diffID))
     }
 
@@ -109,7 +109,7 @@ struct LayerRepair {
 
     /// The caller holds the layer's lock.
     func replaceFiles(with fresh: Unpacked) throws {
-        try Disk.remove(folder.appending(LayerFolder.impliedName))
+        try Disk.remove(folder.appending(LayerDirectory.impliedName))
         try layers.writeImplied(fresh.implied, in: folder)
         // The record may say that the layer is synced.
         try Directory(fresh.files).syncFileSystem()

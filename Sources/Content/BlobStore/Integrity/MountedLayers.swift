@@ -7,7 +7,7 @@ package import SystemPackage
 package struct MountedLayers: Sendable {
     /// Top first.
     package let paths: [FilePath]
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private let diffIDs: [BlobDigest]
     private let stack: LayerStack
     /// A repair puts another directory at the same path, and the mount keeps the damaged one.
@@ -17,7 +17,7 @@ package struct MountedLayers: Sendable {
     /// The layers stay in the store, and their mirrors unchanged, while the value lives.
     ///
     /// - Parameter diffIDs: bottom first.
-    package init(_ diffIDs: [BlobDigest], of layers: LayerFolder) throws {
+    package init(_ diffIDs: [BlobDigest], of layers: LayerDirectory) throws {
         var stack = try LayerStack(diffIDs, in: layers)
         hold = try stack.hold()
         paths = try stack.lowerPaths { try Task.checkCancellation() }
@@ -28,7 +28,7 @@ package struct MountedLayers: Sendable {
     }
 
     /// The layer at `path` of another value, with other times for some of its files. Nil unless it is a listed layer.
-    package init?(retiming path: FilePath, to times: [[UInt8]: FileTime], of layers: LayerFolder) throws {
+    package init?(retiming path: FilePath, to times: [[UInt8]: FileTime], of layers: LayerDirectory) throws {
         guard let diffID = TreeMirrors(of: layers).layer(at: path), let listed = ListedLayer(diffID, in: layers) else {
             return nil
         }

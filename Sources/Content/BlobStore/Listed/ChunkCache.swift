@@ -24,11 +24,11 @@ struct ChunkCache {
     private static let record = SealedRecord(kind: "chunks", version: 1, bytesMax: 64 << 20) { _ in }
     private static let sampleCount = 4
 
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private let files: LayerFiles
     private var keys: [BlobDigest] = []
 
-    init(for files: LayerFiles, in layers: LayerFolder) {
+    init(for files: LayerFiles, in layers: LayerDirectory) {
         self.layers = layers
         self.files = files
         guard case .listed(let list, _) = files else { return }
@@ -55,11 +55,11 @@ struct ChunkCache {
     }
 
     /// This file is in the folder of a layer whose blob was made before any output asked for it.
-    private static func unrequestedMark(of layer: BlobDigest, in layers: LayerFolder) -> FilePath {
+    private static func unrequestedMark(of layer: BlobDigest, in layers: LayerDirectory) -> FilePath {
         layers.folder(of: layer).appending("unrequested")
     }
 
-    static func noteRequest(for layer: BlobDigest, in layers: LayerFolder) {
+    static func noteRequest(for layer: BlobDigest, in layers: LayerDirectory) {
         try? Disk.remove(unrequestedMark(of: layer, in: layers))
     }
 

@@ -12,7 +12,7 @@ struct ListSegments {
     private let path: FilePath
     private let work: WorkArea
 
-    init(of layers: LayerFolder) {
+    init(of layers: LayerDirectory) {
         path = layers.storeRoot.appending(Self.directoryName)
         work = layers.work
     }

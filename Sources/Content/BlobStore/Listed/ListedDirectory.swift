@@ -15,7 +15,7 @@ package struct ListedDirectory: Sendable {
     /// Hashes the files. Nil for a layer that is too small, or that no list can describe.
     ///
     /// - Parameter layers: if given, it is also nil for the first of similar directories that this store sees.
-    package init?(_ path: FilePath, onlyIfSeenIn layers: LayerFolder? = nil) throws {
+    package init?(_ path: FilePath, onlyIfSeenIn layers: LayerDirectory? = nil) throws {
         var targets: [BlobDigest: [UInt8]] = [:]
         guard let scan = try ListScan(path),
             scan.entryCount >= ListedLayerDraft.entriesMin || scan.byteCount >= ListedLayerDraft.bytesMin,
@@ -30,7 +30,7 @@ package struct ListedDirectory: Sendable {
     }
 
     /// True if a similar directory was noted before.
-    private static func noteSeen(_ scan: ListScan, in layers: LayerFolder) -> Bool {
+    private static func noteSeen(_ scan: ListScan, in layers: LayerDirectory) -> Bool {
         let keys = MinHash.sample(sampleCount, of: scan.fileHashes).map { BlobDigest(of: Array("copied \($0)".utf8)) }
         let unseen = keys.filter { layers.similar.text(for: $0) == nil }
         for key in unseen { _ = try? layers.similar.update(key) { _ in "seen" } }
@@ -38,7 +38,7 @@ package struct ListedDirectory: Sendable {
     }
 
     /// Adds the layer, and moves the files whose contents the store lacks out of the directory.
-    package func move(into layers: LayerFolder) throws -> LayerSummary {
+    package func move(into layers: LayerDirectory) throws -> LayerSummary {
         let root = try Directory(path)
         return try ListedLayerDraft(list, in: layers).finish { missing in
             var missing = Set(missing)

@@ -14,12 +14,12 @@ package struct ListedLayer {
     private static let record = SealedRecord(kind: "list", version: 1, bytesMax: 1 << 30) { _ in }
 
     private let diffID: BlobDigest
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private var folder: FilePath { layers.folder(of: diffID) }
     private var path: FilePath { folder.appending(Self.fileName) }
 
     /// Nil for any other layer, and for an absent one.
-    package init?(_ diffID: BlobDigest, in layers: LayerFolder) {
+    package init?(_ diffID: BlobDigest, in layers: LayerDirectory) {
         guard Disk.status(of: diffID.hex + "/" + Self.fileName, in: layers.path) != nil else { return nil }
         self.diffID = diffID
         self.layers = layers

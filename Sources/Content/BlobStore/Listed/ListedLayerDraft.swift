@@ -12,11 +12,11 @@ package struct ListedLayerDraft {
 
     private let list: LayerList
     private let contents: [BlobDigest]
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private let segments: [BlobDigest]
     private let hold: PinHold
 
-    package init(_ list: LayerList, in layers: LayerFolder) throws {
+    package init(_ list: LayerList, in layers: LayerDirectory) throws {
         self.list = list
         contents = list.contents
         self.layers = layers

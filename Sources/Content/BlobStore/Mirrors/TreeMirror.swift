@@ -41,12 +41,12 @@ final class TreeMirror: Sendable {
     private let lock: Flock
     private let use: InputCopies.Use
 
-    static func files(in mirror: FilePath) -> FilePath { mirror.appending(LayerFolder.filesName) }
+    static func files(in mirror: FilePath) -> FilePath { mirror.appending(LayerDirectory.filesName) }
 
     var files: FilePath { Self.files(in: path) }
 
     /// Nil when it was evicted.
-    init?(_ name: BlobDigest, in layers: LayerFolder) throws {
+    init?(_ name: BlobDigest, in layers: LayerDirectory) throws {
         self.name = name
         path = TreeMirrors(of: layers).path(of: name)
         checks = layers.checks
@@ -56,7 +56,7 @@ final class TreeMirror: Sendable {
     }
 
     /// Moves `draft`, which has the files, into the store, and shares it.
-    init(adopting draft: FilePath, as version: Version, in layers: LayerFolder) throws {
+    init(adopting draft: FilePath, as version: Version, in layers: LayerDirectory) throws {
         name = BlobDigest(of: Array(draft.string.utf8))
         path = TreeMirrors(of: layers).path(of: name)
         checks = layers.checks

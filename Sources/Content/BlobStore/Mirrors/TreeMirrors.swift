@@ -14,10 +14,10 @@ package struct TreeMirrors {
     /// So many of the best are tried.
     private static let candidatesMax = 8
 
-    private let layers: LayerFolder
+    private let layers: LayerDirectory
     private var root: FilePath { layers.storeRoot.appending(Self.directoryName) }
 
-    package init(of layers: LayerFolder) { self.layers = layers }
+    package init(of layers: LayerDirectory) { self.layers = layers }
 
     func path(of name: BlobDigest) -> FilePath { root.appending(name.hex) }
 

@@ -10,7 +10,7 @@ import SystemPackage
 
 /// It updates an own copy in place only if that loses nothing. Otherwise it makes a further one, for which files that an
 /// own copy has at the same path are copied and not sent.
-package final class CacheReceiver {
+package final class CacheMountReceiver {
     enum Origin {
         case elsewhere
         /// A copy of this host, for a step of this host.
@@ -20,7 +20,7 @@ package final class CacheReceiver {
     }
 
     private struct Target {
-        let entry: CacheCopies.Entry
+        let entry: CacheMountCopies.Entry
         let lease: CacheMounts.Lease
         let use: CopyUse
         let listing: TreeListing
@@ -30,7 +30,7 @@ package final class CacheReceiver {
     /// Own copies that are searched for files.
     private static let sourcesMax = 2
 
-    private let wanted: CacheRequest
+    private let wanted: CacheMountRequest
     private let source: CopyHeader
     private let files: BlobDigest
     private let copies: CopyStore
@@ -43,19 +43,19 @@ package final class CacheReceiver {
     /// - Parameter header: `FrozenCopy.header`.
     /// - Parameter audience: for a copy from a remote cache, where it may go from here.
     package convenience init(
-        _ request: CacheRequest, header: [UInt8], listing: [UInt8], into caches: HostCaches, audience: BlobDigest? = nil
+        _ request: CacheMountRequest, header: [UInt8], listing: [UInt8], into caches: HostCacheMounts, audience: BlobDigest? = nil
     ) throws {
         var header = try CopyHeader(encoded: header)
         header.entry.copy.noteAudience(audience, isNew: true, isWritten: false)
         guard header.entry.copy.covers(request.need.writes), header.entry.copy.generation >= request.need.generation
         else {
-            throw CacheUnavailable("it offered another copy")
+            throw CacheMountUnavailable("it offered another copy")
         }
         try self.init(
             request, header: header, listing: TreeListing(encoded: listing), caches.copies, origin: .elsewhere)
     }
 
-    init(_ request: CacheRequest, header: CopyHeader, listing: TreeListing, _ copies: CopyStore, origin: Origin)
+    init(_ request: CacheMountRequest, header: CopyHeader, listing: TreeListing, _ copies: CopyStore, origin: Origin)
         throws
     {
         var header = header
@@ -81,7 +81,7 @@ package final class CacheReceiver {
 
     /// An idle copy that `source` descends from, or that has not changed since it equalled one of which that holds.
     private static func target(
-        among own: [CacheCopies.Entry], for source: CacheCopies.Entry, _ key: CacheKey, _ copies: CopyStore,
+        among own: [CacheMountCopies.Entry], for source: CacheMountCopies.Entry, _ key: CacheMountKey, _ copies: CopyStore,
         _ mounts: CacheMounts
     ) throws -> Target? {
         for place in own.filter({ $0.sharesHistory(with: source) && $0.log.reservation == nil }).map(\.place) {
@@ -109,7 +109,7 @@ package final class CacheReceiver {
             await store.evictor?.makeSpace(for: bytes)
             if bytes < store.freeBytes - (store.evictor?.reserve ?? 0) { return }
         }
-        throw CacheUnavailable("this node has no room for its \(bytes) bytes")
+        throw CacheMountUnavailable("this node has no room for its \(bytes) bytes")
     }
 
     /// Names the files whose contents must be sent.
@@ -120,7 +120,7 @@ package final class CacheReceiver {
     package func take(_ piece: ArraySlice<UInt8>) throws { try update.take(piece) }
 
     package func commit() throws {
-        guard update.isComplete else { throw CacheUnavailable("the transfer ended early") }
+        guard update.isComplete else { throw CacheMountUnavailable("the transfer ended early") }
         let (place, lease) = try copies.update(wanted.key, directory: wanted.directory) { record in
             let (place, lease) =
                 try target.map { ($0.entry.place, $0.lease) }
@@ -158,8 +158,8 @@ private final class Staging {
     deinit { try? Kernel.removeTree(try FileName(path.string)) }
 }
 
-extension CacheCopies.Entry {
-    fileprivate func sharesHistory(with other: CacheCopies.Entry) -> Bool {
+extension CacheMountCopies.Entry {
+    fileprivate func sharesHistory(with other: CacheMountCopies.Entry) -> Bool {
         other.copy.writes.contains(head) || origin.map { other.copy.writes.contains($0.head) } == true
     }
 }

@@ -5,8 +5,8 @@ import Stages
 import Wire
 
 /// A cache of one `CachePartition`: no step of another one mounts it.
-package struct CacheKey: Hashable, Sendable {
-    /// `MountedCache.id`, or `CacheUse.cache` for a history.
+package struct CacheMountKey: Hashable, Sendable {
+    /// `MountedCache.id`, or `CacheMountUse.cache` for a history.
     package let cache: BlobDigest
     package let partition: String
 
@@ -18,11 +18,11 @@ package struct CacheKey: Hashable, Sendable {
 
 /// The format is a sequence of varints, digests of 32 bytes, and lists with their count in front. An optional value is a
 /// list of at most one. The entries' logs come last, where release 0.3.0 ignores them, and drops them when it writes.
-struct CacheRecord: Equatable {
-    let key: CacheKey
-    var copies: CacheCopies
+struct CacheMountRecord: Equatable {
+    let key: CacheMountKey
+    var copies: CacheMountCopies
 
-    init(key: CacheKey, copies: CacheCopies = CacheCopies()) { (self.key, self.copies) = (key, copies) }
+    init(key: CacheMountKey, copies: CacheMountCopies = CacheMountCopies()) { (self.key, self.copies) = (key, copies) }
 
     var encoded: [UInt8] {
         var bytes = key.cache.rawBytes
@@ -35,16 +35,16 @@ struct CacheRecord: Equatable {
 
     init(encoded bytes: [UInt8]) throws {
         var reader = ByteReader(bytes[...], varints: .canonical)
-        key = CacheKey(cache: try reader.digest(), partition: String(decoding: try reader.bytes(), as: UTF8.self))
-        copies = CacheCopies()
+        key = CacheMountKey(cache: try reader.digest(), partition: String(decoding: try reader.bytes(), as: UTF8.self))
+        copies = CacheMountCopies()
         copies.generation = try reader.signed()
-        copies.entries = try reader.list { try CacheCopies.Entry(from: &$0) }
+        copies.entries = try reader.list { try CacheMountCopies.Entry(from: &$0) }
         guard !reader.isAtEnd else { return }
         for index in copies.entries.indices { try copies.entries[index].readLog(try reader.bytes()) }
     }
 }
 
-extension CacheCopies.Entry {
+extension CacheMountCopies.Entry {
     var encoded: [UInt8] {
         var bytes = place.directory.rawBytes + head.rawBytes
         bytes.append(varint: UInt64(place.number))
@@ -62,8 +62,8 @@ extension CacheCopies.Entry {
 
     init(from reader: inout ByteReader) throws {
         let (directory, head) = (try reader.digest(), try reader.digest())
-        let place = CacheCopies.Place(directory: directory, number: try reader.number())
-        let copy = CacheCopy(
+        let place = CacheMountCopies.Place(directory: directory, number: try reader.number())
+        let copy = CacheMountCopy(
             writes: try reader.list { try $0.digest() }, missing: try reader.list { try $0.digest() },
             generation: try reader.signed())
         self.init(place: place, copy: copy, head: head, usedAt: try reader.signed())
@@ -71,7 +71,7 @@ extension CacheCopies.Entry {
         (self.copy.moveTime, measureAt) = (try reader.signed(), try reader.signed())
         self.copy.untrackedUntil = try reader.list { try $0.signed() }.first
         steps = Dictionary(try reader.list { (try $0.digest(), try $0.signed()) }) { $1 }
-        origin = try reader.list { CacheCopies.Origin(head: try $0.digest(), files: try $0.digest()) }.first
+        origin = try reader.list { CacheMountCopies.Origin(head: try $0.digest(), files: try $0.digest()) }.first
         isUpdating = try reader.byte() == 1
     }
 }

@@ -9,32 +9,32 @@ import Tasks
 
 /// A copy that no step uses while this object lives. A copy that was read during a step could hold half of a write for ever.
 package final class FrozenCopy: Sendable {
-    let entry: CacheCopies.Entry
+    let entry: CacheMountCopies.Entry
     package let listing: TreeListing
     private let lease: CacheMounts.Lease
-    private let folder: CacheFolder
+    private let folder: CacheMountDirectory
 
     fileprivate init(
-        _ entry: CacheCopies.Entry, _ listing: TreeListing, _ lease: CacheMounts.Lease, in folder: CacheFolder
+        _ entry: CacheMountCopies.Entry, _ listing: TreeListing, _ lease: CacheMounts.Lease, in folder: CacheMountDirectory
     ) {
         (self.entry, self.listing, self.lease, self.folder) = (entry, listing, lease, folder)
     }
 
-    package var state: CacheCopy { entry.copy }
+    package var state: CacheMountCopy { entry.copy }
 
-    /// For `CacheReceiver`.
+    /// For `CacheMountReceiver`.
     package var header: [UInt8] { CopyHeader(of: entry, in: folder).encoded }
 
     /// For a receiver of release 0.3.0.
     package var shortHeader: [UInt8] { entry.encoded }
 
-    /// - Parameter request: `CacheReceiver.request`.
+    /// - Parameter request: `CacheMountReceiver.request`.
     package func contents(_ request: [UInt8]) throws -> ContentReader {
         try ContentReader(listing, at: Directory(duplicating: lease.descriptor), request: request)
     }
 }
 
-package final class CacheSender: Sendable {
+package final class CacheMountSender: Sendable {
     private struct Shared: Sendable {
         weak var copy: FrozenCopy?
     }
@@ -43,14 +43,14 @@ package final class CacheSender: Sendable {
 
     private let copies: CopyStore
     /// Nodes that fetch one copy at the same time share its lock and its listing.
-    private let frozen = Mutex<[CacheCopies.Place: Shared]>([:])
-    private let scans = KeyedFlights<CacheKey>()
+    private let frozen = Mutex<[CacheMountCopies.Place: Shared]>([:])
+    private let scans = SingleFlight<CacheMountKey>()
 
     init(_ copies: CopyStore) { self.copies = copies }
 
     /// Any idle copy that covers the need. If all are in use, it holds new steps back from one and waits for the need's
     /// `patience`.
-    package func freeze(_ request: CacheRequest) async throws -> FrozenCopy {
+    package func freeze(_ request: CacheMountRequest) async throws -> FrozenCopy {
         let mounts = try copies.mounts()
         if request.need.writes.isEmpty { try requireGain(request) }
         let deadline = ContinuousClock.now + .milliseconds(min(max(request.need.patience, 0), Self.patienceMax))
@@ -58,34 +58,34 @@ package final class CacheSender: Sendable {
         if let copy = attempt.copy { return copy }
         return try await copies.gating(attempt.busy) {
             while ContinuousClock.now < deadline {
-                try await Task.sleep(for: HostCaches.lockInterval)
+                try await Task.sleep(for: HostCacheMounts.lockInterval)
                 attempt = try await scans.run(request.key) { try freezeIdle(request, mounts) }
                 if let copy = attempt.copy { return copy }
             }
-            throw CacheUnavailable("a running step is using it")
+            throw CacheMountUnavailable("a running step is using it")
         }
     }
 
     /// A copy that a step only wants in order to start warm must move in less time than it saves.
-    private func requireGain(_ request: CacheRequest) throws {
+    private func requireGain(_ request: CacheMountRequest) throws {
         let found = try copies.update(request.key, directory: request.directory) {
             $0.candidates(for: request.need, in: request.directory, step: nil)
         }
         guard let warmest = found.max(by: { $0.usedAt < $1.usedAt }) else { return }
         guard try CopyScanner(copies).moveTime(of: warmest, in: request.key) < request.need.saving else {
-            throw CacheUnavailable("moving it would take longer than it saves")
+            throw CacheMountUnavailable("moving it would take longer than it saves")
         }
     }
 
     private func freezeIdle(
-        _ request: CacheRequest, _ mounts: CacheMounts
-    ) throws -> (copy: FrozenCopy?, busy: CacheCopies.Place) {
+        _ request: CacheMountRequest, _ mounts: CacheMounts
+    ) throws -> (copy: FrozenCopy?, busy: CacheMountCopies.Place) {
         try CopyCheckpoints(copies, request.key).catchUp(directory: request.directory, in: mounts)
-        var (shared, taken) = (FrozenCopy?.none, (entry: CacheCopies.Entry, lease: CacheMounts.Lease)?.none)
+        var (shared, taken) = (FrozenCopy?.none, (entry: CacheMountCopies.Entry, lease: CacheMounts.Lease)?.none)
         let place = try copies.update(request.key, directory: request.directory) { record in
             var found = record.candidates(for: request.need, in: request.directory, step: nil)
             if request.need.writes.isEmpty { found.sort { $0.usedAt < $1.usedAt } }
-            guard let first = found.first else { throw CacheUnavailable("it has no such copy") }
+            guard let first = found.first else { throw CacheMountUnavailable("it has no such copy") }
             // For writes, the least recently used first: a spare keeps no step waiting. Otherwise the warmest.
             for entry in found.reversed() where entry.copy.isComplete == first.copy.isComplete {
                 shared = frozen.withLock { $0[entry.place]?.copy }

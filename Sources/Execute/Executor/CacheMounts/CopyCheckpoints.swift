@@ -10,11 +10,11 @@ import Stages
 /// The files are read under a lock of the copy's notes, which is taken before that of the record: queries never wait for a walk.
 struct CopyCheckpoints {
     private let copies: CopyStore
-    private let key: CacheKey
+    private let key: CacheMountKey
 
-    init(_ copies: CopyStore, _ key: CacheKey) { (self.copies, self.key) = (copies, key) }
+    init(_ copies: CopyStore, _ key: CacheMountKey) { (self.copies, self.key) = (copies, key) }
 
-    private var folder: CacheFolder { copies.store.cacheFolder }
+    private var folder: CacheMountDirectory { copies.store.cacheFolder }
 
     /// Ends a step's use of a copy that it still has leased. False when the step's result must not be used.
     func end(_ id: BlobDigest, on place: CopyStore.Place, hasSucceeded: Bool) throws -> Bool {
@@ -23,7 +23,7 @@ struct CopyCheckpoints {
 
     /// Makes up for the checkpoints of steps that were cancelled or killed, and for the first one of an earlier release's copy.
     /// The caller holds no copy of the cache.
-    func catchUp(_ entries: [CacheCopies.Entry], in mounts: CacheMounts) throws {
+    func catchUp(_ entries: [CacheMountCopies.Entry], in mounts: CacheMounts) throws {
         for place in entries.filter({ $0.copy.generation >= 0 && $0.log.isBehind }).map(\.place) {
             let lease = try copies.update(key, directory: nil) { record in
                 try copies.lease(place, exclusive: false, of: &record, in: mounts, mayBeBehind: true)

@@ -8,7 +8,7 @@ import Stages
 /// A copy that a step has mounted.
 struct MountedCopy {
     let lease: CacheMounts.Lease
-    let place: CacheCopies.Place
+    let place: CacheMountCopies.Place
     let isNew: Bool
     let isComplete: Bool
     /// `CopyUser.id`.
@@ -38,25 +38,25 @@ struct CopyChooser {
     /// Milliseconds. A further copy also costs downloads and disk, which the times of steps do not show.
     private static let warmPatienceMin: Int64 = 10_000
     /// With so many copies a step waits for one of them, however long.
-    private static let copiesMax = CacheFolder.copiesMax / 2
+    private static let copiesMax = CacheMountDirectory.copiesMax / 2
 
     private let copies: CopyStore
     private let mounts: CacheMounts
-    private let request: CacheRequest
+    private let request: CacheMountRequest
     private let wish: Wish
     private let saving: Int64
     private let id: BlobDigest
     private let start = ContinuousClock.now
 
     /// - Parameter saving: milliseconds that a warm copy is expected to save the step.
-    init(_ request: CacheRequest, _ wish: Wish, saving: Int64, in copies: CopyStore) throws {
+    init(_ request: CacheMountRequest, _ wish: Wish, saving: Int64, in copies: CopyStore) throws {
         (self.copies, self.request, self.wish) = (copies, request, wish)
         self.saving = saving
         mounts = try copies.mounts()
         id = wish.write ?? .random()
     }
 
-    private var need: CacheNeed { request.need }
+    private var need: CacheMountNeed { request.need }
 
     /// Waits while the copy is locked. A private mount takes another copy instead, unless it needs writes.
     func mount() async throws -> MountedCopy {
@@ -74,17 +74,17 @@ struct CopyChooser {
                 return mounted
             }
             try CopyCheckpoints(copies, request.key).catchUp(record.entries, in: mounts)
-            try await Task.sleep(for: HostCaches.lockInterval)
+            try await Task.sleep(for: HostCacheMounts.lockInterval)
         }
     }
 
     /// Whether the step should start an empty copy instead of waiting for one that conflicting steps use.
-    private func hasWaited(for busy: [CacheCopies.Entry]) -> Bool {
+    private func hasWaited(for busy: [CacheMountCopies.Entry]) -> Bool {
         let isWarm = busy.contains { $0.log.newest != nil }
         return start.duration(to: .now) >= .milliseconds(max(saving, isWarm ? Self.warmPatienceMin : 0))
     }
 
-    private func choose(from record: inout CacheCopies) throws -> MountedCopy? {
+    private func choose(from record: inout CacheMountCopies) throws -> MountedCopy? {
         var flags: CopyUser.Flags = wish.write == nil ? [] : .writes
         if !need.writes.isEmpty { flags.insert(.needsWrites) }
         if wish.runsAlone { flags.insert(.runsAlone) }
@@ -92,13 +92,13 @@ struct CopyChooser {
         let user = CopyUser(id: id, job: need.job, work: wish.work, flags: flags, startedAt: now)
         guard let mounted = try lease(for: user, of: &record) else { return nil }
         record[mounted.place]?.copy.noteAudience(wish.audience, isNew: mounted.isNew, isWritten: wish.write != nil)
-        if wish.hasSecrets, wish.write != nil { record[mounted.place]?.copy.add([CacheCopy.secretWrite]) }
+        if wish.hasSecrets, wish.write != nil { record[mounted.place]?.copy.add([CacheMountCopy.secretWrite]) }
         record.noteUse(of: mounted.place, need: need, write: wish.write, step: wish.step, now: now)
         record[mounted.place]?.log.begin(user, needing: need.writes.map(\.id))
         return mounted
     }
 
-    private func lease(for user: CopyUser, of record: inout CacheCopies) throws -> MountedCopy? {
+    private func lease(for user: CopyUser, of record: inout CacheMountCopies) throws -> MountedCopy? {
         let found = wish.startsEmpty ? [] : record.candidates(for: need, in: request.directory, step: wish.step)
         if found.first?.log.isReserved(against: need) == true { throw Reserved() }
         let isPrivate = wish.mount.sharing == .private && need.writes.isEmpty
@@ -123,10 +123,10 @@ struct CopyChooser {
             return nil
         }
         if need.onOverwrite == .stop, record.hasOverwritten(need) {
-            throw CacheUnavailable("another build overwrote what earlier steps wrote to its cache mount")
+            throw CacheMountUnavailable("another build overwrote what earlier steps wrote to its cache mount")
         }
         guard need.mayStartEmpty else {
-            throw CacheUnavailable("its cache mount no longer has what earlier steps wrote")
+            throw CacheMountUnavailable("its cache mount no longer has what earlier steps wrote")
         }
         let (place, lease) = try copies.create(
             in: request.directory, wish.mount, exclusive: wish.mount.sharing != .shared, in: mounts)

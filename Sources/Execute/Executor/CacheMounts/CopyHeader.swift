@@ -8,12 +8,12 @@ import Wire
 /// The entry, then its log, its inventory and its inputs, each with its length in front. Release 0.3.0 writes and reads only
 /// the entry.
 struct CopyHeader {
-    var entry: CacheCopies.Entry
+    var entry: CacheMountCopies.Entry
     private var inventory: [UInt8] = []
     private var inputs: [UInt8] = []
 
     /// No step may be using the copy.
-    init(of entry: CacheCopies.Entry, in folder: CacheFolder) {
+    init(of entry: CacheMountCopies.Entry, in folder: CacheMountDirectory) {
         self.entry = entry
         let name = CopyStore.name(entry.place)
         let stored = folder.read(.inventory, of: name).flatMap { try? TreeInventory(encoded: $0) }
@@ -22,7 +22,7 @@ struct CopyHeader {
 
     init(encoded bytes: [UInt8]) throws {
         var reader = ByteReader(bytes[...], varints: .canonical)
-        entry = try CacheCopies.Entry(from: &reader)
+        entry = try CacheMountCopies.Entry(from: &reader)
         guard !reader.isAtEnd else { return }
         try entry.readLog(try reader.bytes())
         (inventory, inputs) = (try reader.bytes(), try reader.bytes())
@@ -35,7 +35,7 @@ struct CopyHeader {
     }
 
     /// Called when the copy's directory has the files.
-    func writeNotes(of place: CopyStore.Place, at root: Directory, in folder: CacheFolder) throws {
+    func writeNotes(of place: CopyStore.Place, at root: Directory, in folder: CacheMountDirectory) throws {
         var adopted = try? TreeInventory(encoded: inventory)
         try adopted?.adopt(root)
         try folder.write(.inventory, of: CopyStore.name(place), adopted?.encoded(withStamps: true))

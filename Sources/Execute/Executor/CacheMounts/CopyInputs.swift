@@ -7,11 +7,11 @@ import Stages
 
 struct CopyInputs {
     private let copy: MountedCopy
-    private let request: CacheRequest
+    private let request: CacheMountRequest
     private let isWritable: Bool
     private let copies: CopyStore
 
-    init(of copy: MountedCopy, _ request: CacheRequest, isWritable: Bool, in copies: CopyStore) {
+    init(of copy: MountedCopy, _ request: CacheMountRequest, isWritable: Bool, in copies: CopyStore) {
         self.copy = copy
         self.request = request
         self.isWritable = isWritable

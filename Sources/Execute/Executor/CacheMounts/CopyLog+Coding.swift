@@ -1,10 +1,10 @@
-// The stored form of a copy's log, in the notation of `CacheRecord`.
+// The stored form of a copy's log, in the notation of `CacheMountRecord`.
 import Digests
 import Mirroring
 import Stages
 import Wire
 
-extension CacheCopies.Entry {
+extension CacheMountCopies.Entry {
     /// It begins with the jobs that have overwritten writes. Then come two numbers for each of the entry's writes and
     /// missing writes: the checkpoint after it, and the position of such a job from 1. Both are 0 for none.
     var encodedLog: [UInt8] {
@@ -49,7 +49,7 @@ extension CacheCopies.Entry {
         log.checkpoint = max(try reader.signed(), 0)
         log.newest = try reader.list { Int64(zigzag: try $0.varint()) }.first
         log.users = try reader.list { reader in
-            let (id, job, flags) = (try reader.digest(), try CacheJob(from: &reader), try reader.byte())
+            let (id, job, flags) = (try reader.digest(), try CacheMountJob(from: &reader), try reader.byte())
             var work = CopyUser.Work()
             (work.command, work.recipe, work.sources) = (try reader.varint(), try reader.varint(), try reader.varint())
             return CopyUser(
@@ -63,12 +63,12 @@ extension CacheCopies.Entry {
         }
         log.images = try reader.list { try $0.digest() }
         log.dependencies = try reader.list { CopyLog.Dependency(image: try $0.digest(), write: try $0.digest()) }
-        log.reservation = try reader.list { CopyLog.Reservation(job: try CacheJob(from: &$0), until: try $0.signed()) }
+        log.reservation = try reader.list { CopyLog.Reservation(job: try CacheMountJob(from: &$0), until: try $0.signed()) }
             .first
     }
 }
 
-extension CacheJob {
+extension CacheMountJob {
     fileprivate var encoded: [UInt8] {
         var bytes = build.rawBytes + image.rawBytes
         bytes.append(lengthPrefixed: platform.utf8)

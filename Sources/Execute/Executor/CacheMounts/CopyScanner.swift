@@ -18,7 +18,7 @@ struct CopyScanner {
     init(_ copies: CopyStore) { self.copies = copies }
 
     /// Milliseconds.
-    func moveTime(of entry: CacheCopies.Entry, in key: CacheKey) throws -> Int64 {
+    func moveTime(of entry: CacheMountCopies.Entry, in key: CacheMountKey) throws -> Int64 {
         let start = FileTime.present.unixMilliseconds
         guard entry.measureAt <= start else { return entry.copy.moveTime }
         let usage = copies.store.cacheFolder.usage(of: CopyStore.name(entry.place))

@@ -9,7 +9,7 @@ import SystemPackage
 
 /// Several processes may use one store. A record changes only under its lock, which is never held while waiting for a copy.
 final class CopyStore: Sendable {
-    typealias Place = CacheCopies.Place
+    typealias Place = CacheMountCopies.Place
 
     let store: Store
     /// Copies that steps must leave alone, so that those who use them now are the last before a transfer.
@@ -17,9 +17,9 @@ final class CopyStore: Sendable {
 
     init(_ store: Store) { self.store = store }
 
-    private var folder: CacheFolder { store.cacheFolder }
+    private var folder: CacheMountDirectory { store.cacheFolder }
 
-    static func name(_ place: Place) -> String { CacheFolder.name(of: place.directory, copy: place.number) }
+    static func name(_ place: Place) -> String { CacheMountDirectory.name(of: place.directory, copy: place.number) }
 
     func path(_ place: Place) -> FilePath { folder.path.appending(Self.name(place)) }
 
@@ -32,20 +32,20 @@ final class CopyStore: Sendable {
     // MARK: Records
 
     /// Those of all caches of the store.
-    var records: [CacheRecord] { folder.keys.compactMap { folder.read($0).flatMap { try? CacheRecord(encoded: $0) } } }
+    var records: [CacheMountRecord] { folder.keys.compactMap { folder.read($0).flatMap { try? CacheMountRecord(encoded: $0) } } }
 
     /// Runs `body` under the record's lock, and stores what it changed. The folder of caches must exist.
     ///
     /// - Parameter directory: where copies may be that an earlier release made.
     func update<Value>(
-        _ key: CacheKey, directory: BlobDigest?, _ body: (inout CacheCopies) throws -> Value
+        _ key: CacheMountKey, directory: BlobDigest?, _ body: (inout CacheMountCopies) throws -> Value
     ) throws -> Value {
         try folder.withLock(key.digest) {
-            let stored = folder.read(key.digest).flatMap { try? CacheRecord(encoded: $0) }
-            var record = stored ?? CacheRecord(key: key)
+            let stored = folder.read(key.digest).flatMap { try? CacheMountRecord(encoded: $0) }
+            var record = stored ?? CacheMountRecord(key: key)
             record.copies.entries.removeAll { !folder.contains(Self.name($0.place)) }
             if let directory {
-                adopt(directory, into: &record.copies, count: stored == nil ? CacheFolder.copiesMax : 1)
+                adopt(directory, into: &record.copies, count: stored == nil ? CacheMountDirectory.copiesMax : 1)
             }
             for entry in record.copies.entries where entry.copy.generation >= 0 && marks(entry.place).mayHaveLostWrites
             {
@@ -62,12 +62,12 @@ final class CopyStore: Sendable {
 
     /// Directories without an entry have the writes of a release that recorded none, unless they have marks: then their
     /// record was lost, and no step may count on their writes.
-    private func adopt(_ directory: BlobDigest, into copies: inout CacheCopies, count: Int) {
+    private func adopt(_ directory: BlobDigest, into copies: inout CacheMountCopies, count: Int) {
         for place in (0..<count).map({ Place(directory: directory, number: $0) })
         where copies[place] == nil && folder.contains(Self.name(place)) {
-            var copy = CacheCopy()
+            var copy = CacheMountCopy()
             copy.untrackedUntil = marks(place).exist ? nil : FileTime.present.unixMilliseconds
-            copies[place] = CacheCopies.Entry(place: place, copy: copy, head: .random(), usedAt: 1)
+            copies[place] = CacheMountCopies.Entry(place: place, copy: copy, head: .random(), usedAt: 1)
         }
     }
 
@@ -78,7 +78,7 @@ final class CopyStore: Sendable {
     ///
     /// - Parameter mayBeBehind: otherwise it is also nil until `CopyCheckpoints.catchUp`.
     func lease(
-        _ place: Place, exclusive: Bool, of copies: inout CacheCopies, in mounts: CacheMounts, mayBeBehind: Bool = false
+        _ place: Place, exclusive: Bool, of copies: inout CacheMountCopies, in mounts: CacheMounts, mayBeBehind: Bool = false
     ) throws -> CacheMounts.Lease? {
         try noteDeadUsers(of: place, in: &copies, mounts)
         guard mayBeBehind || copies[place]?.log.isBehind != true,
@@ -90,7 +90,7 @@ final class CopyStore: Sendable {
     }
 
     /// Users whose copy is not locked were killed.
-    func noteDeadUsers(of place: Place, in copies: inout CacheCopies, _ mounts: CacheMounts) throws {
+    func noteDeadUsers(of place: Place, in copies: inout CacheMountCopies, _ mounts: CacheMounts) throws {
         guard var entry = copies[place], !entry.log.users.isEmpty,
             let alone = try mounts.lease(Self.name(place), exclusive: true)
         else { return }
@@ -105,25 +105,25 @@ final class CopyStore: Sendable {
     }
 
     /// An entry that no step gets, and that goes with the next surplus.
-    static func damaged(_ place: Place) -> CacheCopies.Entry {
-        CacheCopies.Entry(place: place, copy: CacheCopy(generation: -1), head: .random(), usedAt: 0)
+    static func damaged(_ place: Place) -> CacheMountCopies.Entry {
+        CacheMountCopies.Entry(place: place, copy: CacheMountCopy(generation: -1), head: .random(), usedAt: 0)
     }
 
     /// Makes the directory of a further copy. The caller adds its entry.
     func create(
         in directory: BlobDigest, _ request: CacheMounts.Request, exclusive: Bool, in mounts: CacheMounts
     ) throws -> (place: Place, lease: CacheMounts.Lease) {
-        for place in (0..<CacheFolder.copiesMax).map({ Place(directory: directory, number: $0) })
+        for place in (0..<CacheMountDirectory.copiesMax).map({ Place(directory: directory, number: $0) })
         where !folder.contains(Self.name(place)) {
             try marks(place).beginWrites()
             guard let lease = try mounts.lease(Self.name(place), exclusive: exclusive, creating: request) else {
                 continue
             }
             try? Kernel.remove(try FileName(index(place).string), at: Kernel.workingDirectory)
-            for note in CacheFolder.Note.allCases { try folder.write(note, of: Self.name(place), nil) }
+            for note in CacheMountDirectory.Note.allCases { try folder.write(note, of: Self.name(place), nil) }
             return (place, lease)
         }
-        throw SandboxError.host("all \(CacheFolder.copiesMax) copies of a cache mount are in use")
+        throw SandboxError.host("all \(CacheMountDirectory.copiesMax) copies of a cache mount are in use")
     }
 
     func isGated(_ place: Place) -> Bool { gates.withLock { $0[place] != nil } }
@@ -136,7 +136,7 @@ final class CopyStore: Sendable {
     }
 
     /// A copy that can't be removed stays until eviction.
-    func removeSurplus(of key: CacheKey, in mounts: CacheMounts) {
+    func removeSurplus(of key: CacheMountKey, in mounts: CacheMounts) {
         let detached = try? update(key, directory: nil) { copies in
             try copies.surplus(now: FileTime.present.unixMilliseconds).compactMap { place -> FilePath? in
                 guard let lease = try mounts.lease(Self.name(place), exclusive: true) else { return nil }

@@ -9,14 +9,14 @@ import Synchronization
 final class CopyUse: Sendable {
     private let copies: CopyStore
     private let place: CopyStore.Place
-    private let key: CacheKey
+    private let key: CacheMountKey
     private let mounts: CacheMounts
     private let user: BlobDigest?
     private let lease: Mutex<CacheMounts.Lease?>
 
     /// - Parameter user: `CopyUser.id` of a step.
     init(
-        of place: CopyStore.Place, _ lease: CacheMounts.Lease, key: CacheKey, writes: Bool, user: BlobDigest? = nil,
+        of place: CopyStore.Place, _ lease: CacheMounts.Lease, key: CacheMountKey, writes: Bool, user: BlobDigest? = nil,
         in copies: CopyStore,
         _ mounts: CacheMounts
     ) throws {

@@ -10,55 +10,55 @@ import Tasks
 /// Fetches copies from other nodes.
 package protocol CacheMountPeers: Sendable {
     /// Returns when this host has the copy, with the bytes of file contents that were sent.
-    func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64
+    func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64
 }
 
 /// Asks for a copy that covers `need`.
-package struct CacheRequest: Hashable, Sendable {
+package struct CacheMountRequest: Hashable, Sendable {
     package let partition: String
-    /// As `CacheCopies.Place.directory`.
+    /// As `CacheMountCopies.Place.directory`.
     package let directory: BlobDigest
-    package let need: CacheNeed
+    package let need: CacheMountNeed
 
-    package init(partition: String, directory: BlobDigest, need: CacheNeed) {
+    package init(partition: String, directory: BlobDigest, need: CacheMountNeed) {
         (self.partition, self.directory, self.need) = (partition, directory, need)
     }
 
-    var key: CacheKey { CacheKey(cache: need.cache, partition: partition) }
+    var key: CacheMountKey { CacheMountKey(cache: need.cache, partition: partition) }
 }
 
 /// One for each process. All calls block their thread.
-package final class HostCaches: Sendable {
+package final class HostCacheMounts: Sendable {
     /// Between two tries of a lock: flock can't be awaited.
     static let lockInterval = Duration.milliseconds(20)
 
     let copies: CopyStore
-    package let sender: CacheSender
+    package let sender: CacheMountSender
     private let peers: (any CacheMountPeers)?
     /// Steps that need the same cache fetch it one after the other: the second often finds it there.
-    private let fetches = KeyedFlights<CacheKey>()
+    private let fetches = SingleFlight<CacheMountKey>()
 
     package init(store: Store, peers: (any CacheMountPeers)? = nil) {
         (copies, self.peers) = (CopyStore(store), peers)
-        sender = CacheSender(copies)
+        sender = CacheMountSender(copies)
     }
 
-    private var histories: CacheHistories { copies.store.cacheHistories }
+    private var histories: CacheMountHistories { copies.store.cacheHistories }
 
     // MARK: Queries
 
     /// The copies that the scope would start from count as its own.
-    package func answer(_ query: CacheQuery, for scope: StepScope) -> CacheReport {
+    package func answer(_ query: CacheMountQuery, for scope: StepScope) -> CacheMountReport {
         var report = answer(query, for: scope.partition)
         MountSeeds(for: scope, on: self).add(to: &report, for: query)
         return report
     }
 
-    func answer(_ query: CacheQuery, for partition: String) -> CacheReport {
-        var report = CacheReport()
+    func answer(_ query: CacheMountQuery, for partition: String) -> CacheMountReport {
+        var report = CacheMountReport()
         var superseded: Set<BlobDigest> = []
         for item in query.items {
-            let key = CacheKey(cache: item.cache, partition: partition)
+            let key = CacheMountKey(cache: item.cache, partition: partition)
             // The user of the host has no class in the directory's name.
             let directory = histories.read(key.digest)?.directory ?? (partition.isEmpty ? item.cache : nil)
             guard copies.store.cacheFolder.hasRecord(key.digest) || directory.map(histories.hasCache) == true else {
@@ -71,10 +71,10 @@ package final class HostCaches: Sendable {
         }
         let now = FileTime.present.unixMilliseconds
         for (cache, uses) in Dictionary(grouping: query.uses, by: \.cache) where !superseded.contains(cache) {
-            guard let history = histories.read(CacheKey(cache: cache, partition: partition).digest) else { continue }
+            guard let history = histories.read(CacheMountKey(cache: cache, partition: partition).digest) else { continue }
             for use in uses {
                 let step = history.steps.last { $0.name == use.step }
-                report.warmth[use] = CacheWarmth(
+                report.warmth[use] = CacheMountWarmth(
                     idle: step.map { max(now - $0.usedAt, 0) }, coldRun: step?.firstRun, warmRun: step?.laterRuns)
             }
         }
@@ -86,7 +86,7 @@ package final class HostCaches: Sendable {
     /// Fetches a copy unless this host has one. The caller holds no copy: a sender may be waiting for it.
     ///
     /// - Returns: from where and how many bytes, if it did.
-    func obtain(_ request: CacheRequest) async throws -> (node: String, bytes: Int64)? {
+    func obtain(_ request: CacheMountRequest) async throws -> (node: String, bytes: Int64)? {
         guard let peers, !request.need.writes.isEmpty || request.need.saving > 0 else { return nil }
         _ = try copies.mounts()
         // A step whose copy is here does not wait for another step's fetch.
@@ -106,12 +106,12 @@ package final class HostCaches: Sendable {
                 }
             }
             guard !reasons.isEmpty, !request.need.mayStartEmpty else { return nil }
-            throw CacheUnavailable("cannot fetch a cache mount from " + reasons.joined(separator: "; "))
+            throw CacheMountUnavailable("cannot fetch a cache mount from " + reasons.joined(separator: "; "))
         }
     }
 
     /// As `obtain`, from a remote cache.
-    func restore(_ request: CacheRequest, for step: BlobDigest, from remote: any RemoteCacheMounts) async throws -> (
+    func restore(_ request: CacheMountRequest, for step: BlobDigest, from remote: any RemoteCacheMounts) async throws -> (
         name: String, bytes: Int64
     )? {
         _ = try copies.mounts()
@@ -121,21 +121,21 @@ package final class HostCaches: Sendable {
         }
     }
 
-    func hasCopy(for request: CacheRequest) -> Bool { (try? candidates(request))?.isEmpty == false }
+    func hasCopy(for request: CacheMountRequest) -> Bool { (try? candidates(request))?.isEmpty == false }
 
     /// Whether a secret has touched a copy of a cache that the step of a protected ref mounts.
-    func hasSecrets(for order: StageOrder, in scope: StepScope) -> Bool {
+    func hasSecrets(for order: ExecRequest, in scope: StepScope) -> Bool {
         guard CachePartition(name: scope.partition).isProtected else { return false }
         return MountedCache.all(in: order.work.mounts, of: order.title).contains { cache in
             // An unreadable record may hide a secret.
-            do { return try hasSecrets(CacheKey(cache: cache.id, partition: scope.partition)) ?? false } catch {
+            do { return try hasSecrets(CacheMountKey(cache: cache.id, partition: scope.partition)) ?? false } catch {
                 return true
             }
         }
     }
 
     /// Whether a secret has touched a copy since the cache was last emptied. Nil for a cache that this host does not have.
-    func hasSecrets(_ key: CacheKey) throws -> Bool? {
+    func hasSecrets(_ key: CacheMountKey) throws -> Bool? {
         guard copies.store.cacheFolder.hasRecord(key.digest) else { return nil }
         return try copies.update(key, directory: nil) { record in
             record.entries.contains { $0.copy.hasSecrets && $0.copy.generation >= record.generation }
@@ -143,29 +143,29 @@ package final class HostCaches: Sendable {
     }
 
     /// The answer may change until the copy is frozen.
-    package func mayExport(_ request: CacheRequest, to audience: BlobDigest) -> Bool {
+    package func mayExport(_ request: CacheMountRequest, to audience: BlobDigest) -> Bool {
         (try? candidates(request))?.contains { $0.copy.mayBeExported(to: audience) } == true
     }
 
-    private func candidates(_ request: CacheRequest) throws -> [CacheCopies.Entry] {
+    private func candidates(_ request: CacheMountRequest) throws -> [CacheMountCopies.Entry] {
         try copies.update(request.key, directory: request.directory) {
             $0.candidates(for: request.need, in: request.directory, step: nil)
         }
     }
 
-    private func duplicate(_ request: CacheRequest, patience: Int64, isSpare: Bool) async throws {
+    private func duplicate(_ request: CacheMountRequest, patience: Int64, isSpare: Bool) async throws {
         var need = request.need
         need.patience = patience
         let frozen = try await sender.freeze(
-            CacheRequest(partition: request.partition, directory: request.directory, need: need))
+            CacheMountRequest(partition: request.partition, directory: request.directory, need: need))
         let header = CopyHeader(of: frozen.entry, in: copies.store.cacheFolder)
-        try CacheReceiver(
+        try CacheMountReceiver(
             request, header: header, listing: frozen.listing, copies, origin: isSpare ? .spare : .duplicate
         ).commit()
         withExtendedLifetime(frozen) {}
     }
 
-    func mount(_ request: CacheRequest, _ wish: CopyChooser.Wish) async throws -> MountedCopy {
+    func mount(_ request: CacheMountRequest, _ wish: CopyChooser.Wish) async throws -> MountedCopy {
         let steps = histories.read(request.key.digest)?.steps ?? []
         let runs = steps.last { $0.name == wish.step } ?? steps.last
         let saving = runs?.firstRun.map { cold in max(cold - (runs?.laterRuns ?? cold / 2), 0) } ?? 0
@@ -181,11 +181,11 @@ package final class HostCaches: Sendable {
     /// A history that cannot be written costs a cold run at most, so it fails no step.
     ///
     /// - Parameter duration: nil for a command that failed.
-    func noteRun(of use: CacheUse, _ request: CacheRequest, on mounted: MountedCopy, duration: Duration?) {
+    func noteRun(of use: CacheMountUse, _ request: CacheMountRequest, on mounted: MountedCopy, duration: Duration?) {
         // Later steps of the build may count on what this one left there.
         copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(mounted.place))])
-        let key = CacheKey(cache: use.cache, partition: request.partition).digest
-        var history = CacheHistory(directory: request.directory)
+        let key = CacheMountKey(cache: use.cache, partition: request.partition).digest
+        var history = CacheMountHistory(directory: request.directory)
         if !mounted.isNew || mounted.place.number > 0, let known = histories.read(key),
             known.directory == request.directory
         {
@@ -197,13 +197,13 @@ package final class HostCaches: Sendable {
     }
 
     /// The longest time that moving one of the copies with the order's write would take; 0 where nothing moves.
-    func moveTime(after order: StageOrder, for partition: String) -> Int64 {
+    func moveTime(after order: ExecRequest, for partition: String) -> Int64 {
         guard peers != nil, let write = order.cacheWrite else { return 0 }
-        let keys = order.cacheNeeds.map { CacheKey(cache: $0.cache, partition: partition) }
+        let keys = order.cacheNeeds.map { CacheMountKey(cache: $0.cache, partition: partition) }
         return keys.compactMap { try? moveTime(of: write, in: $0) }.max() ?? 0
     }
 
-    private func moveTime(of write: BlobDigest, in key: CacheKey) throws -> Int64 {
+    private func moveTime(of write: BlobDigest, in key: CacheMountKey) throws -> Int64 {
         let written = try copies.update(key, directory: nil) { $0.entries.first { $0.copy.writes.contains(write) } }
         return try written.map { try CopyScanner(copies).moveTime(of: $0, in: key) } ?? 0
     }
@@ -211,7 +211,7 @@ package final class HostCaches: Sendable {
     // MARK: Handover
 
     /// One request for each copy that is worth keeping, the most recently used first.
-    package var handovers: [CacheRequest] {
+    package var handovers: [CacheMountRequest] {
         copies.records.flatMap { record in
             record.copies.entries.filter { $0.usedAt > 0 && $0.copy.generation >= record.copies.generation }
                 .map { (key: record.key, entry: $0) }
@@ -219,27 +219,27 @@ package final class HostCaches: Sendable {
         .filter { copies.store.cacheFolder.contains(CopyStore.name($0.entry.place)) }
         .sorted { $0.entry.usedAt > $1.entry.usedAt }
         .map { key, entry in
-            var need = CacheNeed(
-                cache: key.cache, writes: [CacheWrite(id: entry.head)], generation: entry.copy.generation)
+            var need = CacheMountNeed(
+                cache: key.cache, writes: [CacheMountWrite(id: entry.head)], generation: entry.copy.generation)
             (need.fallback, need.onOverwrite) = (.standIn, .ignore)
-            return CacheRequest(partition: key.partition, directory: entry.place.directory, need: need)
+            return CacheMountRequest(partition: key.partition, directory: entry.place.directory, need: need)
         }
     }
 
     /// Fetches the copy from a node that hands it over, and takes that node's times of steps: they draw steps here.
-    package func takeOver(_ request: CacheRequest, history: [UInt8], from node: String) async throws {
+    package func takeOver(_ request: CacheMountRequest, history: [UInt8], from node: String) async throws {
         var need = request.need
         (need.holders, need.fallback, need.onOverwrite) = ([node], .standIn, .ignore)
-        _ = try await obtain(CacheRequest(partition: request.partition, directory: request.directory, need: need))
+        _ = try await obtain(CacheMountRequest(partition: request.partition, directory: request.directory, need: need))
         try add(history: history, of: request)
     }
 
     /// Adds what another host recorded.
-    package func add(history: [UInt8], of request: CacheRequest) throws {
-        guard var merged = CacheHistory(encoded: history), merged.directory == request.directory else { return }
+    package func add(history: [UInt8], of request: CacheMountRequest) throws {
+        guard var merged = CacheMountHistory(encoded: history), merged.directory == request.directory else { return }
         if let own = histories.read(request.key.digest) { merged.merge(own) }
         try histories.write(request.key.digest, merged)
     }
 
-    package func history(of request: CacheRequest) -> [UInt8] { histories.read(request.key.digest)?.encoded ?? [] }
+    package func history(of request: CacheMountRequest) -> [UInt8] { histories.read(request.key.digest)?.encoded ?? [] }
 }

@@ -10,9 +10,9 @@ struct MountSeeds {
     private static let patienceMax: Int64 = 5_000
 
     private let scope: StepScope
-    private let host: HostCaches
+    private let host: HostCacheMounts
 
-    init(for scope: StepScope, on host: HostCaches) {
+    init(for scope: StepScope, on host: HostCacheMounts) {
         self.scope = scope
         self.host = host
     }
@@ -27,16 +27,16 @@ struct MountSeeds {
     }
 
     /// Adds the protected copies to this host's answer. Their partitions hear only which writes are asked for.
-    func add(to report: inout CacheReport, for query: CacheQuery) {
+    func add(to report: inout CacheMountReport, for query: CacheMountQuery) {
         for partition in partitions {
             let items = query.items.filter { isOpen($0.cache, of: partition) }
-                .map { CacheQuery.Item(cache: $0.cache, writes: $0.writes) }
-            let seeds = host.answer(CacheQuery(uses: query.uses, items: items), for: partition)
+                .map { CacheMountQuery.Item(cache: $0.cache, writes: $0.writes) }
+            let seeds = host.answer(CacheMountQuery(uses: query.uses, items: items), for: partition)
             report.warmth.merge(seeds.warmth) { own, _ in own }
             for seed in seeds.items {
                 let own = report.items.firstIndex { $0.cache == seed.cache }.map { report.items.remove(at: $0) }
                 report.items.append(
-                    CacheReport.Item(
+                    CacheMountReport.Item(
                         cache: seed.cache, generation: max(own?.generation ?? 0, seed.generation),
                         copies: (own?.copies ?? []) + seed.copies))
             }
@@ -44,7 +44,7 @@ struct MountSeeds {
     }
 
     private func isOpen(_ cache: BlobDigest, of partition: String) -> Bool {
-        guard let hasSecrets = try? host.hasSecrets(CacheKey(cache: cache, partition: partition)) else { return false }
+        guard let hasSecrets = try? host.hasSecrets(CacheMountKey(cache: cache, partition: partition)) else { return false }
         return permits(hasSecrets: hasSecrets, of: partition)
     }
 
@@ -54,34 +54,34 @@ struct MountSeeds {
     ///   - mount: with the ID that all partitions share.
     ///   - remote: asked for a protected copy that no node has.
     func seed(
-        _ request: CacheRequest, of mount: CacheMounts.Request, for step: BlobDigest, remote: (any RemoteCacheMounts)?
+        _ request: CacheMountRequest, of mount: CacheMounts.Request, for step: BlobDigest, remote: (any RemoteCacheMounts)?
     ) async throws -> Bool {
         for partition in partitions where !host.hasCopy(for: request) {
             var need = request.need
             need.keepsSpare = false
             need.patience = min(need.patience, Self.patienceMax)
-            let source = CacheRequest(partition: partition, directory: mount.named(in: partition).directory, need: need)
+            let source = CacheMountRequest(partition: partition, directory: mount.named(in: partition).directory, need: need)
             do {
                 _ = try? await host.obtain(source)
                 if let remote { _ = try await host.restore(source, for: step, from: remote) }
                 if try await copy(source, to: request) { return true }
-            } catch is CacheUnavailable {}
+            } catch is CacheMountUnavailable {}
             try Task.checkCancellation()
         }
         return false
     }
 
-    private func copy(_ source: CacheRequest, to request: CacheRequest) async throws -> Bool {
+    private func copy(_ source: CacheMountRequest, to request: CacheMountRequest) async throws -> Bool {
         var need = source.need
         // No link is in the way, so any warm copy is worth it.
         need.saving = .max
         let frozen = try await host.sender.freeze(
-            CacheRequest(partition: source.partition, directory: source.directory, need: need))
+            CacheMountRequest(partition: source.partition, directory: source.directory, need: need))
         defer { withExtendedLifetime(frozen) {} }
         guard permits(hasSecrets: frozen.state.hasSecrets, of: source.partition) else { return false }
         var header = CopyHeader(of: frozen.entry, in: host.copies.store.cacheFolder)
         header.entry.log.reservation = nil
-        let receiver = try CacheReceiver(
+        let receiver = try CacheMountReceiver(
             request, header: header, listing: frozen.listing, host.copies, origin: .duplicate)
         try receiver.commit()
         return true

@@ -3,23 +3,23 @@ package import Digests
 package import Stages
 
 package protocol RemoteCacheMounts: Sendable {
-    /// As for `CacheCopy.noteAudience`.
+    /// As for `CacheMountCopy.noteAudience`.
     var mountAudience: BlobDigest? { get }
 
     /// Gives the host a copy of a cache mount, and returns the cache's name and the bytes that were downloaded.
     ///
-    /// - Parameter step: `CacheUse.step`.
-    func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)?
+    /// - Parameter step: `CacheMountUse.step`.
+    func restore(_ request: CacheMountRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)?
     /// Called when a step has succeeded. It must not block.
     func note(_ use: MountUse)
 }
 
 /// What one or more steps did with a copy of a cache mount.
 package struct MountUse: Sendable {
-    package let copy: CacheCopies.Place
+    package let copy: CacheMountCopies.Place
     /// Asks for the copy as the last step left it.
-    package var request: CacheRequest
-    /// `CacheUse.step` of each.
+    package var request: CacheMountRequest
+    /// `CacheMountUse.step` of each.
     package var steps: Set<BlobDigest>
     /// `--no-cache` made the first step begin with an empty directory.
     package var wasEmptied: Bool

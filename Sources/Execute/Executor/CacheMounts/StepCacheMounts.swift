@@ -11,7 +11,7 @@ struct StepCacheMounts {
         let target: String
         /// With the ID that all partitions share.
         let mount: CacheMounts.Request
-        let request: CacheRequest
+        let request: CacheMountRequest
         var isWritable: Bool
         var copy: MountedCopy?
         /// From where the copy came for this step, in words.
@@ -19,14 +19,14 @@ struct StepCacheMounts {
         var isRestored = false
     }
 
-    private let host: HostCaches
-    private let order: StageOrder
+    private let host: HostCacheMounts
+    private let order: ExecRequest
     private let scope: StepScope
     private let remote: (any RemoteCacheMounts)?
     /// By `CacheMounts.Request.id`.
     private var caches: [String: Cache] = [:]
 
-    init(_ host: HostCaches, for order: StageOrder, scope: StepScope, remote: (any RemoteCacheMounts)? = nil) {
+    init(_ host: HostCacheMounts, for order: ExecRequest, scope: StepScope, remote: (any RemoteCacheMounts)? = nil) {
         self.remote = remote
         self.host = host
         self.order = order
@@ -38,10 +38,10 @@ struct StepCacheMounts {
     mutating func add(_ mount: RunMount, as request: CacheMounts.Request) {
         guard case .cache(_, _, _, let target, _, _, _, _, _) = mount, let cache = MountedCache(mount, of: order.title)
         else { return }
-        let need = order.cacheNeeds.first { $0.cache == cache.id } ?? CacheNeed(cache: cache.id)
+        let need = order.cacheNeeds.first { $0.cache == cache.id } ?? CacheMountNeed(cache: cache.id)
         let new = Cache(
             mounted: cache, target: target, mount: request,
-            request: CacheRequest(partition: partition, directory: request.named(in: partition).directory, need: need),
+            request: CacheMountRequest(partition: partition, directory: request.named(in: partition).directory, need: need),
             isWritable: false)
         if caches[request.id] == nil { caches[request.id] = new }
         if cache.isWritable { caches[request.id]?.isWritable = true }
@@ -75,7 +75,7 @@ struct StepCacheMounts {
     private func fetched(_ cache: Cache) async throws -> Cache {
         var cache = cache
         let remote = order.ignoresCache || order.skipsRemoteCache ? nil : remote
-        var failure: CacheUnavailable?
+        var failure: CacheMountUnavailable?
         do {
             if let (node, bytes) = try await host.obtain(cache.request) {
                 cache.arrival = "moved from \(node) (\(ReadableNumber.bytes(bytes)) sent)"
@@ -85,7 +85,7 @@ struct StepCacheMounts {
                 cache.arrival = "restored from \(name) (\(ReadableNumber.bytes(bytes)))"
                 cache.isRestored = true
             }
-        } catch let error as CacheUnavailable { failure = error }
+        } catch let error as CacheMountUnavailable { failure = error }
         // The request's holders may have only a protected copy.
         if try await MountSeeds(for: scope, on: host).seed(
             cache.request, of: cache.mount, for: cache.mounted.use.step, remote: remote)
@@ -138,20 +138,20 @@ struct StepCacheMounts {
     private func use(of cache: Cache, _ copy: MountedCopy) -> MountUse {
         let need = cache.request.need
         let write = cache.isWritable ? order.cacheWrite : nil
-        var left = CacheNeed(cache: need.cache, writes: write.map { [CacheWrite(id: $0)] } ?? need.writes)
+        var left = CacheMountNeed(cache: need.cache, writes: write.map { [CacheMountWrite(id: $0)] } ?? need.writes)
         left.onOverwrite = .ignore
         return MountUse(
             copy: copy.place,
-            request: CacheRequest(partition: partition, directory: cache.request.directory, need: left),
+            request: CacheMountRequest(partition: partition, directory: cache.request.directory, need: left),
             steps: [cache.mounted.use.step],
             wasEmptied: copy.isNew && order.ignoresCache && need.generation > 0 && !isRepeated(cache),
             wasRestored: cache.isRestored, hasDependents: !need.writes.isEmpty)
     }
 }
 
-extension StageOrder {
+extension ExecRequest {
     /// With the ID of a new run's writes, if it has any and its client tracks them.
-    var withCacheWrite: StageOrder {
+    var withCacheWrite: ExecRequest {
         guard !cacheNeeds.isEmpty, MountedCache.all(in: work.mounts, of: title).contains(where: \.isWritable) else {
             return self
         }

@@ -8,11 +8,11 @@ struct StepRecipe {
     /// Build tools read these without being told to.
     private static let toolVariables: Set<Substring> = ["CC", "CXX", "LD", "LDLIBS", "GOOS", "GOARCH", "CROSS_COMPILE"]
 
-    private let order: StageOrder
+    private let order: ExecRequest
     private let work: RunWork
     private let text: String
 
-    init(_ work: RunWork, of order: StageOrder) {
+    init(_ work: RunWork, of order: ExecRequest) {
         (self.order, self.work) = (order, work)
         var words = work.arguments + [String(decoding: work.script ?? [], as: UTF8.self)]
         if case .stapel(let stapel) = order.work { words = stapel.commands?.items ?? [] }

@@ -118,7 +118,7 @@ package struct FileCopier {
         let name = path.components.last { $0 != ".." } ?? leaf
         if status.kind == .regular, try unpack(leaf, in: source.deepest, modified: status.modified) { return }
         let place = try place(for: name, modified: status.modified)
-        let folder = try FolderTime(of: place.parent)
+        let folder = try DirectoryTime(of: place.parent)
         try writer.copy(leaf, in: source.deepest, status: status, to: place.name, in: place.parent, at: place.path)
         try folder.settle(with: status.modified)
     }
@@ -227,7 +227,7 @@ package struct FileCopier {
             throw SandboxError.request("cannot unpack \(name.text) onto \(location.text), which is not a directory")
         }
         try writer.makeMissing(&location, modified: modified, forArchive: true)
-        let folder = try FolderTime(of: location.deepest)
+        let folder = try DirectoryTime(of: location.deepest)
         try unpacking.unpack(archive.descriptor, writer.root.handle.descriptor, location.path.content, writer.owner)
         try folder.settle(with: modified)
         return true

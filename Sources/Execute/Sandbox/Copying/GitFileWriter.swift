@@ -84,7 +84,7 @@ package struct GitFileWriter {
                 try !isWritten(directory: parts[...depth])
             else { return false }
         }
-        let time = try FolderTime(of: directory)
+        let time = try DirectoryTime(of: directory)
         do {
             try Kernel.remove(name, at: directory, directory: isDirectory)
         } catch {
@@ -129,7 +129,7 @@ package struct GitFileWriter {
             throw SandboxError.request(
                 "\(path.text): directories are nested more than \(FileCopier.depthMax) levels deep")
         }
-        let time = try FolderTime(of: target)
+        let time = try DirectoryTime(of: target)
         var newest = FileTime.fixed
         for name in try Kernel.names(in: source) {
             try writer.checkpoint()

@@ -103,7 +103,7 @@ private struct ImportCopier: ImportVisitor {
             try makeMissing(&location, keeping: 1, modified: file.status.modified)
             name = location.leaf ?? location.missing.last ?? name
         }
-        let time = try FolderTime(of: location.deepest)
+        let time = try DirectoryTime(of: location.deepest)
         try copy(file, to: name, in: location.deepest, at: try Self.path(of: location.names))
         try time.settle(with: file.status.modified)
     }

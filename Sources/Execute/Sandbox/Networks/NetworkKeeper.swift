@@ -17,13 +17,13 @@ struct NetworkKeeper {
     private let pool: NetworkPool
     /// For every call of the pool that may resume a task or warn.
     private let relay: ThreadRelay
-    private let maker: NetworkMaker
+    private let maker: NetworkBuilder
     private let stop: StopSignal
     private let firstProcess: ChildProcess
     private let firstInput: Handle
     private let addresses: Handle
     private var rules: NetworkRules
-    private var live: [Int: NetworkMaker.Made] = [:]
+    private var live: [Int: NetworkBuilder.Made] = [:]
 
     /// On the thread that will call `run`, which must not be used for anything afterwards.
     init(pool: NetworkPool, stop: StopSignal, relay: ThreadRelay) throws {
@@ -33,7 +33,7 @@ struct NetworkKeeper {
         if let host = pool.configuration.host {
             try Kernel.checkShim(linux_enter_network(host.raw), "enter", "the NAT network namespace")
         }
-        maker = try NetworkMaker(pool.programs, stop: stop)
+        maker = try NetworkBuilder(pool.programs, stop: stop)
         addresses = Handle(owning: try Kernel.checkShim(linux_address_watch(), "watch", "addresses"))
         rules = NetworkRules(
             node: try NodeAddresses.now(), refused: pool.configuration.refused,

@@ -6,7 +6,7 @@ import Linux
 // Safety: descriptor arrays are passed to poll for the length of the call only.
 
 /// Belongs to one thread, which it takes into other namespaces and back.
-struct NetworkMaker {
+struct NetworkBuilder {
     /// How long one network may take to carry.
     private static let readyLimit = Duration.seconds(10)
 

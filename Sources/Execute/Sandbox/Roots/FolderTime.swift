@@ -1,7 +1,7 @@
 // The time of a folder that something is put into: the moment at which a step ran is no part of its result.
 import Linux
 
-struct FolderTime {
+struct DirectoryTime {
     private let folder: Handle
     private let before: FileStatus
 

@@ -10,7 +10,7 @@ extension RootDirectory {
         guard !location.parts.isEmpty else {
             throw SandboxError.request("cannot mount at \(path): it is the root of the image")
         }
-        let time = try FolderTime(of: location.deepest)
+        let time = try DirectoryTime(of: location.deepest)
         let names = try location.leaf.map { [$0] } ?? Kernel.names(in: location.deepest)
         for name in names { try Kernel.removeTree(name, at: location.deepest) }
         if !names.isEmpty { try time.settle(with: .fixed) }

@@ -152,7 +152,7 @@ extension RootDirectory.Location {
     mutating func makeDirectory(
         _ name: FileName, mode: UInt32, owner: FileOwner?, modified: FileTime
     ) throws(SystemError) {
-        let above = try FolderTime(of: deepest)
+        let above = try DirectoryTime(of: deepest)
         try Kernel.makeDirectory(name, at: deepest, mode: mode)
         try enter(name)
         let inherited = try Kernel.status(of: deepest).permissions & 0o2000

@@ -17,7 +17,7 @@ struct StageScan {
     let stages: [BuildStage]
 
     init(_ recipe: ImageRecipe, bases: [BaseName: BaseImage]) throws {
-        lowering = try DockerfileLowering(recipe, bases: bases, names: NoContextNames(), imageNumber: 0)
+        lowering = try DockerfileLowering(recipe, bases: bases, names: NoContextDigests(), imageNumber: 0)
         stages = try lowering.needed().map { recipe.dockerfile.stages[$0] }
     }
 

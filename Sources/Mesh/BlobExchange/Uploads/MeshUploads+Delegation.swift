@@ -53,7 +53,7 @@ extension MeshUploads {
         guard head.status != .notFound else {
             throw Obstacle(reason: "\(name) runs a version of weft that cannot upload them. Upgrade it")
         }
-        guard head.status == .ok else { throw NodeTrouble(await PeerLinks.text(of: body, head)) }
+        guard head.status == .ok else { throw TransientNodeError(await PeerLinks.text(of: body, head)) }
         let lines = LineReader(body)
         var tokenCount = 0
         while let line = try await lines.next() {
@@ -74,11 +74,11 @@ extension MeshUploads {
                     reason: "to have nodes upload them directly, list the registry under `uploads` in the config of "
                         + "\(name) and the other nodes", isDefault: true)
             case .refused(let reason): throw Obstacle(reason: "\(name) does not upload them: \(reason)")
-            case .failed(let reason): throw NodeTrouble(reason)
+            case .failed(let reason): throw TransientNodeError(reason)
             case .locked, nil: break
             }
         }
-        throw NodeTrouble("its response ended early")
+        throw TransientNodeError("its response ended early")
     }
 
     private func token(for repository: RepositoryName, _ client: RegistryClient, node: String) async throws -> String {

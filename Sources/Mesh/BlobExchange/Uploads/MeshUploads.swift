@@ -103,7 +103,7 @@ package final class MeshUploads: LayerUploads {
         head.headerFields[.range] = "bytes=0-\(count - 1)"
         do {
             let (answer, body) = try await layers.links.stream(to: holder.address)
-                .exchange(head, pace: PeerPatience.bytes)
+                .exchange(head, pace: PeerTimeouts.bytes)
             defer { body.abandon() }
             guard answer.status == .partialContent else { return nil }
             return CompressionSetting.Format(head: try await body.bytes(atMost: count))

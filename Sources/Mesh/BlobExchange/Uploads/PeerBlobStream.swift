@@ -49,9 +49,9 @@ actor PeerBlobStream {
         }
         var head = HTTPRequest.peer(.get, PeerPath.blob(blob))
         if position > 0 { head.headerFields[.range] = "bytes=\(position)-" }
-        let (answer, opened) = try await links.stream(to: holder.address).exchange(head, pace: PeerPatience.bytes)
+        let (answer, opened) = try await links.stream(to: holder.address).exchange(head, pace: PeerTimeouts.bytes)
         guard answer.status == (position > 0 ? .partialContent : .ok), let piece = try await opened.next() else {
-            throw NodeTrouble("\(holder.name) does not serve \(blob) from byte \(position)")
+            throw TransientNodeError("\(holder.name) does not serve \(blob) from byte \(position)")
         }
         body = opened
         return piece

@@ -46,8 +46,8 @@ package final class UploadService: Sendable {
     private let authenticated: [RegistryClient?]
     private let refusals: Refusals
     private let logger: Logger
-    private let locks = KeyedFlights<LockKey>()
-    private let slots = KeyedFlights<Bool>(width: uploadsMax)
+    private let locks = SingleFlight<LockKey>()
+    private let slots = SingleFlight<Bool>(width: uploadsMax)
     private let counted = Mutex(Counts())
 
     package init(

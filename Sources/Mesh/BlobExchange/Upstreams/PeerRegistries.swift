@@ -13,8 +13,8 @@ import Transport
 package struct PeerRegistries: MissingContents {
     private let links: PeerLinks
     private let nodes: @Sendable () -> [PeerLayers.Holder]
-    private let beliefs: any Beliefs
-    private let distrust: Distrust
+    private let beliefs: any ContentLocator
+    private let distrust: PeerPenalties
 
     /// Peers that are asked.
     private static let askedMax = 16
@@ -28,7 +28,7 @@ package struct PeerRegistries: MissingContents {
     ///   - beliefs: which of them hold what, as gossip has it.
     ///   - distrust: who gave wrong bytes, here or to others of this process.
     package init(
-        _ links: PeerLinks, beliefs: any Beliefs, distrust: Distrust,
+        _ links: PeerLinks, beliefs: any ContentLocator, distrust: PeerPenalties,
         nodes: @escaping @Sendable () -> [PeerLayers.Holder]
     ) {
         self.links = links
@@ -64,7 +64,7 @@ package struct PeerRegistries: MissingContents {
     package func blob(
         _ digest: BlobDigest, of repo: RepoName, but refused: Set<MissingSource>
     ) async throws -> MissingBlob? {
-        let order = await beliefs.order(nodes(), for: HeldName(blob: digest), othersMax: Self.askedMax)
+        let order = await beliefs.order(nodes(), for: HeldDigest(blob: digest), othersMax: Self.askedMax)
         for holder in distrust.last(order) where !refused.contains(.peer(holder.name)) {
             let path = "/v2/\(repo)/blobs/\(digest)"
             guard let (head, body) = try await ask(holder, path, .head) else { continue }
@@ -89,7 +89,7 @@ package struct PeerRegistries: MissingContents {
     ) async throws {
         var head = HTTPRequest.peer(.get, path)
         if offset > 0 { head.headerFields[.range] = "bytes=\(offset)-" }
-        let (answer, body) = try await links.stream(to: holder.address).exchange(head, pace: PeerPatience.bytes)
+        let (answer, body) = try await links.stream(to: holder.address).exchange(head, pace: PeerTimeouts.bytes)
         guard answer.status.kind == .successful else {
             throw Unreachable(description: "\(holder.name) returned HTTP \(answer.status.code)")
         }
@@ -105,7 +105,7 @@ package struct PeerRegistries: MissingContents {
 
     private func list(of holder: PeerLayers.Holder, _ path: String, bytesMax: Int) async throws -> ListAnswer? {
         let (head, body) = try await links.stream(to: holder.address).exchange(
-            .peer(.get, path), deadline: PeerPatience.registryTimeMax)
+            .peer(.get, path), deadline: PeerTimeouts.registryTimeMax)
         defer { body.abandon() }
         switch head.status {
         case .ok:
@@ -134,7 +134,7 @@ package struct PeerRegistries: MissingContents {
         do {
             var head = HTTPRequest.peer(method, path)
             head.headerFields[.accept] = "*/*"
-            return try await links.stream(to: holder.address).exchange(head, deadline: PeerPatience.registryTimeMax)
+            return try await links.stream(to: holder.address).exchange(head, deadline: PeerTimeouts.registryTimeMax)
         } catch is CancellationError {
             throw CancellationError()
         } catch { return nil }

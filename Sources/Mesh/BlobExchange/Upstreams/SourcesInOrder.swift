@@ -9,12 +9,12 @@ package import RegistryServer
 package struct SourcesInOrder: MissingContents {
     private let peers: any MissingContents
     private let upstreams: any MissingContents
-    private let distrust: Distrust
+    private let distrust: PeerPenalties
     private let isOwn: @Sendable (RepoName) -> Bool
 
     /// `isOwn`: clients push to it in the mesh.
     package init(
-        peers: any MissingContents, upstreams: any MissingContents, distrust: Distrust,
+        peers: any MissingContents, upstreams: any MissingContents, distrust: PeerPenalties,
         isOwn: @escaping @Sendable (RepoName) -> Bool
     ) {
         (self.peers, self.upstreams, self.distrust, self.isOwn) = (peers, upstreams, distrust, isOwn)

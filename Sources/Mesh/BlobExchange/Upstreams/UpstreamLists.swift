@@ -30,7 +30,7 @@ final class UpstreamLists<Key: Hashable & Sendable & CustomStringConvertible, Li
     private let now: @Sendable () -> ContinuousClock.Instant
     private let kept = Mutex<[Key: Kept]>([:])
     /// One list at a time comes from a place: each may be long.
-    private let gate = KeyedFlights<String>()
+    private let gate = SingleFlight<String>()
 
     /// - Parameter sizeMax: of all lists that are kept, and so of each.
     init(

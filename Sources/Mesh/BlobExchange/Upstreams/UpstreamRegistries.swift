@@ -11,7 +11,7 @@ package import Settings
 package struct UpstreamRegistries: MissingContents {
     private let upstreams: [Upstream]
     private let client: RegistryClient
-    private let distrust: Distrust
+    private let distrust: PeerPenalties
     private let resting = RestingUpstreams()
     /// Sorted.
     private let tags = UpstreamLists<RepositoryName, [String]>(sizeMax: UpstreamListLimits.tagsMax) { $0.count }
@@ -20,7 +20,7 @@ package struct UpstreamRegistries: MissingContents {
     }
 
     /// - Parameter client: may speak without TLS to `plainHTTPHosts`.
-    package init(_ upstreams: [Upstream], _ client: RegistryClient, distrust: Distrust) {
+    package init(_ upstreams: [Upstream], _ client: RegistryClient, distrust: PeerPenalties) {
         (self.upstreams, self.client, self.distrust) = (upstreams, client, distrust)
     }
 

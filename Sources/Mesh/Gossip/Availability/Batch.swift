@@ -35,8 +35,8 @@ package final class Batch: Sendable {
         writer.number(Tag.epoch, epoch)
         writer.number(Tag.from, from)
         writer.number(Tag.to, to)
-        if !added.isEmpty { writer.data(Tag.added, SortedNames.bytes(self.added)) }
-        if !removed.isEmpty { writer.data(Tag.removed, SortedNames.bytes(self.removed)) }
+        if !added.isEmpty { writer.data(Tag.added, SortedFingerprints.bytes(self.added)) }
+        if !removed.isEmpty { writer.data(Tag.removed, SortedFingerprints.bytes(self.removed)) }
         let message = SignedBytes.message(Self.purpose, writer.bytes)
         signed = SignedBytes(body: writer.bytes, signature: signer.signature(of: message))
     }
@@ -54,8 +54,8 @@ package final class Batch: Sendable {
             case Tag.epoch: numbers.epoch = try reader.number(field.value)
             case Tag.from: numbers.from = try reader.number(field.value)
             case Tag.to: numbers.to = try reader.number(field.value)
-            case Tag.added: added = try SortedNames.names(try reader.reader(of: field.value))
-            case Tag.removed: removed = try SortedNames.names(try reader.reader(of: field.value))
+            case Tag.added: added = try SortedFingerprints.names(try reader.reader(of: field.value))
+            case Tag.removed: removed = try SortedFingerprints.names(try reader.reader(of: field.value))
             default: break
             }
         }
@@ -80,7 +80,7 @@ package final class Batch: Sendable {
 /// By numbers, for a full set of 65,536 names: as digests 2.1 MB; as gaps of 48-bit fingerprints 5 bytes a name, 0.33 MB;
 /// Golomb-coded or as a Bloom filter of the same error 4.4 bytes a name. The gaps cost a seventh more, need no bit
 /// arithmetic, and unlike a Bloom filter they can be listed, removed from, and sent as differences.
-enum SortedNames {
+enum SortedFingerprints {
     static func bytes(_ sorted: [UInt64]) -> [UInt8] {
         var writer = PacketWriter()
         var last: UInt64 = 0
@@ -100,7 +100,7 @@ enum SortedNames {
                 throw .tooMuch(.names, limit: AvailabilityLimits.batchNamesMax)
             }
             let (next, overflow) = last.addingReportingOverflow(try reader.number())
-            guard !overflow, next >> UInt64(HeldName.bits) == 0 else { throw .wrong(.names) }
+            guard !overflow, next >> UInt64(HeldDigest.bits) == 0 else { throw .wrong(.names) }
             names.append(next)
             last = next
         }

@@ -1,7 +1,7 @@
 // What a node may hold: a step, a layer or a blob, by its digest.
 import Digests
 
-package struct HeldName: Hashable, Sendable {
+package struct HeldDigest: Hashable, Sendable {
     package enum Kind: UInt8, Sendable {
         /// A stage's result, by stage digest.
         case step = 1

@@ -1,4 +1,4 @@
-// Beliefs about other nodes: taken from their signed batches, dropped with them, for room, or after a lie.
+// ContentLocator about other nodes: taken from their signed batches, dropped with them, for room, or after a lie.
 
 extension Holdings {
     mutating func setMembers(_ peers: [Peer]) {
@@ -59,7 +59,7 @@ extension Holdings {
         }
     }
 
-    mutating func noteLie(_ node: NodeName, _ name: HeldName) {
+    mutating func noteLie(_ node: NodeName, _ name: HeldDigest) {
         // Whoever never said so, or does no longer, did not lie.
         guard let slot = slots[node], sets[slot].names.contains(name.fingerprint) else { return }
         counts.lies += 1

@@ -23,14 +23,14 @@ package struct Holdings: Sendable {
         /// All that are there now, without this node.
         case members([Peer])
         /// This node holds these from now on.
-        case held([HeldName])
+        case held([HeldDigest])
         /// This node no longer holds these.
-        case dropped([HeldName])
+        case dropped([HeldDigest])
         case received([UInt8], from: NodeName)
         /// The same, already read.
         case delivered(AvailabilityPacket, from: NodeName)
         /// The node was asked for the name and did not have it.
-        case lie(NodeName, HeldName)
+        case lie(NodeName, HeldDigest)
         /// The node was asked and had it.
         case truth(NodeName)
         /// `signer` signs with another key from now on.
@@ -56,7 +56,7 @@ package struct Holdings: Sendable {
     var key: [UInt8]
     let signer: any RecordSigner
     var choices: SeededChoices
-    var own = OwnNames()
+    var own = OwnDigests()
     /// Lower in tests.
     var namesLimit = AvailabilityLimits.namesMax
     var beliefsLimit = AvailabilityLimits.beliefsMax
@@ -118,7 +118,7 @@ package struct Holdings: Sendable {
     // MARK: Queries
 
     /// Who probably holds it: the nearest first, by `distance` (round trip, zone: smaller is nearer), liars last.
-    package func holders(of name: HeldName, distance: (NodeName) -> Int) -> [NodeName] {
+    package func holders(of name: HeldDigest, distance: (NodeName) -> Int) -> [NodeName] {
         let fingerprint = name.fingerprint
         let found = sets.filter { $0.names.contains(fingerprint) }
         let ranked = found.map { (isLiar: $0.isLiar ? 1 : 0, distance: distance($0.peer.name), name: $0.peer.name) }
@@ -140,7 +140,7 @@ package struct Holdings: Sendable {
     }
 
     /// This node holds it.
-    package func holds(_ name: HeldName) -> Bool { own.names.contains(name.fingerprint) }
+    package func holds(_ name: HeldDigest) -> Bool { own.names.contains(name.fingerprint) }
 
     /// Names that a node is believed to hold.
     package func count(of node: NodeName) -> Int { slots[node].map { sets[$0].names.count } ?? 0 }

@@ -1,6 +1,6 @@
 // What this node holds, with the order in which that came about: any difference can be told from it.
 
-struct OwnNames: Sendable {
+struct OwnDigests: Sendable {
     private struct Change: Sendable {
         let version: UInt64
         let name: UInt64

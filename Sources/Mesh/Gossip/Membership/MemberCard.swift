@@ -1,6 +1,6 @@
 // What a node says of itself.
 
-package struct MemberCard: Hashable, Sendable {
+package struct MemberInfo: Hashable, Sendable {
     /// Bytes of an address.
     package static let addressBytesMax = 255
     /// Bytes of a zone, and of a version.

@@ -5,7 +5,7 @@ package final class MemberRecord: Sendable {
     package let name: NodeName
     /// Grows with each record of the node; only the node itself makes a greater one.
     package let incarnation: UInt64
-    package let card: MemberCard
+    package let card: MemberInfo
     /// The node went away in order.
     package let hasLeft: Bool
     package let signed: SignedBytes
@@ -21,7 +21,7 @@ package final class MemberRecord: Sendable {
 
     /// A record of the node that `signer` signs for.
     package init(
-        name: NodeName, incarnation: UInt64, card: MemberCard, hasLeft: Bool = false, signer: any RecordSigner
+        name: NodeName, incarnation: UInt64, card: MemberInfo, hasLeft: Bool = false, signer: any RecordSigner
     ) {
         var writer = PacketWriter()
         writer.text(Tag.name, name.text)
@@ -39,7 +39,7 @@ package final class MemberRecord: Sendable {
         var reader = PacketReader(signed.body)
         var name: NodeName?
         var incarnation: UInt64?
-        var card = MemberCard(peerAddress: "", key: [])
+        var card = MemberInfo(peerAddress: "", key: [])
         var hasLeft = false
         while let field = try reader.next() {
             switch field.tag {

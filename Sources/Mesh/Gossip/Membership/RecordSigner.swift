@@ -6,7 +6,7 @@ package protocol RecordSigner: Sendable {
     func signature(of message: [UInt8]) -> [UInt8]
 
     /// Whether `signature` of `message` was made with `key`, and `key` is bound to `name` by the mesh's authority.
-    /// `key` is what the node says of itself (`MemberCard.key`): a public key with its proof, or a certificate.
+    /// `key` is what the node says of itself (`MemberInfo.key`): a public key with its proof, or a certificate.
     func isGenuine(_ signature: [UInt8], of message: [UInt8], by name: NodeName, key: [UInt8]) -> Bool
 }
 

@@ -56,7 +56,7 @@ extension Swim {
     }
 
     /// Says anew what this node is.
-    mutating func renew(_ card: MemberCard, beyond incarnation: UInt64 = 0, hasLeft: Bool = false) {
+    mutating func renew(_ card: MemberInfo, beyond incarnation: UInt64 = 0, hasLeft: Bool = false) {
         let greatest = max(incarnation, own.incarnation)
         // The end of numbers: only a node that signed it itself can come there.
         guard greatest < .max, card.isSound else { return }

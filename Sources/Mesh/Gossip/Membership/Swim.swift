@@ -43,7 +43,7 @@ package struct Swim: Sendable {
     /// finds out from its peers. `seed` differs from node to node. `known` are records of an earlier run of this node:
     /// they were checked then, and are not again.
     package init(
-        name: NodeName, card: MemberCard, incarnation: UInt64, signer: any RecordSigner, timing: Timing = Timing(),
+        name: NodeName, card: MemberInfo, incarnation: UInt64, signer: any RecordSigner, timing: Timing = Timing(),
         known: [MemberRecord] = [], seed: UInt64, at reading: ClockReading
     ) {
         self.signer = signer

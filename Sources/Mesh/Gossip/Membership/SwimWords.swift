@@ -11,7 +11,7 @@ extension Swim {
         /// Ask these addresses who is there; those that no member has are tried again at times.
         case join([String])
         /// What this node says of itself is new.
-        case changed(MemberCard)
+        case changed(MemberInfo)
         /// Tell the others that this node goes; some more ticks spread it.
         case leave
     }
@@ -41,7 +41,7 @@ extension Swim {
     /// A member as this node sees it.
     package struct Row: Sendable {
         package let name: NodeName
-        package let card: MemberCard
+        package let card: MemberInfo
         package let incarnation: UInt64
         package let state: State
         /// When the state changed.

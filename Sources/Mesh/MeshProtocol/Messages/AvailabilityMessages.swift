@@ -3,9 +3,9 @@ package import Gossip
 package import RPC
 
 package struct AvailabilityQuery: Hashable, Sendable {
-    package let names: [HeldName]
+    package let names: [HeldDigest]
 
-    package init(names: [HeldName]) { self.names = names }
+    package init(names: [HeldDigest]) { self.names = names }
 }
 
 /// A node, and how much it says to hold.
@@ -40,7 +40,7 @@ package struct AvailabilityAnswer: Hashable, Sendable {
     }
 }
 
-extension HeldName: Message {
+extension HeldDigest: Message {
     /// Bytes of the longest digest.
     private static let digestBytesMax = 32
 

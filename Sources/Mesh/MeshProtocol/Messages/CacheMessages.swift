@@ -3,7 +3,7 @@ package import Digests
 package import RPC
 package import Stages
 
-extension CacheUse: Message {
+extension CacheMountUse: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digest(1, cache)
         fields.digest(2, step)
@@ -16,16 +16,16 @@ extension CacheUse: Message {
 
 extension FieldWriter {
     /// Sorted, so that equal answers have equal bytes.
-    mutating func warmCaches(_ tag: Int, _ caches: [CacheUse: CacheWarmth]) {
+    mutating func warmCaches(_ tag: Int, _ caches: [CacheMountUse: CacheMountWarmth]) {
         let sorted = caches.sorted { ($0.key.cache.hex, $0.key.step.hex) < ($1.key.cache.hex, $1.key.step.hex) }
-        messages(tag, sorted.map { WarmCache($0.key, $0.value) })
+        messages(tag, sorted.map { WarmCacheMount($0.key, $0.value) })
     }
 }
 
 extension FieldReader {
-    mutating func warmCaches(_ tag: Int, _ name: String) throws(MessageError) -> [CacheUse: CacheWarmth] {
-        var caches: [CacheUse: CacheWarmth] = [:]
-        for cache in try messages(tag, name, as: WarmCache.self, max: CacheUse.countMax) {
+    mutating func warmCaches(_ tag: Int, _ name: String) throws(MessageError) -> [CacheMountUse: CacheMountWarmth] {
+        var caches: [CacheMountUse: CacheMountWarmth] = [:]
+        for cache in try messages(tag, name, as: WarmCacheMount.self, max: CacheMountUse.countMax) {
             guard caches.updateValue(cache.warmth, forKey: cache.use) == nil else {
                 throw MessageError(name, .repeated)
             }
@@ -34,11 +34,11 @@ extension FieldReader {
     }
 }
 
-private struct WarmCache: Message {
-    let use: CacheUse
-    let warmth: CacheWarmth
+private struct WarmCacheMount: Message {
+    let use: CacheMountUse
+    let warmth: CacheMountWarmth
 
-    init(_ use: CacheUse, _ warmth: CacheWarmth) { (self.use, self.warmth) = (use, warmth) }
+    init(_ use: CacheMountUse, _ warmth: CacheMountWarmth) { (self.use, self.warmth) = (use, warmth) }
 
     func write(to fields: inout FieldWriter) {
         fields.message(1, use)
@@ -49,7 +49,7 @@ private struct WarmCache: Message {
 
     init(from fields: inout FieldReader) throws(MessageError) {
         use = try fields.message(1, "use")
-        warmth = CacheWarmth(
+        warmth = CacheMountWarmth(
             idle: try fields.optionalCount(2, "idle"), coldRun: try fields.optionalCount(3, "coldRun"),
             warmRun: try fields.optionalCount(4, "warmRun"))
     }
@@ -57,7 +57,7 @@ private struct WarmCache: Message {
 
 // MARK: Copies
 
-extension CacheWrite: Message {
+extension CacheMountWrite: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digest(1, id)
         fields.count(2, present: untrackedAt)
@@ -68,7 +68,7 @@ extension CacheWrite: Message {
     }
 }
 
-extension CacheNeed: Message {
+extension CacheMountNeed: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digest(1, cache)
         fields.messages(2, writes)
@@ -96,7 +96,7 @@ extension CacheNeed: Message {
     }
 }
 
-extension CacheJob: Message {
+extension CacheMountJob: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digest(1, build)
         fields.digest(2, image)
@@ -116,7 +116,7 @@ extension CacheJob: Message {
     }
 }
 
-extension CacheQuery.Item: Message {
+extension CacheMountQuery.Item: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digest(1, cache)
         fields.digests(2, writes)
@@ -135,7 +135,7 @@ extension CacheQuery.Item: Message {
     }
 }
 
-extension CacheReport.Item: Message {
+extension CacheMountReport.Item: Message {
     /// A cache with `from=` has copies for each content of that source.
     private static let copiesMax = 1_024
 
@@ -152,7 +152,7 @@ extension CacheReport.Item: Message {
     }
 }
 
-extension CacheCopy: Message {
+extension CacheMountCopy: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digests(1, writes)
         fields.digests(2, missing)
@@ -174,10 +174,10 @@ extension CacheCopy: Message {
 }
 
 /// The first frame of a node's request for a copy, and of its offer of one (MeshInternals.md#moving-cache-mounts).
-package struct CacheTransfer: Message, Hashable, Sendable {
+package struct CacheMountTransfer: Message, Hashable, Sendable {
     package let partition: String
     package let directory: BlobDigest
-    package let need: CacheNeed
+    package let need: CacheMountNeed
     /// In an offer: when steps used the cache and how long they took, as the store has it.
     package let history: [UInt8]
     /// In a request: the receiver reads what follows the entry in a copy's header, which 0.3.0 has no room for.
@@ -185,7 +185,7 @@ package struct CacheTransfer: Message, Hashable, Sendable {
 
     package static let bytesMax = 256 << 10
 
-    package init(partition: String, directory: BlobDigest, need: CacheNeed, history: [UInt8] = []) {
+    package init(partition: String, directory: BlobDigest, need: CacheMountNeed, history: [UInt8] = []) {
         (self.partition, self.directory, self.need, self.history) = (partition, directory, need, history)
     }
 

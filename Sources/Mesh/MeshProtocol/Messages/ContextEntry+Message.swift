@@ -29,7 +29,7 @@ extension ContextEntry: Message {
     }
 }
 
-extension ContextFolder: Message {
+extension ContextDirectory: Message {
     package func write(to fields: inout FieldWriter) {
         fields.data(1, path)
         fields.count(2, modified)
@@ -59,7 +59,7 @@ extension ShippedContext: Message {
     package init(from fields: inout FieldReader) throws(MessageError) {
         let key = ContextKey(encoded: try fields.texts(1, "patterns"))
         let entries: [ContextEntry] = try fields.messages(2, "entries", max: MessageLimits.entriesMax)
-        let folders: [ContextFolder] = try fields.messages(3, "folders", max: MessageLimits.entriesMax)
+        let folders: [ContextDirectory] = try fields.messages(3, "folders", max: MessageLimits.entriesMax)
         // A file below a link would be written where the link points to.
         if let path = ContextPath.conflict(in: entries.map(\.path)) {
             throw MessageError("entries", .invalid("have a file or link at or above another: \(path)"))

@@ -100,7 +100,7 @@ extension StageIndex: Message {
     }
 }
 
-extension LayerName: Message {
+extension LayerID: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digest(1, diffID)
         fields.count(2, byteCount)

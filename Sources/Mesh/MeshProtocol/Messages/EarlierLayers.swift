@@ -6,7 +6,7 @@ import Stages
 package struct EarlierLayers: Hashable, Sendable {
     /// The watcher of the earlier request.
     package let request: String
-    /// The numbers of its first entries that are left out of `StageOrder.parent` and of `ShippedOrder.layers`.
+    /// The numbers of its first entries that are left out of `ExecRequest.parent` and of `ShippedOrder.layers`.
     package let parentCount: Int
     package let shippedCount: Int
 }
@@ -14,7 +14,7 @@ package struct EarlierLayers: Hashable, Sendable {
 /// The two lists of layers of one request.
 package struct RequestLayers: Sendable {
     package let request: String
-    private let parent: [LayerName]
+    private let parent: [LayerID]
     private let shipped: [ShippedLayer]
 
     package init(of order: ShippedOrder) {
@@ -52,7 +52,7 @@ package struct RequestLayers: Sendable {
 }
 
 extension ShippedOrder {
-    fileprivate func replacing(parent: [LayerName], shipped: [ShippedLayer]) -> ShippedOrder {
+    fileprivate func replacing(parent: [LayerID], shipped: [ShippedLayer]) -> ShippedOrder {
         var order = order
         order.parent = StageContent(root: order.parent.root, layers: parent, changes: order.parent.changes)
         var replaced = replacing(order)

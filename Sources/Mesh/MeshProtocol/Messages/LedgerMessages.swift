@@ -53,7 +53,7 @@ package struct LedgerQuery: Hashable, Sendable {
         /// A member is to be none any more, by its number.
         case dismiss(UInt64)
         /// The node itself is to start a member among these.
-        case join(VoterOrder)
+        case join(VoterAssignment)
         /// Records of the repo as they were, for a ledger that is yet to be made. For administrators.
         case restore([LedgerRecord])
         /// It is made then, with its epoch's key and those of its predecessors. For administrators.

@@ -8,7 +8,7 @@ package struct StepQuery: Hashable, Sendable {
     /// `CachePartition.name` of the build that asks.
     package let partition: String
     /// A node that does not know its fields reports nothing of them.
-    package let caches: CacheQuery
+    package let caches: CacheMountQuery
     /// The node looks in its remote cache instead of its store.
     package var asksRemoteCache = false
     /// With `asksRemoteCache`, the node fetches the layers too, and answers with the steps that it has then. A client that
@@ -17,7 +17,7 @@ package struct StepQuery: Hashable, Sendable {
     /// With `asksRemoteCache`: the node has answered this build before, so its listing of the cache is recent enough.
     package var isRepeated = false
 
-    package init(steps: [StageDigest], partition: String, caches: CacheQuery = CacheQuery()) {
+    package init(steps: [StageDigest], partition: String, caches: CacheMountQuery = CacheMountQuery()) {
         self.caches = caches
         self.steps = steps
         self.partition = partition
@@ -27,14 +27,14 @@ package struct StepQuery: Hashable, Sendable {
 /// Decoding checks no signature. Whoever uses a record must do that.
 package struct RememberedSteps: Hashable, Sendable {
     package let steps: [StageDigest: StepRecord]
-    package let caches: CacheReport
+    package let caches: CacheMountReport
     /// From a remote cache: its repository, and the gzip blobs in which that has the steps' layers.
     package var repository = ""
     package var blobs: [LayerBlob] = []
     /// The node could not read its remote cache.
     package var hasFailed = false
 
-    package init(steps: [StageDigest: StepRecord], caches: CacheReport = CacheReport()) {
+    package init(steps: [StageDigest: StepRecord], caches: CacheMountReport = CacheMountReport()) {
         (self.steps, self.caches) = (steps, caches)
     }
 }
@@ -53,9 +53,9 @@ extension StepQuery: Message {
     package init(from fields: inout FieldReader) throws(MessageError) {
         steps = try fields.stageDigests(1, "steps")
         partition = try fields.text(2, "partition", max: CachePartition.bytesMax)
-        caches = CacheQuery(
-            uses: try fields.messages(3, "caches", max: CacheUse.countMax),
-            items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
+        caches = CacheMountQuery(
+            uses: try fields.messages(3, "caches", max: CacheMountUse.countMax),
+            items: try fields.messages(4, "cacheItems", max: CacheMountNeed.countMax))
         asksRemoteCache = try fields.flag(5, "asksRemoteCache")
         restores = try fields.flag(6, "restores")
         isRepeated = try fields.flag(7, "isRepeated")
@@ -78,7 +78,7 @@ extension StepRecord: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        let layer: LayerName? = try fields.optionalMessage(1, "layer")
+        let layer: LayerID? = try fields.optionalMessage(1, "layer")
         let hasChain = try fields.nextTag() == 2
         let base: StepBase =
             !hasChain
@@ -126,10 +126,10 @@ private struct SourceChain: Message {
 }
 
 /// A record with its key, and the index of its signer's certificate.
-private struct NamedStep: Message {
+private struct KeyedStepRecord: Message {
     let digest: StageDigest
     let step: StepRecord
-    let statement: StepStatement?
+    let statement: StepSignature?
     let place: Int
 
     init(_ digest: StageDigest, _ record: StepRecord, _ place: Int) {
@@ -158,7 +158,7 @@ private struct NamedStep: Message {
         }
         (statement, place) = try fields.group(3, "statement") { fields throws(MessageError) in
             let place = try fields.count(1, "place", as: Int.self)
-            return (try StepStatement(wordsOf: [], from: &fields), place)
+            return (try StepSignature(wordsOf: [], from: &fields), place)
         }
     }
 }
@@ -167,7 +167,7 @@ extension RememberedSteps: Message {
     package func write(to fields: inout FieldWriter) {
         var places: [[UInt8]: Int] = [:]
         var certificates: [[UInt8]] = []
-        var named: [NamedStep] = []
+        var named: [KeyedStepRecord] = []
         for (digest, record) in steps.sorted(by: { $0.key < $1.key }) {
             var place = 0
             if let certificate = record.statement?.certificate {
@@ -175,7 +175,7 @@ extension RememberedSteps: Message {
                 if place == certificates.count { certificates.append(certificate) }
                 places[certificate] = place
             }
-            named.append(NamedStep(digest, record, place))
+            named.append(KeyedStepRecord(digest, record, place))
         }
         fields.messages(1, named)
         for certificate in certificates { fields.data(2, present: certificate) }
@@ -187,11 +187,11 @@ extension RememberedSteps: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        let named: [NamedStep] = try fields.messages(1, "steps")
-        let certificates = try fields.datas(2, "certificates", max: StepStatement.certificateBytesMax)
+        let named: [KeyedStepRecord] = try fields.messages(1, "steps")
+        let certificates = try fields.datas(2, "certificates", max: StepSignature.certificateBytesMax)
         var steps: [StageDigest: StepRecord] = [:]
         for named in named {
-            var statement: StepStatement?
+            var statement: StepSignature?
             if let words = named.statement {
                 guard certificates.indices.contains(named.place) else { throw MessageError("certificates", .missing) }
                 statement = words.by(certificates[named.place])
@@ -201,9 +201,9 @@ extension RememberedSteps: Message {
             }
         }
         self.steps = steps
-        caches = CacheReport(
+        caches = CacheMountReport(
             warmth: try fields.warmCaches(3, "caches"),
-            items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
+            items: try fields.messages(4, "cacheItems", max: CacheMountNeed.countMax))
         repository = try fields.text(5, "repository")
         blobs = try fields.messages(6, "blobs")
         hasFailed = try fields.flag(7, "hasFailed")
@@ -212,7 +212,7 @@ extension RememberedSteps: Message {
 
 // MARK: Statements
 
-extension StepStatement: Message {
+extension StepSignature: Message {
     package func write(to fields: inout FieldWriter) {
         fields.data(1, certificate)
         writeWords(to: &fields)
@@ -237,7 +237,7 @@ extension StepStatement: Message {
             signature: try fields.data(4, "signature", max: Self.signatureBytesMax))
     }
 
-    fileprivate func by(_ certificate: [UInt8]) -> StepStatement {
-        StepStatement(certificate: certificate, partition: partition, madeAt: madeAt, signature: signature)
+    fileprivate func by(_ certificate: [UInt8]) -> StepSignature {
+        StepSignature(certificate: certificate, partition: partition, madeAt: madeAt, signature: signature)
     }
 }

@@ -9,7 +9,7 @@ package import Stages
 package struct ShippedOrder: Sendable {
     /// Name of the build: for fairness, logs and claims. `[a-z0-9-]`, 1 to 64 bytes.
     package let build: String
-    package let order: StageOrder
+    package let order: ExecRequest
     package let contexts: [ShippedContext]
     package internal(set) var layers: [ShippedLayer]
     package let secrets: [ShippedSecret]
@@ -36,7 +36,7 @@ package struct ShippedOrder: Sendable {
     package static let contextsMax = 1_000
 
     package init(
-        build: String, order: StageOrder, contexts: [ShippedContext], layers: [ShippedLayer], secrets: [ShippedSecret],
+        build: String, order: ExecRequest, contexts: [ShippedContext], layers: [ShippedLayer], secrets: [ShippedSecret],
         watcher: String, partition: String, following: [ShippedOrder] = [], groups: [String] = []
     ) {
         self.build = build
@@ -70,7 +70,7 @@ package enum StageOutcome: Sendable {
     case stopped
     /// The node could not fetch a base: whoever may can send it, and ask again.
     case unsupplied(message: String)
-    /// As `CacheUnavailable`. Only a step that states needs ends so, and older clients state none.
+    /// As `CacheMountUnavailable`. Only a step that states needs ends so, and older clients state none.
     case lacksCache(message: String)
     /// The node drains or is full: give the order to another.
     case refused(reason: String)

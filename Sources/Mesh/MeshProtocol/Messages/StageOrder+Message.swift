@@ -6,7 +6,7 @@ import Reports
 package import Stages
 import Tasks
 
-extension StageOrder: Message {
+extension ExecRequest: Message {
     package func write(to fields: inout FieldWriter) {
         fields.message(1, stage)
         fields.message(2, title)
@@ -48,7 +48,7 @@ extension StageOrder: Message {
         ignoresCache = try fields.flag(10, "ignoresCache")
         existingDirectories = try fields.texts(11, "existingDirectories")
         introspection = Introspection(rawValue: try fields.count(12, "introspection"))
-        cacheNeeds = try fields.messages(13, "cacheNeeds", max: CacheNeed.countMax)
+        cacheNeeds = try fields.messages(13, "cacheNeeds", max: CacheMountNeed.countMax)
         cacheSalt = try fields.optionalBlobDigest(14, "cacheSalt")
         isFinal = try fields.flag(15, "isFinal")
         refreshedAt = try fields.count(16, "refreshedAt")
@@ -85,8 +85,8 @@ extension StepOrigins: Message {
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         let platform = try fields.optionalText(1, "platform", max: WireName.nodeBytesMax)
-        var below = try fields.texts(2, "below").map(NameWord.text)
-        var sources: [StageIndex: [NameWord]] = [:]
+        var below = try fields.texts(2, "below").map(DigestWord.text)
+        var sources: [StageIndex: [DigestWord]] = [:]
         for source in try fields.messages(3, "sources", as: SourceWords.self) {
             guard sources.updateValue(source.words, forKey: source.stage) == nil else {
                 throw MessageError("sources", .repeated)
@@ -101,16 +101,16 @@ extension StepOrigins: Message {
     }
 }
 
-extension NameWord {
+extension DigestWord {
     /// Orders come with every word filled in.
     fileprivate var messageText: String { if case .text(let text) = self { text } else { "" } }
 }
 
 private struct SourceWords: Message {
     let stage: StageIndex
-    let words: [NameWord]
+    let words: [DigestWord]
 
-    init(_ stage: StageIndex, _ words: [NameWord]) { (self.stage, self.words) = (stage, words) }
+    init(_ stage: StageIndex, _ words: [DigestWord]) { (self.stage, self.words) = (stage, words) }
 
     func write(to fields: inout FieldWriter) {
         fields.message(1, stage)
@@ -118,7 +118,7 @@ private struct SourceWords: Message {
     }
 
     init(from fields: inout FieldReader) throws(MessageError) {
-        self.init(try fields.message(1, "stage"), try fields.texts(2, "words").map(NameWord.text))
+        self.init(try fields.message(1, "stage"), try fields.texts(2, "words").map(DigestWord.text))
     }
 }
 
@@ -152,7 +152,7 @@ extension StageResult: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        let layer: LayerName? = try fields.optionalMessage(1, "layer")
+        let layer: LayerID? = try fields.optionalMessage(1, "layer")
         let source = try fields.optionalText(2, "pulledFrom", max: WireName.nodeBytesMax)
         let nanoseconds: Int64 = try fields.count(3, "duration")
         // Where the bytes came from is only told to people: a source that only a newer version knows is none.

@@ -45,7 +45,7 @@ package struct VoterStatus: Hashable, Sendable {
 }
 
 /// What a node is told that becomes a voter.
-package struct VoterOrder: Hashable, Sendable {
+package struct VoterAssignment: Hashable, Sendable {
     package let members: [LedgerMember]
     /// Nil for a node that has them.
     package let files: VoterFiles?
@@ -128,7 +128,7 @@ extension VoterStatus: Message {
     }
 }
 
-extension VoterOrder: Message {
+extension VoterAssignment: Message {
     package func write(to fields: inout FieldWriter) {
         fields.messages(1, members)
         fields.message(2, files)

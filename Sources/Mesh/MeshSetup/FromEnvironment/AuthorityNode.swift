@@ -87,7 +87,7 @@ struct AuthorityNode: Sendable {
         }
         try install { draft in
             try MeshAuthority.create(name: Self.meshName, now: Clock.seconds).write(to: draft, replaces: false)
-            _ = try AuthorityFolder(draft).makeLedgerAuthority(Self.meshName)
+            _ = try AuthorityDirectory(draft).makeLedgerAuthority(Self.meshName)
             try CertificateFiles.write("", to: draft.appending(Self.markName), isSecret: false, replaces: false)
             try voter.beginLedger()
         }
@@ -110,7 +110,7 @@ struct AuthorityNode: Sendable {
         try? FileManager.default.removeItem(atPath: draft.string)
         try CertificateFiles.makeFolder(draft)
         try CertificateFiles.write(
-            DenyList.heading, to: AuthorityFolder(draft).denied, isSecret: false, replaces: false)
+            DenyList.heading, to: AuthorityDirectory(draft).denied, isSecret: false, replaces: false)
         try fill(draft)
         try FileManager.default.moveItem(atPath: draft.string, toPath: enrollment.files.path.string)
     }

@@ -13,7 +13,7 @@ package final class ManifestParts: Sendable {
     package init() {}
 
     /// None of a manifest that is gone: nobody can ask for them by it.
-    func parts(of manifest: BlobDigest, in blobs: BlobFolder) throws -> [BlobDigest] {
+    func parts(of manifest: BlobDigest, in blobs: BlobDirectory) throws -> [BlobDigest] {
         guard blobs.contains(manifest) else { return [] }
         if let parts = known.withLock({ $0[manifest] }) { return parts }
         let parts: [BlobDigest]

@@ -13,7 +13,7 @@ struct ProjectImages: Sendable {
     let files: RegistryFiles
     /// Threads that compress one layer.
     let cores: Int
-    private let flights = KeyedFlights<BlobDigest>()
+    private let flights = SingleFlight<BlobDigest>()
 
     /// A stage's tag with this end says that the stage is not to be used.
     private static let rejectedSuffix = "-rejected"
@@ -48,7 +48,7 @@ struct ProjectImages: Sendable {
             else { return nil }
             manifests.append(EncodedDocument(bytes: served.bytes, mediaType: served.mediaType).descriptor)
         }
-        let (index, folder) = (stages.index(of: manifests).encoded(), RepoFolder(repo, in: files))
+        let (index, folder) = (stages.index(of: manifests).encoded(), RepoDirectory(repo, in: files))
         if try !folder.hasManifest(index.digest) || store.blobs.verifiedSize(index.digest) == nil {
             try keep(index, for: index.digest, in: folder)
         }
@@ -73,7 +73,7 @@ struct ProjectImages: Sendable {
     }
 
     /// Clients ask for it by its digest next.
-    private func keep(_ served: EncodedDocument, for local: BlobDigest, in folder: RepoFolder) throws {
+    private func keep(_ served: EncodedDocument, for local: BlobDigest, in folder: RepoDirectory) throws {
         try store.blobs.write(expecting: served.digest) { try $0.append(served.bytes) }
         try folder.addManifest(served.digest, served.mediaType)
         try folder.setPacked(local, served.digest)
@@ -81,7 +81,7 @@ struct ProjectImages: Sendable {
 
     /// Nil when a part of the image is gone.
     private func packed(_ local: BlobDigest, of repo: RepoName) throws -> BlobDigest? {
-        let folder = RepoFolder(repo, in: files)
+        let folder = RepoDirectory(repo, in: files)
         if let known = try folder.packed(local), folder.hasManifest(known), try store.blobs.verifiedSize(known) != nil {
             return known
         }
@@ -96,7 +96,7 @@ struct ProjectImages: Sendable {
         }
     }
 
-    private func packed(_ manifest: Manifest, for folder: RepoFolder) throws -> EncodedDocument {
+    private func packed(_ manifest: Manifest, for folder: RepoDirectory) throws -> EncodedDocument {
         let config = try ImageConfig(store.blobs.read(manifest.config.digest, atMost: ImageConfig.bytesMax))
         try manifest.check(config: config)
         var layers: [Descriptor] = []

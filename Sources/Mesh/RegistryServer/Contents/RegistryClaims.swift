@@ -72,26 +72,26 @@ package final class RegistryClaims: StoreClaims {
         return claims + [StoreClaim("registry/" + repo.text, .root, lastUse: now, needs: needed.map(ItemName.blob))]
     }
 
-    private static func tags(in folder: RepoFolder) throws -> [BlobDigest: [String]] {
+    private static func tags(in folder: RepoDirectory) throws -> [BlobDigest: [String]] {
         var tags: [BlobDigest: [String]] = [:]
         for tag in try folder.tags() { if let digest = try folder.tag(tag) { tags[digest, default: []].append(tag) } }
         return tags
     }
 
     /// Where there never was a tag, digests are the names of images.
-    private func isNeededUntagged(_ manifest: BlobDigest, _ folder: RepoFolder) -> Bool {
+    private func isNeededUntagged(_ manifest: BlobDigest, _ folder: RepoDirectory) -> Bool {
         !folder.hadTags || lastUse(of: manifest, folder) > now - Self.untaggedSeconds
     }
 
     /// Unix seconds.
-    private func lastUse(of manifest: BlobDigest, _ folder: RepoFolder) -> Int64 {
+    private func lastUse(of manifest: BlobDigest, _ folder: RepoDirectory) -> Int64 {
         max(folder.manifestTime(manifest) ?? 0, contents.store.blobs.lastUse(of: manifest) ?? 0)
     }
 
     /// These manifests with all that they name, and with what refers to them. An index needs its images whole, those too
     /// that nobody had to push here.
     private func whole(
-        _ roots: Set<BlobDigest>, among manifests: Set<BlobDigest>, _ folder: RepoFolder
+        _ roots: Set<BlobDigest>, among manifests: Set<BlobDigest>, _ folder: RepoDirectory
     ) throws -> Set<BlobDigest> {
         var (found, open) = (roots, Array(roots))
         while let manifest = open.popLast() {
@@ -105,7 +105,7 @@ package final class RegistryClaims: StoreClaims {
     }
 
     /// Nil when its manifest is gone already.
-    private func note(_ image: Loose, _ needs: Set<BlobDigest>, _ folder: RepoFolder) -> StoreClaim? {
+    private func note(_ image: Loose, _ needs: Set<BlobDigest>, _ folder: RepoDirectory) -> StoreClaim? {
         // A part that never was here is no reason to remove the rest.
         let there = needs.subtracting(contents.store.blobs.missing(of: Array(needs)))
         guard there.contains(image.manifest) else { return nil }

@@ -45,5 +45,5 @@ package protocol RegistryContents: Sendable {
     /// All such tags, in byte order.
     func rememberedTags(of repo: RepoName) throws -> [String]
     /// A download; nil while another process has it and gets on with it.
-    func download(_ digest: BlobDigest, size: Int64, after patience: inout PartialPatience) throws -> PartialBlob?
+    func download(_ digest: BlobDigest, size: Int64, after patience: inout PartialBlobTimeout) throws -> PartialBlob?
 }

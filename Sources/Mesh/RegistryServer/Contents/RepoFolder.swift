@@ -3,7 +3,7 @@ import Digests
 import Images
 import SystemPackage
 
-struct RepoFolder: Sendable {
+struct RepoDirectory: Sendable {
     private let files: RegistryFiles
     private let path: FilePath
 

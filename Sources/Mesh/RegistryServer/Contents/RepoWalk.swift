@@ -38,7 +38,7 @@ struct RepoWalk {
             switch step {
             case .repo(let name):
                 guard let repo = RepoName(name) else { continue }
-                let folder = RepoFolder(repo, in: files)
+                let folder = RepoDirectory(repo, in: files)
                 if folder.exists || isWhole && folder.hasBlobs { return repo }
             case .below(let prefix) where prefix.utf8.count <= RepoName.bytesMax: try enter(prefix)
             case .below: continue

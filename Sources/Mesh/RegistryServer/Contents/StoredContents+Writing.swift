@@ -73,7 +73,7 @@ extension StoredContents {
     package func rememberedTags(of repo: RepoName) throws -> [String] { try folder(repo).seenTags() }
 
     package func download(
-        _ digest: BlobDigest, size: Int64, after patience: inout PartialPatience
+        _ digest: BlobDigest, size: Int64, after patience: inout PartialBlobTimeout
     ) throws -> PartialBlob? {
         try store.blobs.partial(digest, size: size, after: &patience)
     }

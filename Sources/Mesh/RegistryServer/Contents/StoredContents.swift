@@ -9,7 +9,7 @@ package struct StoredContents: RegistryContents {
     let store: Store
     let files: RegistryFiles
     let projects: ProjectImages
-    private let verifying = KeyedFlights<BlobDigest>()
+    private let verifying = SingleFlight<BlobDigest>()
 
     /// `cores`: threads that compress one layer.
     package init(store: Store, cores: Int) {
@@ -18,7 +18,7 @@ package struct StoredContents: RegistryContents {
         projects = ProjectImages(store: store, files: files, cores: cores)
     }
 
-    func folder(_ repo: RepoName) -> RepoFolder { RepoFolder(repo, in: files) }
+    func folder(_ repo: RepoName) -> RepoDirectory { RepoDirectory(repo, in: files) }
 
     // MARK: Reading
 

@@ -102,7 +102,7 @@ struct BlobFetch: Sendable {
 
     /// Nil when another process has finished it meanwhile.
     private func download(_ size: Int64) async throws -> PartialBlob? {
-        var patience = PartialPatience()
+        var patience = PartialBlobTimeout()
         while true {
             // One of another size was cut by a crash, and is written anew.
             if parts.contents.size(digest) == size { return nil }

@@ -2,7 +2,7 @@
 import Digests
 import Synchronization
 
-/// Joining never waits, unlike `KeyedFlights`: followers read the leader's `BlobFlight` while its bytes arrive.
+/// Joining never waits, unlike `SingleFlight`: followers read the leader's `BlobFlight` while its bytes arrive.
 final class FlightTable: Sendable {
     enum Role {
         /// Nobody fetches it: the caller does, and calls `end`.

@@ -11,7 +11,7 @@ struct PullThrough: Sendable {
     let missing: (any MissingContents)?
     let counters: CounterBook
     let flights = FlightTable()
-    private let manifests = KeyedFlights<Question>()
+    private let manifests = SingleFlight<Question>()
 
     private struct Question: Hashable {
         let repo: RepoName

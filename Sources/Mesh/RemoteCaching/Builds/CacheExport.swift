@@ -9,28 +9,28 @@ import Stages
 import Synchronization
 import Tasks
 
-package final class CacheExport: Sendable {
+package final class RemoteCacheExport: Sendable {
     private static let writesAtOnce = 8
     /// Milliseconds that other builds of the host may keep a mount busy.
     private static let mountPatience: Int64 = 2_000
     /// The listing of the build's import serves the export too, unless it is older.
     private static let listingAgeMax = Duration.seconds(10)
 
-    private let target: NamedCache
-    private let imports: CacheImports
+    private let target: NamedRemoteCache
+    private let imports: RemoteCacheImports
     private let images: ImageExport
     private let repo: RepositoryName?
     /// By diff ID; the inner nil for a layer that is lost.
-    private let uploaded = Mutex<[BlobDigest: CacheBlob?]>([:])
-    private let uploads = KeyedFlights<BlobDigest>()
+    private let uploaded = Mutex<[BlobDigest: RemoteCacheBlob?]>([:])
+    private let uploads = SingleFlight<BlobDigest>()
 
     /// - Parameter repo: a repository that may have the layers already.
-    package init(to target: NamedCache, imports: CacheImports, images: ImageExport, repo: RepositoryName?) {
+    package init(to target: NamedRemoteCache, imports: RemoteCacheImports, images: ImageExport, repo: RepositoryName?) {
         (self.target, self.imports, self.images, self.repo) = (target, imports, images.compressing(as: .standard), repo)
     }
 
-    private var cache: CacheEndpoint { target.endpoint }
-    private var host: CacheHost { cache.host }
+    private var cache: RemoteCacheEndpoint { target.endpoint }
+    private var host: RemoteCacheHost { cache.host }
 
     /// A failure is a warning, and what was written until then counts.
     package func run(_ used: UsedSteps, _ local: LocalCacheMounts?) async {
@@ -75,24 +75,24 @@ package final class CacheExport: Sendable {
         if let failure { throw failure }
     }
 
-    private func withBlob(_ entry: CacheEntry) -> CacheEntry {
+    private func withBlob(_ entry: RemoteCacheEntry) -> RemoteCacheEntry {
         let stored = entry.withBlob { diffID in uploaded.withLock { $0[diffID] ?? nil } }
         return stored.isWhole ? stored : entry.omitting
     }
 
-    private func blob(of layer: LayerName) async throws -> CacheBlob? {
+    private func blob(of layer: LayerID) async throws -> RemoteCacheBlob? {
         try await uploads.share(layer.diffID) {
             if let known = uploaded.withLock({ $0[layer.diffID] }) { return known }
-            var blob: CacheBlob?
+            var blob: RemoteCacheBlob?
             do { blob = try await upload(layer) } catch let lost as LostLayer { warn("a step is left out: \(lost)") }
             uploaded.withLock { $0[layer.diffID] = .some(blob) }
             return blob
         }
     }
 
-    private func upload(_ layer: LayerName) async throws -> CacheBlob {
-        func blob(_ descriptor: Descriptor) -> CacheBlob {
-            CacheBlob(layer.diffID, digest: descriptor.digest, size: descriptor.size)
+    private func upload(_ layer: LayerID) async throws -> RemoteCacheBlob {
+        func blob(_ descriptor: Descriptor) -> RemoteCacheBlob {
+            RemoteCacheBlob(layer.diffID, digest: descriptor.digest, size: descriptor.size)
         }
         if let known = imports.location(of: layer.diffID) {
             do {

@@ -8,31 +8,31 @@ import Synchronization
 import Tasks
 
 /// A cache that a flag names.
-package struct NamedCache: Sendable {
-    let endpoint: CacheEndpoint
+package struct NamedRemoteCache: Sendable {
+    let endpoint: RemoteCacheEndpoint
     let partition: String
     /// `mode=max`.
     package var hasAllSteps = false
     package var hasMounts = false
 
-    package init(_ endpoint: CacheEndpoint, partition: String) {
+    package init(_ endpoint: RemoteCacheEndpoint, partition: String) {
         (self.endpoint, self.partition) = (endpoint, partition)
     }
 }
 
-package final class CacheImports: StepSource, CachedLayers {
+package final class RemoteCacheImports: StepSource, CachedLayers {
     struct Location: Sendable {
-        let cache: CacheEndpoint
-        let blob: CacheBlob
-        /// As `CacheTrust.vouches`.
+        let cache: RemoteCacheEndpoint
+        let blob: RemoteCacheBlob
+        /// As `RemoteCacheTrust.vouches`.
         let isTrusted: Bool
         var hasFailed = false
     }
 
     /// What the lookups have found in one cache.
     private struct Found {
-        var entries: [StageDigest: [CacheEntry]] = [:]
-        var segments: [CacheSegment] = []
+        var entries: [StageDigest: [RemoteCacheEntry]] = [:]
+        var segments: [RemoteCacheSegment] = []
     }
 
     private struct State {
@@ -44,13 +44,13 @@ package final class CacheImports: StepSource, CachedLayers {
         var hasFailed = false
     }
 
-    let sources: [NamedCache]
+    let sources: [NamedRemoteCache]
     private let isImported: Bool
     private let state = Mutex(State())
 
     /// - Parameter isImported: false for caches that the build only writes. Their records are never cache hits, and only
     ///   tell a refresh which results it has to outdate.
-    package init(_ sources: [NamedCache], isImported: Bool = true) {
+    package init(_ sources: [NamedRemoteCache], isImported: Bool = true) {
         self.sources = sources
         self.isImported = isImported
     }
@@ -60,7 +60,7 @@ package final class CacheImports: StepSource, CachedLayers {
     // MARK: Steps
 
     package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
-        let answers = try? await mapBounded(Array(sources.indices), atOnce: CacheLog.readsAtOnce) {
+        let answers = try? await mapBounded(Array(sources.indices), atOnce: RemoteCacheLog.readsAtOnce) {
             await self.ask($0, for: keys)
         }
         var found: [StepCandidate] = []
@@ -73,7 +73,7 @@ package final class CacheImports: StepSource, CachedLayers {
         return found
     }
 
-    package func reads(_ cache: NamedCache) -> Bool {
+    package func reads(_ cache: NamedRemoteCache) -> Bool {
         sources.contains { $0.endpoint === cache.endpoint && $0.partition == cache.partition }
     }
 
@@ -106,13 +106,13 @@ package final class CacheImports: StepSource, CachedLayers {
     }
 
     /// Beside the key's latest entry there are those that the entries of other keys were built with.
-    private func candidates(for key: StageDigest, among found: Found, in source: NamedCache) -> [StepCandidate] {
+    private func candidates(for key: StageDigest, among found: Found, in source: NamedRemoteCache) -> [StepCandidate] {
         let latest = found.entries[key] ?? []
         var entries = latest
         for segment in found.segments where !segment[key].allSatisfy(entries.contains) {
             entries += source.endpoint.trusted(key, in: segment, of: source.partition).filter { !latest.contains($0) }
         }
-        let current = CacheLookup(entries: [key: latest]).current(key)
+        let current = RemoteCacheLookup(entries: [key: latest]).current(key)
         return entries.compactMap { entry in
             guard let record = entry.record else { return nil }
             note(blobsOf: entry, in: source)
@@ -123,7 +123,7 @@ package final class CacheImports: StepSource, CachedLayers {
         }
     }
 
-    private func note(blobsOf entry: CacheEntry, in source: NamedCache) {
+    private func note(blobsOf entry: RemoteCacheEntry, in source: NamedRemoteCache) {
         let cache = source.endpoint
         for blob in entry.blobs {
             let isTrusted = cache.host.trust.vouches(for: entry, of: source.partition)
@@ -157,7 +157,7 @@ package final class CacheImports: StepSource, CachedLayers {
 
     package func restoreOnNode(_ diffID: BlobDigest) {}
 
-    package func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
+    package func bring(_ layer: LayerID, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
         for (index, location) in state.withLock({ $0.locations[layer.diffID] ?? [] }).enumerated()
         where !location.hasFailed {
             if try await location.cache.transfers.fetchLayer(location.blob) { return true }

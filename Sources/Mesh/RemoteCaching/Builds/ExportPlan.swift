@@ -5,24 +5,24 @@ import Digests
 struct ExportPlan: Sendable {
     /// The entries of one segment, without their blobs.
     struct Batch: Sendable {
-        var new: [CacheEntry] = []
+        var new: [RemoteCacheEntry] = []
         /// The steps that the new ones depend on, the nearest first. With them the new steps stay usable when another writer
         /// supersedes those, or pruning deletes them.
-        var inputs: [CacheEntry] = []
+        var inputs: [RemoteCacheEntry] = []
     }
 
     private static let omittedMax = 1_000
 
     private(set) var batches: [Batch] = []
     private let steps: [StageDigest: UsedSteps.Step]
-    private var entries: [StageDigest: [CacheEntry]] = [:]
+    private var entries: [StageDigest: [RemoteCacheEntry]] = [:]
 
     /// - Parameters:
     ///   - hasAllSteps: `mode=max`.
-    ///   - isFresh: as in `CacheLookup.has`.
+    ///   - isFresh: as in `RemoteCacheLookup.has`.
     init(
-        _ steps: [StageDigest: UsedSteps.Step], in order: [StageDigest], hasAllSteps: Bool, beside cache: CacheLookup,
-        isFresh: (CacheEntry) -> Bool
+        _ steps: [StageDigest: UsedSteps.Step], in order: [StageDigest], hasAllSteps: Bool, beside cache: RemoteCacheLookup,
+        isFresh: (RemoteCacheEntry) -> Bool
     ) {
         self.steps = steps
         var outdated: Set<StageDigest> = []
@@ -30,7 +30,7 @@ struct ExportPlan: Sendable {
         var new: [StageDigest] = []
         for digest in order {
             guard let step = steps[digest] else { continue }
-            let bare = step.record.map { CacheEntry(keys: UsedSteps.keys(digest, $0), content: .step($0)).omitting }
+            let bare = step.record.map { RemoteCacheEntry(keys: UsedSteps.keys(digest, $0), content: .step($0)).omitting }
             let all = step.entries + [bare].compactMap(\.self)
             if all.contains(where: cache.outdates) || step.inputs.contains(where: outdated.contains) {
                 outdated.insert(digest)
@@ -45,8 +45,8 @@ struct ExportPlan: Sendable {
             entries[digest] = own.map(cache.backdating)
             if isMissing || own.contains(where: cache.isRefresh) { new.append(digest) }
         }
-        batches = stride(from: 0, to: new.count, by: CacheSegment.stepsMax).map {
-            batch(of: new[$0...].prefix(CacheSegment.stepsMax))
+        batches = stride(from: 0, to: new.count, by: RemoteCacheSegment.stepsMax).map {
+            batch(of: new[$0...].prefix(RemoteCacheSegment.stepsMax))
         }
     }
 
@@ -63,7 +63,7 @@ struct ExportPlan: Sendable {
                 if omittedCount <= Self.omittedMax { batch.inputs += own }
             } else {
                 layerCount += 1
-                if layerCount <= CacheSegment.inputsMax { batch.inputs += own }
+                if layerCount <= RemoteCacheSegment.inputsMax { batch.inputs += own }
             }
         }
         return batch

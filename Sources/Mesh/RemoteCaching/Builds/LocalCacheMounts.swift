@@ -5,12 +5,12 @@ import Stages
 import Synchronization
 
 package final class LocalCacheMounts: RemoteCacheMounts {
-    private let imports: CacheImports
+    private let imports: RemoteCacheImports
     package let mountAudience: BlobDigest?
-    let caches: HostCaches
-    private let uses = Mutex<[CacheCopies.Place: MountUse]>([:])
+    let caches: HostCacheMounts
+    private let uses = Mutex<[CacheMountCopies.Place: MountUse]>([:])
 
-    package init(_ imports: CacheImports, exports: [NamedCache], caches: HostCaches) {
+    package init(_ imports: RemoteCacheImports, exports: [NamedRemoteCache], caches: HostCacheMounts) {
         let targets = exports.filter(\.hasMounts).map(\.endpoint)
         mountAudience = targets.isEmpty ? nil : MountExport.audience(of: targets)
         self.imports = imports
@@ -19,7 +19,7 @@ package final class LocalCacheMounts: RemoteCacheMounts {
 
     var mounts: [MountUse] { uses.withLock { Array($0.values) } }
 
-    package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
+    package func restore(_ request: CacheMountRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
         for source in imports.sources where source.hasMounts {
             let mounts = MountImport(cache: source.endpoint, partition: source.partition, audience: mountAudience)
             if let restored = await mounts.restore(request, for: step, into: caches) { return restored }

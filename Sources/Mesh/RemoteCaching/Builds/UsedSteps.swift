@@ -9,13 +9,13 @@ package struct UsedSteps: Sendable {
         /// Nil for a result of a node of 0.3.0.
         let record: StepRecord?
         /// The outer nil: the build used only steps that read this one, and had no access to its layer.
-        let layer: LayerName??
+        let layer: LayerID??
         /// The nearest steps that it is built on or reads.
         let inputs: [StageDigest]
         /// Its layer is part of an image.
         var isInImage: Bool
         /// What a cache can hold of it: one record with all keys, or on a mesh a signed one for each key.
-        var entries: [CacheEntry] = []
+        var entries: [RemoteCacheEntry] = []
     }
 
     private(set) var steps: [StageDigest: Step] = [:]
@@ -45,7 +45,7 @@ package struct UsedSteps: Sendable {
                     $0.record.layer == layer && $0.record.base == step.record?.base ?? $0.record.base
                 })
             steps[digest]?.entries = keys.compactMap { key in
-                records[key].map { CacheEntry(keys: [key], content: .step($0)) }
+                records[key].map { RemoteCacheEntry(keys: [key], content: .step($0)) }
             }
             if records.isEmpty { unsignedCount += 1 }
         }
@@ -53,7 +53,7 @@ package struct UsedSteps: Sendable {
     }
 
     /// Lets later builds without the flags use the imported results, and outdates the ones that those replace.
-    package func save(importsOf imports: CacheImports, in store: StepStore) {
+    package func save(importsOf imports: RemoteCacheImports, in store: StepStore) {
         for (digest, step) in steps {
             let keys = Self.keys(digest, step.record)
             guard let record = step.record, keys.contains(where: imports.hasFound) else { continue }
@@ -88,7 +88,7 @@ package struct UsedSteps: Sendable {
             let isInImage = inImage.contains(number) || steps[digest]?.isInImage == true
             var step = Step(record: record, layer: layer, inputs: inputs, isInImage: isInImage)
             if layer != nil, let record {
-                step.entries = [CacheEntry(keys: Self.keys(digest, record), content: .step(record.signed(nil)))]
+                step.entries = [RemoteCacheEntry(keys: Self.keys(digest, record), content: .step(record.signed(nil)))]
             }
             if layer != nil { mounts.formUnion(stage.caches) }
             if steps.updateValue(step, forKey: digest) == nil { order.append(digest) }

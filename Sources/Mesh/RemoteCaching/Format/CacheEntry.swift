@@ -4,7 +4,7 @@ import Images
 import Stages
 
 /// A gzip blob, and the digest of its uncompressed bytes.
-struct CacheBlob: Hashable, Sendable {
+struct RemoteCacheBlob: Hashable, Sendable {
     let diffID: BlobDigest
     let descriptor: Descriptor
 
@@ -13,13 +13,13 @@ struct CacheBlob: Hashable, Sendable {
     }
 }
 
-package struct CacheError: Error, CustomStringConvertible {
+package struct RemoteCacheError: Error, CustomStringConvertible {
     package let description: String
 
     package init(_ description: String) { self.description = description }
 }
 
-struct CacheEntry: Equatable, Sendable {
+struct RemoteCacheEntry: Equatable, Sendable {
     enum Content: Equatable, Sendable {
         case step(StepRecord)
         /// A step whose layer the export left out. It is not signed and is never a cache hit, but it outdates older results.
@@ -34,11 +34,11 @@ struct CacheEntry: Equatable, Sendable {
     var keys: [StageDigest]
     var content: Content
     /// A step's layer, or a mount's index and packs.
-    var blobs: [CacheBlob] = []
+    var blobs: [RemoteCacheBlob] = []
     /// The Unix seconds at which its segment was written.
     var usedAt: Int64 = 0
     /// A node's signature of `sealed`. A step's own signature does not say which blob holds its layer.
-    var seal: StepStatement?
+    var seal: StepSignature?
 
     var record: StepRecord? {
         switch content {
@@ -54,12 +54,12 @@ struct CacheEntry: Equatable, Sendable {
     var generation: Int64 { record?.refreshedAt ?? mount?.epoch ?? 0 }
 
     /// The same step without its layer.
-    var omitting: CacheEntry { record.map { CacheEntry(keys: keys, content: .omitted($0.signed(nil))) } ?? self }
+    var omitting: RemoteCacheEntry { record.map { RemoteCacheEntry(keys: keys, content: .omitted($0.signed(nil))) } ?? self }
 
     /// The step with its layer's blob, which is missing if `blob` gives nil.
-    func withBlob(_ blob: (_ diffID: BlobDigest) -> CacheBlob?) -> CacheEntry {
+    func withBlob(_ blob: (_ diffID: BlobDigest) -> RemoteCacheBlob?) -> RemoteCacheEntry {
         let layer = isOmitted ? nil : record?.layer
-        return CacheEntry(keys: keys, content: content, blobs: layer.flatMap { blob($0.diffID) }.map { [$0] } ?? [])
+        return RemoteCacheEntry(keys: keys, content: content, blobs: layer.flatMap { blob($0.diffID) }.map { [$0] } ?? [])
     }
 
     /// Whether a step has exactly the blob of its layer.
@@ -78,14 +78,14 @@ struct CacheEntry: Equatable, Sendable {
         let checksum = Format1.checksum(of: lines.joined(separator: "\n"), blobs)
         return (
             StageDigest(of: [Format1.version]),
-            StepRecord(layer: LayerName(diffID: checksum, byteCount: 0), on: .anything)
+            StepRecord(layer: LayerID(diffID: checksum, byteCount: 0), on: .anything)
         )
     }
 }
 
 // MARK: Text
 
-extension CacheEntry {
+extension RemoteCacheEntry {
     /// `step`, `omitted` or `mount`, the keys, and the content. Seals cover it, so it must not change.
     var line: String {
         let names = keys.map(\.hex).joined(separator: ",")

@@ -5,7 +5,7 @@ import Layers
 import Publishing
 
 /// The first layer has the contents. The others are the blobs that those name, so that the registry keeps them.
-struct CacheImage: Sendable {
+struct RemoteCacheImage: Sendable {
     static let usedKey = "weft.cache.used"
 
     enum Kind {
@@ -21,7 +21,7 @@ struct CacheImage: Sendable {
 
     /// Writers that choose one tag must write one manifest, or the second would move that tag. So nothing but the first layer may
     /// decide the manifest.
-    init(_ wanted: Kind, log: String, sequence: Int64, contents: [UInt8], blobs: [CacheBlob]) throws {
+    init(_ wanted: Kind, log: String, sequence: Int64, contents: [UInt8], blobs: [RemoteCacheBlob]) throws {
         let (kind, usedAt): (LogTag.Kind, Int64) =
             switch wanted {
             case .segment(let isRefresh, let usedAt): (isRefresh ? .refresh : .segment, usedAt)
@@ -55,7 +55,7 @@ struct CacheImage: Sendable {
     }
 
     private static func header(_ kind: LogTag.Kind, _ log: String, _ sequence: Int64) -> [UInt8] {
-        Array("\(CacheTag.version) \(log) \(kind.rawValue) \(sequence)\n".utf8)
+        Array("\(RemoteCacheTag.version) \(log) \(kind.rawValue) \(sequence)\n".utf8)
     }
 }
 

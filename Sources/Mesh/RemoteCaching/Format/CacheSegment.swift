@@ -11,16 +11,16 @@ import Stages
 ///      details …
 ///      blob DIFFID DIGEST BYTES
 ///      seal empty any SIGNATURE
-package final class CacheSegment: Sendable {
+package final class RemoteCacheSegment: Sendable {
     /// Steps that a writer adds at once. With the steps that they depend on, a manifest stays below the 200 layers that
     /// GitLab.com accepts.
     static let stepsMax = 100
     static let inputsMax = 64
 
-    let entries: [CacheEntry]
+    let entries: [RemoteCacheEntry]
     private let places: [StageDigest: [Int]]
 
-    init(_ entries: [CacheEntry]) {
+    init(_ entries: [RemoteCacheEntry]) {
         self.entries = entries
         var places: [StageDigest: [Int]] = [:]
         for (place, entry) in entries.enumerated() {
@@ -29,16 +29,16 @@ package final class CacheSegment: Sendable {
         self.places = places
     }
 
-    subscript(key: StageDigest) -> [CacheEntry] { places[key, default: []].map { entries[$0] } }
+    subscript(key: StageDigest) -> [RemoteCacheEntry] { places[key, default: []].map { entries[$0] } }
 
-    var blobs: [CacheBlob] {
-        var seen: Set<CacheBlob> = []
+    var blobs: [RemoteCacheBlob] {
+        var seen: Set<RemoteCacheBlob> = []
         return entries.flatMap(\.blobs).filter { seen.insert($0).inserted }
     }
 
     /// Only its refreshes, without their blobs: they outdate older results and give no hit.
-    var withoutResults: CacheSegment {
-        CacheSegment(entries.filter { $0.generation > 0 }.map { $0.omitting.withBlob { _ in nil } })
+    var withoutResults: RemoteCacheSegment {
+        RemoteCacheSegment(entries.filter { $0.generation > 0 }.map { $0.omitting.withBlob { _ in nil } })
     }
 
     var usedAt: Int64 { entries.first?.usedAt ?? 0 }
@@ -50,7 +50,7 @@ package final class CacheSegment: Sendable {
             if let record = entry.record { lines.append(" " + record.details) }
             lines += entry.blobs.map { " blob \($0.diffID) \($0.descriptor.digest) \($0.descriptor.size)" }
             if let seal = entry.seal {
-                lines.append(" seal " + CacheEntry.text(of: StepRecord(layer: nil, on: .anything).signed(seal)))
+                lines.append(" seal " + RemoteCacheEntry.text(of: StepRecord(layer: nil, on: .anything).signed(seal)))
             }
         }
         return Array(lines.joined(separator: "\n").utf8)
@@ -61,14 +61,14 @@ package final class CacheSegment: Sendable {
         let lines = bytes.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self)[...] }
         guard let first = lines.first, first.hasPrefix("used "), let usedAt = Int64(first.dropFirst(5)), usedAt >= 0
         else { return nil }
-        var entries: [CacheEntry] = []
+        var entries: [RemoteCacheEntry] = []
         for line in lines.dropFirst() {
             if line.hasPrefix(" ") {
                 guard !entries.isEmpty, Self.read(line.dropFirst(), into: &entries[entries.count - 1]) else {
                     return nil
                 }
             } else {
-                guard var entry = CacheEntry(line: line) else { return nil }
+                guard var entry = RemoteCacheEntry(line: line) else { return nil }
                 entry.usedAt = usedAt
                 entries.append(entry)
             }
@@ -77,16 +77,16 @@ package final class CacheSegment: Sendable {
         self.init(entries)
     }
 
-    private static func read(_ line: Substring, into entry: inout CacheEntry) -> Bool {
+    private static func read(_ line: Substring, into entry: inout RemoteCacheEntry) -> Bool {
         let words = line.split(separator: " ", maxSplits: 3)
         switch words.first {
         case "details": entry.updateRecord { $0.read(details: line) }
-        case "seal": entry.seal = CacheEntry.record(line.dropFirst("seal ".count))?.statement
+        case "seal": entry.seal = RemoteCacheEntry.record(line.dropFirst("seal ".count))?.statement
         case "blob":
             guard words.count == 4, let diffID = BlobDigest(words[1]), let digest = BlobDigest(words[2]),
                 let size = Int64(words[3]), (0...Descriptor.sizeMax).contains(size)
             else { return false }
-            entry.blobs.append(CacheBlob(diffID, digest: digest, size: size))
+            entry.blobs.append(RemoteCacheBlob(diffID, digest: digest, size: size))
         default: break
         }
         return true

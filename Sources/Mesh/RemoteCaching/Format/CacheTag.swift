@@ -2,7 +2,7 @@
 import Digests
 import Images
 
-package enum CacheTag {
+package enum RemoteCacheTag {
     static let prefix = "weft-cache-"
     static let version = "weft-cache 2"
 
@@ -69,15 +69,15 @@ struct LogTag: Hashable, Sendable, CustomStringConvertible {
     }
 
     init?(_ tag: String) {
-        let words = CacheTag.words(tag)
-        guard words.count == 5, CacheTag.isName(words[0]), let kind = Kind(rawValue: String(words[1])),
+        let words = RemoteCacheTag.words(tag)
+        guard words.count == 5, RemoteCacheTag.isName(words[0]), let kind = Kind(rawValue: String(words[1])),
             let sequence = Int64(words[2]), sequence <= Self.sequenceMax, let size = Int64(words[3]),
             let digest = BlobDigest(hex: words[4])
         else { return nil }
         self.init(log: String(words[0]), kind: kind, sequence: sequence, digest: digest, size: size)
     }
 
-    var description: String { "\(CacheTag.prefix)\(log)-\(kind.rawValue)-\(id.sequence)-\(size)-\(digest.hex)" }
+    var description: String { "\(RemoteCacheTag.prefix)\(log)-\(kind.rawValue)-\(id.sequence)-\(size)-\(digest.hex)" }
 
     var blob: Descriptor { Descriptor(mediaType: .dockerLayerGzip, digest: digest, size: size) }
 }
@@ -90,11 +90,11 @@ struct RefreshMarker: Sendable, CustomStringConvertible {
     private(set) var number: Int64 = 0
 
     /// Number 0, which is never written: `next` gives the scope's first marker.
-    init(scope: String) { name = CacheTag.name([scope]) }
+    init(scope: String) { name = RemoteCacheTag.name([scope]) }
 
     init?(_ tag: String) {
-        let words = CacheTag.words(tag)
-        guard words.count == 3, words[0] == "0", CacheTag.isName(words[1]), let number = Int64(words[2]),
+        let words = RemoteCacheTag.words(tag)
+        guard words.count == 3, words[0] == "0", RemoteCacheTag.isName(words[1]), let number = Int64(words[2]),
             number <= LogTag.sequenceMax
         else { return nil }
         name = String(words[1])
@@ -107,5 +107,5 @@ struct RefreshMarker: Sendable, CustomStringConvertible {
         return copy
     }
 
-    var description: String { "\(CacheTag.prefix)0-\(name)-\(number)" }
+    var description: String { "\(RemoteCacheTag.prefix)0-\(name)-\(number)" }
 }

@@ -4,7 +4,7 @@ import Tasks
 
 /// A listing runs in a task of its own. So one of many pages ends although no lookup waits for so long, and a build can start
 /// it before it knows its keys.
-final class CacheLister: Sendable {
+final class RemoteCacheLister: Sendable {
     /// Up to so many tags, a listing costs about as much as the request for a marker.
     private static let smallCount = 500
     /// A large listing is renewed after so long, or after `renewalFactor` times its duration.
@@ -20,7 +20,7 @@ final class CacheLister: Sendable {
     }
 
     private struct Known: Sendable {
-        var listing: CacheListing
+        var listing: RemoteCacheListing
         let begunAt: ContinuousClock.Instant
         let renewalTime: Duration
         /// The listing has all refreshes that were written before.
@@ -33,13 +33,13 @@ final class CacheLister: Sendable {
         var own: [(tag: String, writtenAt: ContinuousClock.Instant)] = []
     }
 
-    private let storage: any CacheStorage
+    private let storage: any RemoteCacheStorage
     private let reads: TimedReads
     private let usesMarkers: Bool
     private let state = Mutex(State())
 
     /// - Parameter usesMarkers: all writers whose entries count add a `RefreshMarker` to each refresh.
-    init(_ storage: any CacheStorage, reads: TimedReads, usesMarkers: Bool) {
+    init(_ storage: any RemoteCacheStorage, reads: TimedReads, usesMarkers: Bool) {
         self.storage = storage
         self.reads = reads
         self.usesMarkers = usesMarkers
@@ -51,7 +51,7 @@ final class CacheLister: Sendable {
 
     /// It has all refreshes that were written before `time`, and unless it is large, all other entries too. With nil, any
     /// listing will do.
-    func listing(since time: ContinuousClock.Instant?) async throws -> CacheListing {
+    func listing(since time: ContinuousClock.Instant?) async throws -> RemoteCacheListing {
         if let known = state.withLock({ $0.known }) {
             if time.map({ known.checkedAt >= $0 }) ?? true { return known.listing }
             if try await lacksNoRefresh(known) { return known.listing }
@@ -104,7 +104,7 @@ final class CacheLister: Sendable {
             flight.task = Task { [weak self, storage, reads, flight] in
                 do {
                     let tags = try await reads.withinBudget { try await storage.tags() }
-                    self?.finish(flight, with: CacheListing(tags, scope: storage.scope))
+                    self?.finish(flight, with: RemoteCacheListing(tags, scope: storage.scope))
                     flight.result.give(.success(()))
                 } catch {
                     self?.state.withLock { $0.flight = nil }
@@ -116,7 +116,7 @@ final class CacheLister: Sendable {
         }
     }
 
-    private func finish(_ flight: Flight, with listing: CacheListing) {
+    private func finish(_ flight: Flight, with listing: RemoteCacheListing) {
         let renewal = max(Self.renewalTime, flight.begunAt.duration(to: .now) * Self.renewalFactor)
         var known = Known(listing: listing, begunAt: flight.begunAt, renewalTime: renewal, checkedAt: flight.begunAt)
         state.withLock { state in

@@ -1,6 +1,6 @@
 // The tags of a cache's repository or directory at one time, by what they name.
 
-struct CacheListing: Sendable {
+struct RemoteCacheListing: Sendable {
     struct Log: Sendable {
         fileprivate(set) var segments: [LogTag.ID: LogTag] = [:]
         /// The latest last.
@@ -31,13 +31,13 @@ struct CacheListing: Sendable {
             logs[tag.log, default: Log()].add(tag)
         } else if let found = RefreshMarker(name) {
             if found.name == marker.name, found.number > marker.number { marker = found }
-        } else if CacheTag.isFormat1(name) {
+        } else if RemoteCacheTag.isFormat1(name) {
             format1Tags.insert(name)
         }
     }
 }
 
-extension CacheListing.Log {
+extension RemoteCacheListing.Log {
     func contains(_ tag: LogTag) -> Bool { segments[tag.id] == tag || indexes.contains(tag) }
 
     fileprivate mutating func add(_ tag: LogTag) {

@@ -4,7 +4,7 @@ import Digests
 import Synchronization
 import Tasks
 
-final class CacheLog: Sendable {
+final class RemoteCacheLog: Sendable {
     /// Gives the blob that the tag names, or nil if that is missing or damaged.
     typealias Fetch = @Sendable (LogTag) async throws -> [UInt8]?
 
@@ -14,7 +14,7 @@ final class CacheLog: Sendable {
 
     private struct State {
         var index = KeyIndex()
-        var tags = CacheListing.Log()
+        var tags = RemoteCacheListing.Log()
         /// That of the listing which `tags` is from.
         var version = Int.min
         /// `index` covers all of `tags`, and points to no damaged segment.
@@ -26,7 +26,7 @@ final class CacheLog: Sendable {
         /// The latest stored index misleads its readers: it is damaged, or names segments that are damaged or gone.
         var isStoredIndexStale = false
         var damaged: Set<LogTag.ID> = []
-        var segments = BoundedCache<LogTag.ID, CacheSegment>(capacity: 256)
+        var segments = BoundedCache<LogTag.ID, RemoteCacheSegment>(capacity: 256)
     }
 
     let name: String
@@ -34,7 +34,7 @@ final class CacheLog: Sendable {
     private let noteDamage: @Sendable () -> Void
     private let state = Mutex(State())
     /// By segment; nil for an update of the index.
-    private let flights = KeyedFlights<LogTag.ID?>()
+    private let flights = SingleFlight<LogTag.ID?>()
 
     init(_ name: String, noteDamage: @escaping @Sendable () -> Void, fetch: @escaping Fetch) {
         self.name = name
@@ -46,7 +46,7 @@ final class CacheLog: Sendable {
     var hasLostRefresh: Bool { state.withLock { $0.index.lostRefresh != nil } }
 
     /// For each key the segments that it needs, the latest first.
-    func segments(for keys: [StageDigest], in listing: CacheListing) async throws -> [[CacheSegment]] {
+    func segments(for keys: [StageDigest], in listing: RemoteCacheListing) async throws -> [[RemoteCacheSegment]] {
         while true {
             try await follow(listing)
             let found = state.withLock { state -> (ids: [[LogTag.ID]], tags: [LogTag])? in
@@ -71,10 +71,10 @@ final class CacheLog: Sendable {
     }
 
     /// Saves the download of a segment that this process has written.
-    func note(_ segment: CacheSegment, at tag: LogTag) { state.withLock { $0.segments[tag.id] = segment } }
+    func note(_ segment: RemoteCacheSegment, at tag: LogTag) { state.withLock { $0.segments[tag.id] = segment } }
 
     /// The index that a writer should add to the log, if any. A damaged segment is covered, so that no reader tries it again.
-    func dueIndex(in listing: CacheListing) async throws -> KeyIndex? {
+    func dueIndex(in listing: RemoteCacheListing) async throws -> KeyIndex? {
         try await follow(listing)
         return state.withLock { state in
             let segments = state.tags.segments.keys
@@ -90,7 +90,7 @@ final class CacheLog: Sendable {
     }
 
     /// As `KeyIndex.obsolete`.
-    func obsoleteTags(in listing: CacheListing) async throws -> [String] {
+    func obsoleteTags(in listing: RemoteCacheListing) async throws -> [String] {
         try await follow(listing)
         return state.withLock { state in
             guard state.isComplete else { return [] }
@@ -100,15 +100,15 @@ final class CacheLog: Sendable {
 
     // MARK: Following the listing
 
-    private func follow(_ listing: CacheListing) async throws {
+    private func follow(_ listing: RemoteCacheListing) async throws {
         while state.withLock({ $0.version < listing.version || !$0.isComplete }) {
             try await flights.share(nil) { try await update(to: listing) }
         }
     }
 
     /// Lookups wait meanwhile, so that none sees an index that covers only a part of the log.
-    private func update(to listing: CacheListing) async throws {
-        let (tags, stored) = state.withLock { state -> (CacheListing.Log, LogTag?) in
+    private func update(to listing: RemoteCacheListing) async throws {
+        let (tags, stored) = state.withLock { state -> (RemoteCacheListing.Log, LogTag?) in
             if state.version < listing.version {
                 state.tags = listing[name]
                 state.version = listing.version
@@ -143,7 +143,7 @@ final class CacheLog: Sendable {
     }
 
     /// New segments are added before missing ones are removed: most that pruning deletes are superseded by new ones.
-    private func cover(_ tags: CacheListing.Log) async throws {
+    private func cover(_ tags: RemoteCacheListing.Log) async throws {
         repeat {
             let open = state.withLock { state in tags.segments.values.filter { !state.index.covered.contains($0.id) } }
             _ = try await mapBounded(open, atOnce: Self.readsAtOnce) { [self] tag in
@@ -167,11 +167,11 @@ final class CacheLog: Sendable {
     // MARK: Blobs
 
     /// Nil for a damaged one.
-    private func segment(at tag: LogTag) async throws -> CacheSegment? {
+    private func segment(at tag: LogTag) async throws -> RemoteCacheSegment? {
         try await flights.share(tag.id) {
             let (known, isDamaged) = state.withLock { ($0.segments[tag.id], $0.damaged.contains(tag.id)) }
             if known != nil || isDamaged { return known }
-            let segment = try await contents(at: tag).flatMap { CacheSegment(encoded: $0) }
+            let segment = try await contents(at: tag).flatMap { RemoteCacheSegment(encoded: $0) }
             state.withLock { state in
                 state.segments[tag.id] = segment
                 guard segment == nil else { return }
@@ -185,6 +185,6 @@ final class CacheLog: Sendable {
 
     private func contents(at tag: LogTag) async throws -> ArraySlice<UInt8>? {
         guard tag.size <= tag.kind.bytesMax else { return nil }
-        return try await fetch(tag).flatMap { CacheImage.contents(of: $0, at: tag) }
+        return try await fetch(tag).flatMap { RemoteCacheImage.contents(of: $0, at: tag) }
     }
 }

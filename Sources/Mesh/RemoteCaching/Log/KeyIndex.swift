@@ -32,7 +32,7 @@ struct KeyIndex: Equatable, Sendable {
     /// hit. Their own refreshes still outdate.
     private(set) var lostRefresh: LogTag.ID?
 
-    static func keys(of entries: [CacheEntry]) -> [Key] {
+    static func keys(of entries: [RemoteCacheEntry]) -> [Key] {
         entries.flatMap { entry in
             entry.keys.map {
                 Key(hash: UInt64(leading: $0.rawBytes), generation: entry.generation, isOmitted: entry.isOmitted)

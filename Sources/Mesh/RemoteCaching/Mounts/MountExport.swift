@@ -14,20 +14,20 @@ struct MountExport: Sendable {
     /// With so many packs, all but the first are merged.
     private static let packsMax = 16
 
-    let cache: CacheEndpoint
-    let caches: HostCaches
+    let cache: RemoteCacheEndpoint
+    let caches: HostCacheMounts
     let audience: BlobDigest
 
-    static func audience(of caches: [CacheEndpoint]) -> BlobDigest {
+    static func audience(of caches: [RemoteCacheEndpoint]) -> BlobDigest {
         let places = Set(caches.map(\.storage.readers)).sorted()
         return BlobDigest(of: Array((["weft-audience"] + places).joined(separator: "\n").utf8))
     }
 
-    private var host: CacheHost { cache.host }
+    private var host: RemoteCacheHost { cache.host }
 
-    /// Throws `CacheUnavailable` if steps use the copy for longer than `patience`, in milliseconds.
+    /// Throws `CacheMountUnavailable` if steps use the copy for longer than `patience`, in milliseconds.
     ///
-    /// - Parameter since: as in `CacheLister.listing`.
+    /// - Parameter since: as in `RemoteCacheLister.listing`.
     func export(_ use: MountUse, patience: Int64, since: ContinuousClock.Instant) async throws {
         let (partition, mount) = (use.request.partition, use.request.need.cache)
         let isAllowed = caches.mayExport(use.request, to: audience)
@@ -38,8 +38,8 @@ struct MountExport: Sendable {
         let (own, latest) = (known.current(keys[0]), known.current(keys[keys.count - 1]))
         var summary = MountSummary(directory: use.request.directory)
         summary.epoch = max(latest?.generation ?? 0, own?.generation ?? 0) + (use.wasEmptied ? 1 : 0)
-        func append(_ summary: MountSummary, _ blobs: [CacheBlob]) async throws {
-            let entry = CacheEntry(keys: keys, content: .mount(summary), blobs: blobs)
+        func append(_ summary: MountSummary, _ blobs: [RemoteCacheBlob]) async throws {
+            let entry = RemoteCacheEntry(keys: keys, content: .mount(summary), blobs: blobs)
             try await cache.append([entry], of: partition, isRefresh: use.wasEmptied)
         }
         guard isAllowed else {
@@ -62,7 +62,7 @@ struct MountExport: Sendable {
         for blob in added { host.note(blob, isDamaged: false) }
     }
 
-    private func packs(of entry: CacheEntry?) async -> [(ContentPack, CacheBlob)] {
+    private func packs(of entry: RemoteCacheEntry?) async -> [(ContentPack, RemoteCacheBlob)] {
         guard let entry, let index = try? await MountIndex.fetch(entry, from: cache) else { return [] }
         return zip(index.packs, entry.blobs.dropFirst()).filter { !host.isDamaged($1) }
     }
@@ -70,15 +70,15 @@ struct MountExport: Sendable {
     /// Steps wait for the copy only while this runs. Nil for a mount that is not to be exported.
     @concurrent private func snapshot(
         _ use: MountUse, _ patience: Int64, _ summary: MountSummary, earlier: MountSummary?,
-        _ packs: [(ContentPack, CacheBlob)]
-    ) async throws -> (summary: MountSummary, blobs: [CacheBlob], added: [CacheBlob])? {
+        _ packs: [(ContentPack, RemoteCacheBlob)]
+    ) async throws -> (summary: MountSummary, blobs: [RemoteCacheBlob], added: [RemoteCacheBlob])? {
         var (need, summary) = (use.request.need, summary)
         need.patience = patience
         let copy = try await caches.sender.freeze(
-            CacheRequest(partition: use.request.partition, directory: use.request.directory, need: need))
+            CacheMountRequest(partition: use.request.partition, directory: use.request.directory, need: need))
         defer { withExtendedLifetime(copy) {} }
         let history = caches.history(of: use.request)
-        let runs = CacheHistory(encoded: history)?.steps.filter { use.steps.contains($0.name) } ?? []
+        let runs = CacheMountHistory(encoded: history)?.steps.filter { use.steps.contains($0.name) } ?? []
         summary.measure(copy.listing.usage, runs, earlier: earlier, now: host.now())
         // After a restore the entry must record what that saved, however little.
         guard copy.state.mayBeExported(to: audience),
@@ -99,7 +99,7 @@ struct MountExport: Sendable {
     }
 
     /// Makes a blob of the store.
-    private func compress(_ next: () throws -> [UInt8]?) throws -> CacheBlob {
+    private func compress(_ next: () throws -> [UInt8]?) throws -> RemoteCacheBlob {
         let writer = try host.store.blobs.begin()
         let chunks = unsafe ChunkStream(cores: CompressionSetting.standard.threads) { try unsafe writer.append($0) }
         while let piece = try next() {
@@ -108,6 +108,6 @@ struct MountExport: Sendable {
         }
         let stream = try chunks.finish()
         try host.store.pins.leaseBlobs([stream.blob])
-        return CacheBlob(stream.content, digest: stream.blob, size: try writer.finish(expecting: stream.blob))
+        return RemoteCacheBlob(stream.content, digest: stream.blob, size: try writer.finish(expecting: stream.blob))
     }
 }

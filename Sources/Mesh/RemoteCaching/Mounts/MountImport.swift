@@ -9,14 +9,14 @@ import Stages
 import Tasks
 
 struct MountImport {
-    let cache: CacheEndpoint
+    let cache: RemoteCacheEndpoint
     let partition: String
     var audience: BlobDigest?
-    /// As in `CacheLister.listing`.
+    /// As in `RemoteCacheLister.listing`.
     var since: ContinuousClock.Instant?
 
     /// The entry that the step exported last, then that of any step: unrelated projects often share a mount's ID.
-    func entries(of mount: BlobDigest, for step: BlobDigest) async -> [CacheEntry] {
+    func entries(of mount: BlobDigest, for step: BlobDigest) async -> [RemoteCacheEntry] {
         let keys = [MountSummary.key(of: mount, step: step), MountSummary.key(of: mount, step: nil)]
         let lookup = await cache.lookUp(keys, of: partition, since: since)
         let (own, latest) = (lookup.current(keys[0]), lookup.current(keys[1]))
@@ -25,7 +25,7 @@ struct MountImport {
     }
 
     /// As `RemoteCacheMounts.restore`. It blocks its thread.
-    func restore(_ request: CacheRequest, for step: BlobDigest, into caches: HostCaches) async -> (
+    func restore(_ request: CacheMountRequest, for step: BlobDigest, into caches: HostCacheMounts) async -> (
         name: String, bytes: Int64
     )? {
         for entry in await entries(of: request.need.cache, for: step) {
@@ -45,13 +45,13 @@ struct MountImport {
     }
 
     /// Nil when the entry lacks writes that the step needs.
-    private func restore(_ entry: CacheEntry, _ request: CacheRequest, _ caches: HostCaches) async throws -> Int64? {
+    private func restore(_ entry: RemoteCacheEntry, _ request: CacheMountRequest, _ caches: HostCacheMounts) async throws -> Int64? {
         let (index, store) = (try await MountIndex.fetch(entry, from: cache), cache.host.store)
-        let receiver: CacheReceiver
+        let receiver: CacheMountReceiver
         do {
-            receiver = try CacheReceiver(
+            receiver = try CacheMountReceiver(
                 request, header: index.header, listing: index.listing, into: caches, audience: audience)
-        } catch is CacheUnavailable { return nil }
+        } catch is CacheMountUnavailable { return nil }
         try await receiver.requireSpace()
         let packs = zip(index.packs, entry.blobs.dropFirst()).filter { receiver.update.wants(anyOf: $0.0) }
         _ = try await mapBounded(packs.map(\.1), atOnce: 4) { [cache] in try await cache.transfers.download($0) }

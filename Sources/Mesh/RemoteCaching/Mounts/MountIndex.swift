@@ -11,7 +11,7 @@ struct MountIndex: Equatable, Sendable {
 
     /// `FrozenCopy.header`.
     let header: [UInt8]
-    /// An encoded `CacheHistory`.
+    /// An encoded `CacheMountHistory`.
     let history: [UInt8]
     /// An encoded `TreeListing`.
     let listing: [UInt8]
@@ -32,19 +32,19 @@ extension MountIndex {
         while !reader.isAtEnd, packs.count < Manifest.layersMax { packs.append(try ContentPack(from: &reader)) }
     }
 
-    static func fetch(_ entry: CacheEntry, from cache: CacheEndpoint) async throws -> MountIndex {
-        guard let blob = entry.blobs.first else { throw CacheError("its list of files is missing") }
+    static func fetch(_ entry: RemoteCacheEntry, from cache: RemoteCacheEndpoint) async throws -> MountIndex {
+        guard let blob = entry.blobs.first else { throw RemoteCacheError("its list of files is missing") }
         try await cache.transfers.download(blob)
         let index = try await cache.host.threads.run {
             try cache.host.store.layers.reading(blob.descriptor.digest) { source in
                 guard let bytes = try source.inflated.all(atMost: bytesMax) else {
-                    throw CacheError("its list of files has more than \(bytesMax) bytes")
+                    throw RemoteCacheError("its list of files has more than \(bytesMax) bytes")
                 }
                 return try MountIndex(encoded: bytes)
             }
         }
         guard index.packs.count == entry.blobs.count - 1 else {
-            throw CacheError("its list of files names other blobs")
+            throw RemoteCacheError("its list of files names other blobs")
         }
         return index
     }

@@ -11,7 +11,7 @@ struct MountSummary: Equatable, Sendable {
     /// A mount that was found not to pay off is tried again after so many seconds.
     private static let trialInterval: Int64 = 86_400
 
-    /// `CacheRequest.directory`.
+    /// `CacheMountRequest.directory`.
     let directory: BlobDigest
     var restoreTime: Int64 = 0
     var coldRun: Int64 = 0
@@ -36,7 +36,7 @@ struct MountSummary: Equatable, Sendable {
     ///
     /// - Parameter earlier: a host that did not restore the mount knows only the cold run, and takes the warm one from here.
     mutating func measure(
-        _ usage: (bytes: Int64, files: Int64), _ steps: [CacheHistory.Step], earlier: MountSummary?, now: Int64
+        _ usage: (bytes: Int64, files: Int64), _ steps: [CacheMountHistory.Step], earlier: MountSummary?, now: Int64
     ) {
         let known = earlier.flatMap { now - $0.measuredAt < Self.trialInterval ? $0.warmRun : nil }
         let runs = steps.map { (cold: $0.firstRun ?? 0, warm: $0.laterRuns ?? known ?? 0) }

@@ -8,7 +8,7 @@ package import Stages
 import Synchronization
 import Tasks
 
-package final class CacheCounts: Sendable {
+package final class RemoteCacheCounts: Sendable {
     package enum Outcome: String, CaseIterable, Sendable { case hit, miss, written, error }
 
     private let values = Mutex<[Outcome: Int]>([:])
@@ -20,27 +20,27 @@ package final class CacheCounts: Sendable {
     package func add(_ outcome: Outcome, _ count: Int = 1) { values.withLock { $0[outcome, default: 0] += count } }
 }
 
-package final class CacheWriter: Sendable {
+package final class RemoteCacheWriter: Sendable {
     private static let writesAtOnce = 4
     private static let pollInterval = Duration.milliseconds(200)
 
-    package let counts: CacheCounts
-    private let cache: CacheEndpoint
+    package let counts: RemoteCacheCounts
+    private let cache: RemoteCacheEndpoint
     private let steps: StepStore
     private let mounts: MountExport
     private let start = ContinuousClock.now
     private let queue = Mutex(WriteQueue())
     private let wakeups = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    private let uploads = KeyedFlights<Bool>(width: writesAtOnce)
+    private let uploads = SingleFlight<Bool>(width: writesAtOnce)
 
-    init(_ cache: CacheEndpoint, steps: StepStore, mounts: HostCaches, counts: CacheCounts) {
+    init(_ cache: RemoteCacheEndpoint, steps: StepStore, mounts: HostCacheMounts, counts: RemoteCacheCounts) {
         self.cache = cache
         self.steps = steps
         self.counts = counts
         self.mounts = MountExport(cache: cache, caches: mounts, audience: MountExport.audience(of: [cache]))
     }
 
-    private var host: CacheHost { cache.host }
+    private var host: RemoteCacheHost { cache.host }
     private var now: Duration { start.duration(to: .now) }
 
     /// Writes that wait or run.
@@ -94,7 +94,7 @@ package final class CacheWriter: Sendable {
         do {
             try await mounts.export(use, patience: 0, since: .now)
             return .done
-        } catch is CacheUnavailable { return .busy } catch { return fail(error) }
+        } catch is CacheMountUnavailable { return .busy } catch { return fail(error) }
     }
 
     private func fail(_ error: any Error) -> WriteQueue.Outcome {
@@ -108,7 +108,7 @@ package final class CacheWriter: Sendable {
         let job: Int
         let key: StageDigest
         /// Nil if the store does not have the step.
-        let entry: CacheEntry?
+        let entry: RemoteCacheEntry?
     }
 
     /// A result goes to the partition that it was built for, whichever one used it.
@@ -118,7 +118,7 @@ package final class CacheWriter: Sendable {
             guard case .step(let key, let scope) = job.key else { continue }
             let record = steps.records([key], by: scope)[key].flatMap { $0.statement == nil ? nil : $0 }
             byPartition[record?.statement?.partition ?? scope.partition, default: []].append(
-                Step(job: number, key: key, entry: record.map { CacheEntry(keys: [key], content: .step($0)) }))
+                Step(job: number, key: key, entry: record.map { RemoteCacheEntry(keys: [key], content: .step($0)) }))
         }
         var outcomes = [WriteQueue.Outcome](repeating: .touched, count: jobs.count)
         let start = ContinuousClock.now
@@ -155,8 +155,8 @@ package final class CacheWriter: Sendable {
     }
 
     /// By diff ID, without the layers that failed.
-    private func upload(_ layers: Set<LayerName>) async throws -> [BlobDigest: CacheBlob] {
-        let blobs = try await mapBounded(Array(layers), atOnce: Self.writesAtOnce) { [self] layer -> CacheBlob? in
+    private func upload(_ layers: Set<LayerID>) async throws -> [BlobDigest: RemoteCacheBlob] {
+        let blobs = try await mapBounded(Array(layers), atOnce: Self.writesAtOnce) { [self] layer -> RemoteCacheBlob? in
             do { return try await uploads.run(true) { try await upload(layer) } } catch {
                 _ = fail(error)
                 return nil
@@ -165,13 +165,13 @@ package final class CacheWriter: Sendable {
         return Dictionary(blobs.compactMap(\.self).map { ($0.diffID, $0) }) { first, _ in first }
     }
 
-    private func upload(_ layer: LayerName) async throws -> CacheBlob {
+    private func upload(_ layer: LayerID) async throws -> RemoteCacheBlob {
         let store = host.store
         if store.layers.record(of: layer.diffID)?.blobs.isEmpty == true {
             await store.evictor?.makeSpace(for: layer.byteCount)
         }
         let made = try store.layers.compressed(layer.diffID, as: .standard, cores: 1) { try Task.checkCancellation() }
-        let blob = CacheBlob(layer.diffID, digest: made.digest, size: made.byteCount)
+        let blob = RemoteCacheBlob(layer.diffID, digest: made.digest, size: made.byteCount)
         try await cache.transfers.upload(blob)
         host.note(blob, isDamaged: false)
         return blob

@@ -7,24 +7,24 @@ package import Stages
 import Synchronization
 import Tasks
 
-package final class NodeCache: RemoteCacheMounts {
+package final class NodeRemoteCache: RemoteCacheMounts {
     /// `RegistryStorage.scope` of what nodes write.
     package static let scope = "mesh"
     private static let layersAtOnce = 4
 
-    private let cache: CacheEndpoint
+    private let cache: RemoteCacheEndpoint
     private let steps: StepStore
     /// Nil when cache mounts stay out of the cache.
-    private let mounts: HostCaches?
+    private let mounts: HostCacheMounts?
     /// By diff ID, the blobs of recent lookups.
-    private let blobs = Mutex(BoundedCache<BlobDigest, CacheBlob>(capacity: 32_768))
-    package let writer: CacheWriter
+    private let blobs = Mutex(BoundedCache<BlobDigest, RemoteCacheBlob>(capacity: 32_768))
+    package let writer: RemoteCacheWriter
 
-    package init(_ cache: CacheEndpoint, runner: NodeRunner, hasMounts: Bool, counts: CacheCounts) {
+    package init(_ cache: RemoteCacheEndpoint, runner: NodeRunner, hasMounts: Bool, counts: RemoteCacheCounts) {
         self.cache = cache
         steps = runner.steps.unobserved
         mounts = hasMounts ? runner.hostCaches : nil
-        writer = CacheWriter(cache, steps: steps, mounts: runner.hostCaches, counts: counts)
+        writer = RemoteCacheWriter(cache, steps: steps, mounts: runner.hostCaches, counts: counts)
     }
 
     package var mountAudience: BlobDigest? { mounts == nil ? nil : MountExport.audience(of: [cache]) }
@@ -35,7 +35,7 @@ package final class NodeCache: RemoteCacheMounts {
     package func source() -> any StepSource { Source(cache: self, since: .now) }
 
     private struct Source: StepSource {
-        let cache: NodeCache
+        let cache: NodeRemoteCache
         let since: ContinuousClock.Instant
 
         func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
@@ -47,7 +47,7 @@ package final class NodeCache: RemoteCacheMounts {
 
     /// For each key, the record of the first partition of `scope` that has one.
     ///
-    /// - Parameter time: as in `CacheLister.listing`.
+    /// - Parameter time: as in `RemoteCacheLister.listing`.
     package func candidates(for keys: [StageDigest], by scope: StepScope, since time: ContinuousClock.Instant?) async
         -> [StepCandidate]
     {
@@ -75,7 +75,7 @@ package final class NodeCache: RemoteCacheMounts {
         return (try? await cache.transfers.fetchLayer(blob)) == true
     }
 
-    package func blob(of layer: LayerName) -> Descriptor? { blobs.withLock { $0[layer.diffID] }?.descriptor }
+    package func blob(of layer: LayerID) -> Descriptor? { blobs.withLock { $0[layer.diffID] }?.descriptor }
 
     /// Saves the candidates in the store with their layers, and gives those whose layers it has then.
     package func restore(_ candidates: [StepCandidate], by scope: StepScope) async -> [StepCandidate] {
@@ -87,7 +87,7 @@ package final class NodeCache: RemoteCacheMounts {
         return restored?.compactMap(\.self) ?? []
     }
 
-    package func restore(_ request: CacheRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
+    package func restore(_ request: CacheMountRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
         guard let mounts else { return nil }
         return await MountImport(cache: cache, partition: request.partition, audience: mountAudience, since: .now)
             .restore(

@@ -8,7 +8,7 @@ import Stages
 struct WriteQueue: Sendable {
     enum Key: Hashable, Sendable {
         case step(StageDigest, StepScope)
-        case mount(CacheCopies.Place)
+        case mount(CacheMountCopies.Place)
     }
 
     enum Work: Sendable {
@@ -90,7 +90,7 @@ struct WriteQueue: Sendable {
         else { return [] }
         var jobs = [due]
         for job in waiting.values where job.isStep && job.key != due.key && running[job.key] == nil {
-            guard due.isStep, jobs.count < CacheSegment.stepsMax else { break }
+            guard due.isStep, jobs.count < RemoteCacheSegment.stepsMax else { break }
             if job.failures == 0 || job.dueAt <= now { jobs.append(job) }
         }
         for job in jobs { (waiting[job.key], running[job.key]) = (nil, now) }

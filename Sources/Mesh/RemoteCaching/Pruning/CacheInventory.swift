@@ -2,7 +2,7 @@
 package import Digests
 package import Images
 
-package struct CacheInventory: Sendable {
+package struct RemoteCacheInventory: Sendable {
     /// What one tag names.
     package struct Item: Sendable {
         fileprivate let entry: PrunePlan.Entry
@@ -21,11 +21,11 @@ package struct CacheInventory: Sendable {
         /// Nil for a document that weft did not write. A segment counts without its manifest, which readers do not need.
         init?(at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, records: [UInt8]?, root: String = "")
         {
-            var segment: CacheSegment?
+            var segment: RemoteCacheSegment?
             let (logTag, entry) = (LogTag(tag), PrunePlan.Entry(digest, document))
             if let logTag {
-                segment = records.flatMap { CacheImage.contents(of: $0, at: logTag) }.flatMap {
-                    CacheSegment(encoded: $0)
+                segment = records.flatMap { RemoteCacheImage.contents(of: $0, at: logTag) }.flatMap {
+                    RemoteCacheSegment(encoded: $0)
                 }
             } else {
                 guard entry != nil, case .image(let manifest) = document else { return nil }
@@ -38,7 +38,7 @@ package struct CacheInventory: Sendable {
             keys = segment.map { KeyIndex.keys(of: $0.entries) }
         }
 
-        package init?(at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, in storage: any CacheStorage)
+        package init?(at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, in storage: any RemoteCacheStorage)
             async throws
         {
             var records: [UInt8]?
@@ -57,7 +57,7 @@ package struct CacheInventory: Sendable {
         var needed = Set(items.filter { $0.logTag == nil }.map(\.entry.manifest))
         for cache in Dictionary(grouping: items, by: \.root).values {
             // A tag of format 1 does not show its cache and class, so the refreshes of all logs guard it.
-            let format1 = cache.filter { CacheTag.isFormat1($0.tag) }
+            let format1 = cache.filter { RemoteCacheTag.isFormat1($0.tag) }
             let tagged = cache.compactMap { item in item.logTag.map { (tag: $0, item: item) } }
             for log in Dictionary(grouping: tagged, by: \.tag.log).values {
                 let (kept, own) = Self.examine(log, over: format1)
@@ -75,7 +75,7 @@ package struct CacheInventory: Sendable {
         }
     }
 
-    package func plan(_ limits: CacheLimits) -> PrunePlan { PrunePlan(entries, limits, guards: guards) }
+    package func plan(_ limits: RemoteCacheLimits) -> PrunePlan { PrunePlan(entries, limits, guards: guards) }
 
     /// The manifests of one log that readers need, and the guards of its refreshes.
     private static func examine(_ log: [(tag: LogTag, item: Item)], over format1: [Item]) -> (

@@ -2,7 +2,7 @@
 package import Digests
 import Images
 
-package struct CacheLimits: Sendable {
+package struct RemoteCacheLimits: Sendable {
     /// Unix seconds.
     let usedSince: Int64
     let now: Int64
@@ -37,7 +37,7 @@ package struct PrunePlan: Sendable {
 
     private let newestFirst: [Entry]
 
-    init(_ entries: [Entry], _ limits: CacheLimits, guards: RefreshGuards = RefreshGuards()) {
+    init(_ entries: [Entry], _ limits: RemoteCacheLimits, guards: RefreshGuards = RefreshGuards()) {
         let newestFirst = entries.sorted {
             ($1.usedAt, $0.blobs.count, $0.manifest) < ($0.usedAt, $1.blobs.count, $1.manifest)
         }
@@ -93,8 +93,8 @@ extension PrunePlan.Entry {
     /// Nil for a document that weft did not write. A damaged entry, or one of a later format, is pruned like any other.
     init?(_ digest: BlobDigest, _ document: ManifestDocument?) {
         guard case .image(let image) = document,
-            [Format1.textKey, CacheImage.usedKey].contains(where: image.annotations.keys.contains)
+            [Format1.textKey, RemoteCacheImage.usedKey].contains(where: image.annotations.keys.contains)
         else { return nil }
-        self.init(manifest: digest, usedAt: CacheImage.usedAt(image), blobs: [image.config] + image.layers)
+        self.init(manifest: digest, usedAt: RemoteCacheImage.usedAt(image), blobs: [image.config] + image.layers)
     }
 }

@@ -9,7 +9,7 @@ import Synchronization
 package import SystemPackage
 import Tasks
 
-package final class CacheDirectory: CacheLayout {
+package final class RemoteCacheDirectory: RemoteCacheLayout {
     /// Seconds. A younger blob that no index reaches may belong to a running export.
     private static let exportTimeMax: Int64 = 6 * 3_600
 
@@ -30,11 +30,11 @@ package final class CacheDirectory: CacheLayout {
         guard let root = roots.first(where: { $0.layoutName == tag }),
             let document = try? directory.document(root.digest)
         else { return tag }
-        return CacheIndex(document) == nil ? "weft-cache-" + tag : tag
+        return RemoteCacheIndex(document) == nil ? "weft-cache-" + tag : tag
     }
 
-    private func index(at root: Descriptor?) -> CacheIndex? {
-        root.flatMap { CacheIndex(try? directory.document($0.digest)) }
+    private func index(at root: Descriptor?) -> RemoteCacheIndex? {
+        root.flatMap { RemoteCacheIndex(try? directory.document($0.digest)) }
     }
 
     package func root() throws -> BlobDigest? {
@@ -70,31 +70,31 @@ package final class CacheDirectory: CacheLayout {
         try file.commit()
     }
 
-    package func update(known: CacheIndex, _ change: (CacheIndex, _ isOnlyExport: Bool) -> CacheIndex) throws {
+    package func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex) throws {
         try create()
         try directory.withLock {
             exportLock.withLock { $0.take() }?.release()
             let roots = (try? directory.entries()) ?? []
             let name = name(among: roots)
             let isAlone = !hasRunningExport
-            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? CacheIndex(), isAlone)
+            let changed = change(index(at: roots.first { $0.layoutName == name }) ?? RemoteCacheIndex(), isAlone)
             try replace(
                 roots, with: roots.filter { $0.layoutName != name } + [try write(changed, as: name)], isAlone: isAlone)
         }
     }
 
     /// Prunes the caches of all tags as one.
-    package func prune(_ limits: CacheLimits, isDryRun: Bool) throws -> PrunePlan {
+    package func prune(_ limits: RemoteCacheLimits, isDryRun: Bool) throws -> PrunePlan {
         guard directory.hasIndex else { return PrunePlan([], limits) }
         return try directory.withLock {
             let roots = try directory.entries()
-            let plan = CacheInventory(roots.flatMap(items)).plan(limits)
+            let plan = RemoteCacheInventory(roots.flatMap(items)).plan(limits)
             guard !isDryRun else { return plan }
             let kept = Set(plan.kept)
             let pruned = try roots.map { root in
                 guard let manifests = index(at: root)?.manifests else { return root }
                 return try write(
-                    CacheIndex(manifests: manifests.filter { kept.contains($0.digest) }), as: root.layoutName ?? tag)
+                    RemoteCacheIndex(manifests: manifests.filter { kept.contains($0.digest) }), as: root.layoutName ?? tag)
             }
             try replace(
                 roots, with: pruned, isAlone: !hasRunningExport,
@@ -103,12 +103,12 @@ package final class CacheDirectory: CacheLayout {
         }
     }
 
-    private func items(under root: Descriptor) -> [CacheInventory.Item] {
+    private func items(under root: Descriptor) -> [RemoteCacheInventory.Item] {
         (index(at: root)?.tagged ?? []).compactMap { tag, manifest in
-            let records = CacheInventory.Item.records(at: tag).flatMap {
+            let records = RemoteCacheInventory.Item.records(at: tag).flatMap {
                 try? directory.bytes(of: $0.digest, atMost: Int($0.size))
             }
-            return CacheInventory.Item(
+            return RemoteCacheInventory.Item(
                 at: tag, manifest, try? directory.document(manifest), records: records, root: root.layoutName ?? "")
         }
     }
@@ -116,14 +116,14 @@ package final class CacheDirectory: CacheLayout {
     private func create() throws {
         try created.value {
             guard !directory.hasIndex || directory.hasMarker else {
-                throw CacheError("it has an index.json and is not an OCI layout: specify another directory")
+                throw RemoteCacheError("it has an index.json and is not an OCI layout: specify another directory")
             }
             _ = try Kernel.ensureDirectoryAndParents(directory.path, mode: 0o755)
             try directory.create()
         }
     }
 
-    private func write(_ index: CacheIndex, as name: String) throws -> Descriptor {
+    private func write(_ index: RemoteCacheIndex, as name: String) throws -> Descriptor {
         let document = index.document
         try directory.write(document)
         return Descriptor(

@@ -2,7 +2,7 @@
 package import Images
 package import Registry
 
-package protocol CacheStorage: Sendable {
+package protocol RemoteCacheStorage: Sendable {
     /// For messages. Storages with equal names have the same entries.
     var name: String { get }
     /// Equal for storages that the same people can read.

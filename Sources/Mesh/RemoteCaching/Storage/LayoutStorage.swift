@@ -6,8 +6,8 @@ import Synchronization
 import Tasks
 
 /// A directory of this host, or of a server's client.
-package protocol CacheLayout: Sendable {
-    /// As `CacheStorage.readers`.
+package protocol RemoteCacheLayout: Sendable {
+    /// As `RemoteCacheStorage.readers`.
     var readers: String { get }
     /// The digest of the cache's index; nil when there is none.
     func root() throws -> BlobDigest?
@@ -17,10 +17,10 @@ package protocol CacheLayout: Sendable {
     func beginExport() throws
     func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws
     /// Replaces the index with what `change` makes of the present one, or of `known` if the layout can't read that again.
-    func update(known: CacheIndex, _ change: (CacheIndex, _ isOnlyExport: Bool) -> CacheIndex) async throws
+    func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex) async throws
 }
 
-package struct CacheIndex: Sendable {
+package struct RemoteCacheIndex: Sendable {
     private static let tagKey = "weft.cache.tag"
     private static let marker = ["weft.cache.index": "1"]
 
@@ -37,8 +37,8 @@ package struct CacheIndex: Sendable {
         manifests.compactMap { manifest in manifest.annotations[Self.tagKey].map { ($0, manifest.digest) } }
     }
 
-    func removing(_ tags: Set<String>) -> CacheIndex {
-        CacheIndex(manifests: manifests.filter { !tags.contains($0.annotations[Self.tagKey] ?? "") })
+    func removing(_ tags: Set<String>) -> RemoteCacheIndex {
+        RemoteCacheIndex(manifests: manifests.filter { !tags.contains($0.annotations[Self.tagKey] ?? "") })
     }
 
     subscript(tag: String) -> Descriptor? { manifests.first { $0.annotations[Self.tagKey] == tag } }
@@ -51,14 +51,14 @@ package struct CacheIndex: Sendable {
     }
 
     /// Drops the oldest beyond the limit of an index.
-    func followed(by older: CacheIndex) -> CacheIndex {
+    func followed(by older: RemoteCacheIndex) -> RemoteCacheIndex {
         var tags: Set<String?> = []
         let all = (manifests + older.manifests).filter { tags.insert($0.annotations[Self.tagKey]).inserted }
-        return CacheIndex(manifests: Array(all.prefix(ManifestIndex.manifestsMax)))
+        return RemoteCacheIndex(manifests: Array(all.prefix(ManifestIndex.manifestsMax)))
     }
 }
 
-extension CacheIndex {
+extension RemoteCacheIndex {
     /// Nil for another program's document.
     init?(_ document: ManifestDocument?) {
         guard case .index(let index) = document, index.annotations == Self.marker else { return nil }
@@ -66,7 +66,7 @@ extension CacheIndex {
     }
 }
 
-package final class LayoutStorage: CacheStorage {
+package final class LayoutStorage: RemoteCacheStorage {
     package enum Use: Sendable {
         case reading
         /// A damaged index counts as an empty one.
@@ -82,30 +82,30 @@ package final class LayoutStorage: CacheStorage {
     package let scope = ""
     package var readers: String { layout.readers }
     package let repository: RepositoryName? = nil
-    private let layout: any CacheLayout
+    private let layout: any RemoteCacheLayout
     private let use: Use
-    private let state = Mutex<(known: CacheIndex??, added: CacheIndex)>((nil, CacheIndex()))
+    private let state = Mutex<(known: RemoteCacheIndex??, added: RemoteCacheIndex)>((nil, RemoteCacheIndex()))
     /// By blob; nil for reading the index.
-    private let flights = KeyedFlights<BlobDigest?>()
+    private let flights = SingleFlight<BlobDigest?>()
 
-    package init(_ layout: any CacheLayout, name: String, for use: Use) {
+    package init(_ layout: any RemoteCacheLayout, name: String, for use: Use) {
         self.layout = layout
         self.name = name
         self.use = use
     }
 
     /// Another program's index counts as an empty one.
-    private func index() async throws -> CacheIndex {
-        let index: CacheIndex? = try await flights.run(nil) {
+    private func index() async throws -> RemoteCacheIndex {
+        let index: RemoteCacheIndex? = try await flights.run(nil) {
             if let known = state.withLock({ $0.known }) { return known }
-            var index: CacheIndex? = CacheIndex()
+            var index: RemoteCacheIndex? = RemoteCacheIndex()
             if use != .reading { try layout.beginExport() }
             do {
                 while use != .replacing, let root = try layout.root() {
                     let bytes = try await document(root)
                     // An export deletes the index that it replaces.
                     if bytes == nil, try layout.root() != root { continue }
-                    index = CacheIndex(try ManifestDocument(bytes ?? [], contentType: nil)) ?? index
+                    index = RemoteCacheIndex(try ManifestDocument(bytes ?? [], contentType: nil)) ?? index
                     break
                 }
             } catch  where !Task.isCancelled { index = nil }
@@ -113,9 +113,9 @@ package final class LayoutStorage: CacheStorage {
             return index
         }
         guard index != nil || use != .reading else {
-            throw CacheError("its index is damaged, and the next export replaces it")
+            throw RemoteCacheError("its index is damaged, and the next export replaces it")
         }
-        return index ?? CacheIndex()
+        return index ?? RemoteCacheIndex()
     }
 
     /// Nil when it is missing or damaged.
@@ -123,7 +123,7 @@ package final class LayoutStorage: CacheStorage {
         var bytes: [UInt8] = []
         try? await layout.read(digest) { piece in
             bytes += piece
-            guard bytes.count <= bytesMax else { throw CacheError("a blob is too large") }
+            guard bytes.count <= bytesMax else { throw RemoteCacheError("a blob is too large") }
         }
         try Task.checkCancellation()
         return BlobDigest(of: bytes) == digest ? bytes : nil
@@ -166,20 +166,20 @@ package final class LayoutStorage: CacheStorage {
         try await layout.update(known: known) { present, isOnlyExport in
             // Another export may name the blobs of what is obsolete, so that is left to a later one.
             let rest = present.removing(isOnlyExport ? evicted.union(obsolete) : evicted)
-            return added.followed(by: use == .replacing ? CacheIndex() : rest)
+            return added.followed(by: use == .replacing ? RemoteCacheIndex() : rest)
         }
     }
 
     /// The oldest tags of an index that is full, and those with results that only these outdate.
-    private func evicted(from index: CacheIndex, toAdd count: Int) async throws -> Set<String> {
+    private func evicted(from index: RemoteCacheIndex, toAdd count: Int) async throws -> Set<String> {
         let room = ManifestIndex.manifestsMax - count
         guard index.manifests.count > room else { return [] }
-        let items = try await mapBounded(index.tagged, atOnce: CacheLog.readsAtOnce) { [self] tag, manifest in
+        let items = try await mapBounded(index.tagged, atOnce: RemoteCacheLog.readsAtOnce) { [self] tag, manifest in
             let found = try await document(manifest).flatMap { try? ManifestDocument($0, contentType: nil) }
-            return try await CacheInventory.Item(at: tag, manifest, found, in: self)
+            return try await RemoteCacheInventory.Item(at: tag, manifest, found, in: self)
         }
         let newest = index.tagged.prefix(max(room - Self.spareCount, 0))
-        let kept = CacheInventory(items.compactMap(\.self)).guards.safeToKeep(Set(newest.map(\.manifest)))
+        let kept = RemoteCacheInventory(items.compactMap(\.self)).guards.safeToKeep(Set(newest.map(\.manifest)))
         return Set(index.tags).subtracting(newest.filter { kept.contains($0.manifest) }.map(\.tag))
     }
 }

@@ -3,7 +3,7 @@ package import Images
 import Publishing
 package import Registry
 
-package struct RegistryStorage: CacheStorage {
+package struct RegistryStorage: RemoteCacheStorage {
     private let client: RegistryClient
     private let place: RepositoryName
     package let scope: String

@@ -16,7 +16,7 @@ import Synchronization
 import Tasks
 import Transport
 
-package final class CacheExchange: Sendable {
+package final class CacheMountExchange: Sendable {
     /// Between two looks at whether the node drains, and at what its last steps have written.
     private static let drainInterval = Duration.seconds(1)
     /// Before a drained node offers again what no peer took.
@@ -26,21 +26,21 @@ package final class CacheExchange: Sendable {
     private let links: PeerLinks
     private let nodes: @Sendable () -> [NodePlace]
     /// Offers that a peer has taken during this drain. Each names its copy's last write, so a new write makes a new one.
-    private let handed = Mutex<Set<CacheRequest>>([])
-    private let rounds = KeyedFlights<Bool>()
+    private let handed = Mutex<Set<CacheMountRequest>>([])
+    private let rounds = SingleFlight<Bool>()
 
     /// - Parameter nodes: the peers that live, nearest first.
     package init(_ host: NodeHost, links: PeerLinks, nodes: @escaping @Sendable () -> [NodePlace]) {
         (self.host, self.links, self.nodes) = (host, links, nodes)
     }
 
-    private var caches: HostCaches { host.runner.hostCaches }
+    private var caches: HostCacheMounts { host.runner.hostCaches }
 
     // MARK: Requests of peers
 
     @Sendable package func answer(_ served: ServedRequest, from node: String) async -> ServedResponse {
         var incoming = FrameReader(served.body)
-        guard let transfer = try? CacheTransfer(encoded: await incoming.frame(atMost: CacheTransfer.bytesMax)) else {
+        guard let transfer = try? CacheMountTransfer(encoded: await incoming.frame(atMost: CacheMountTransfer.bytesMax)) else {
             return .text(.unprocessableContent, "the request names no cache mount")
         }
         return await withTaskExecutorPreference(host.threads) { [incoming] in
@@ -52,14 +52,14 @@ package final class CacheExchange: Sendable {
         }
     }
 
-    private func send(_ transfer: CacheTransfer, _ incoming: FrameReader) async throws -> ServedResponse {
+    private func send(_ transfer: CacheMountTransfer, _ incoming: FrameReader) async throws -> ServedResponse {
         // The response outlives the transfer, and must not keep steps from the copy.
         let held = Handoff(try await caches.sender.freeze(transfer.request))
         return ServedResponse(
             HTTPResponse(status: .ok),
             body: .stream(length: nil) { [threads = host.threads] body in
                 try await withTaskExecutorPreference(threads) {
-                    try await Deadline.within(CacheFetcher.transferTimeMax, otherwise: CacheFetcher.timeout) {
+                    try await Deadline.within(CacheMountFetcher.transferTimeMax, otherwise: CacheMountFetcher.timeout) {
                         guard let copy = held.take() else { return }
                         try await body.write(frame: transfer.wantsState ? copy.header : copy.shortHeader)
                         try await Self.send(copy, incoming, into: body)
@@ -76,11 +76,11 @@ package final class CacheExchange: Sendable {
         while let piece = try contents.next() { try await body.write(piece) }
     }
 
-    private func takeOver(_ offer: CacheTransfer, from node: String) async throws {
+    private func takeOver(_ offer: CacheMountTransfer, from node: String) async throws {
         let card = host.card()
         let buildClass = CachePartition(name: offer.partition).buildClass
         guard !card.isDraining, !card.isFull, card.slots > 0, host.surroundings.policy(buildClass) != nil else {
-            throw CacheUnavailable("it runs no steps of class `\(buildClass)` now")
+            throw CacheMountUnavailable("it runs no steps of class `\(buildClass)` now")
         }
         try await caches.takeOver(offer.request, history: offer.history, from: node)
     }
@@ -98,14 +98,14 @@ package final class CacheExchange: Sendable {
             }
             guard !host.isEnding.withLock({ $0 }), host.card().running != running || retryAt <= .now else { continue }
             running = host.card().running
-            await handOver(within: CacheFetcher.transferTimeMax)
+            await handOver(within: CacheMountFetcher.transferTimeMax)
             retryAt = .now + Self.retryInterval
         }
     }
 
     /// The most recently used copies go first. One that a step is using stays.
     package func handOver(within time: Duration) async {
-        let timeout = CacheUnavailable("the time for it is over")
+        let timeout = CacheMountUnavailable("the time for it is over")
         do {
             try await Deadline.within(time, otherwise: timeout) { [self] in
                 try await rounds.run(true) {
@@ -141,9 +141,9 @@ package final class CacheExchange: Sendable {
     }
 
     /// False when the peer declines. A node before protocol version 7 does not know the route.
-    private func offer(_ request: CacheRequest, to peer: NodePlace) async throws -> Bool {
+    private func offer(_ request: CacheMountRequest, to peer: NodePlace) async throws -> Bool {
         let outgoing = Body()
-        try await outgoing.write(frame: CacheTransfer(request, history: caches.history(of: request)).encoded)
+        try await outgoing.write(frame: CacheMountTransfer(request, history: caches.history(of: request)).encoded)
         outgoing.finish()
         let (head, body) = try await links.stream(to: peer.address).exchange(
             .peer(.post, PeerPath.cacheOffers), body: outgoing)

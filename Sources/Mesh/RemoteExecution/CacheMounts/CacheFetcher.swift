@@ -12,10 +12,10 @@ import Stages
 import Tasks
 import Transport
 
-package struct CacheFetcher: CacheMountPeers {
+package struct CacheMountFetcher: CacheMountPeers {
     /// For one copy, on both sides. The sender may have to hash all of it before its first byte, so no pace applies.
     static let transferTimeMax = Duration.seconds(30 * 60)
-    static let timeout = CacheUnavailable("the transfer took more than 30 minutes")
+    static let timeout = CacheMountUnavailable("the transfer took more than 30 minutes")
 
     private let links: PeerLinks
     private let logger: Logger
@@ -25,7 +25,7 @@ package struct CacheFetcher: CacheMountPeers {
         (self.links, self.logger, self.nodes) = (links, logger, nodes)
     }
 
-    package func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {
+    package func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64 {
         let start = ContinuousClock.now
         do {
             let bytes = try await Deadline.within(Self.transferTimeMax, otherwise: Self.timeout) {
@@ -41,22 +41,22 @@ package struct CacheFetcher: CacheMountPeers {
         }
     }
 
-    private func transfer(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {
+    private func transfer(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64 {
         guard let address = nodes().first(where: { $0.name == node })?.address else {
-            throw CacheUnavailable("it has left the mesh")
+            throw CacheMountUnavailable("it has left the mesh")
         }
         let outgoing = Body()
         defer { outgoing.finish() }
-        var transfer = CacheTransfer(request)
+        var transfer = CacheMountTransfer(request)
         transfer.wantsState = true
         try await outgoing.write(frame: transfer.encoded)
         let (head, body) = try await links.stream(to: address).exchange(.peer(.post, PeerPath.caches), body: outgoing)
         defer { body.abandon() }
-        guard head.status == .ok else { throw CacheUnavailable(await PeerLinks.text(of: body, head)) }
+        guard head.status == .ok else { throw CacheMountUnavailable(await PeerLinks.text(of: body, head)) }
         var incoming = FrameReader(body)
         let header = try await incoming.frame(atMost: TreeListing.bytesMax)
         let listing = try await incoming.frame(atMost: TreeListing.bytesMax)
-        let receiver = try CacheReceiver(request, header: header, listing: listing, into: caches)
+        let receiver = try CacheMountReceiver(request, header: header, listing: listing, into: caches)
         let bytes = receiver.wantedBytes
         try await receiver.requireSpace()
         try await outgoing.write(frame: receiver.request)
@@ -67,10 +67,10 @@ package struct CacheFetcher: CacheMountPeers {
     }
 }
 
-extension CacheTransfer {
-    init(_ request: CacheRequest, history: [UInt8] = []) {
+extension CacheMountTransfer {
+    init(_ request: CacheMountRequest, history: [UInt8] = []) {
         self.init(partition: request.partition, directory: request.directory, need: request.need, history: history)
     }
 
-    var request: CacheRequest { CacheRequest(partition: partition, directory: directory, need: need) }
+    var request: CacheMountRequest { CacheMountRequest(partition: partition, directory: directory, need: need) }
 }

@@ -1,14 +1,14 @@
 // `cache` of a node's config: the repository of the mesh's remote cache.
 package import Images
 
-package struct CacheSettings: Equatable, Sendable {
+package struct RemoteCacheSettings: Equatable, Sendable {
     package let repository: RepositoryName
     /// The directory of a `config.json`; nil for that of the node's user.
     package let dockerConfig: String?
     package let allowsPlainHTTP: Bool
     package let hasMounts: Bool
 
-    static func read(_ root: SectionReader, hasMesh: Bool) throws(SettingsError) -> CacheSettings? {
+    static func read(_ root: SectionReader, hasMesh: Bool) throws(SettingsError) -> RemoteCacheSettings? {
         guard let section = try root.section("cache") else { return nil }
         guard hasMesh else {
             throw root.refuse("cache", section.node, "is only for the nodes of a mesh.", "Remove it.")
@@ -23,7 +23,7 @@ package struct CacheSettings: Equatable, Sendable {
                 "repo", node, "is not a repository with its registry.",
                 "Write it as in `registry.example.com/weft-cache`, without a scheme or a tag.")
         }
-        return CacheSettings(
+        return RemoteCacheSettings(
             repository: repository, dockerConfig: try section.dockerConfig(for: repository.registry),
             allowsPlainHTTP: try section.bool("plainHTTP") ?? false, hasMounts: try section.bool("mounts") ?? true)
     }

@@ -28,7 +28,7 @@ extension NodeSettings {
             registry: try RegistrySettings(try root.inside("registry"), node: tls),
             capacity: capacity, platforms: try PlatformSettings(try root.inside("platforms")),
             classes: classes, uploads: try UploadRule.all(root, classes: mode == .required ? nil : classes),
-            cache: try CacheSettings.read(root, hasMesh: peers != nil),
+            cache: try RemoteCacheSettings.read(root, hasMesh: peers != nil),
             administrators: try root.certified("administrators"), ledger: ledger, repoNames: try RepoNames(agreed),
             locks: try locks(root, ledger),
             metrics: try root.section("metrics").map { section throws(SettingsError) in

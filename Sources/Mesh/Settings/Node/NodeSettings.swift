@@ -16,7 +16,7 @@ package struct NodeSettings: Equatable, Sendable {
     /// At least one, each name once.
     package internal(set) var classes: [BuildClass]
     package let uploads: [UploadRule]
-    package let cache: CacheSettings?
+    package let cache: RemoteCacheSettings?
     /// Clients, nodes and classes.
     package let administrators: [Principal]
     /// Nil for a mesh without one.

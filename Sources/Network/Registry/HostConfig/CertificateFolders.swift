@@ -4,7 +4,7 @@ import Images
 import SystemPackage
 import TLS
 
-struct CertificateFolders: Sendable {
+struct CertificateDirectories: Sendable {
     /// The files of one server as they were read. Equal files give equal TLS settings.
     struct Files: Equatable, Sendable {
         /// In the order of precedence.

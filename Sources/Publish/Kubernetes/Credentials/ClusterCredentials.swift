@@ -47,7 +47,7 @@ final class ClusterCredentials: Sendable {
 
     private let cache = Mutex<[Source: ClusterCredential]>([:])
     /// One renewal at a time: they may share a terminal, a port for a browser's callback, or a file.
-    private let renewals = KeyedFlights<Int>()
+    private let renewals = SingleFlight<Int>()
 
     func credential(
         of source: Source, replacing rejected: ClusterCredential?, host: KubernetesAccess.Host

@@ -73,14 +73,14 @@ package struct ConfigMapLocks: PublishLock, LeasedLocks {
             try await ContinuousClock().sleep(for: pause)
             pause = min(pause * 2, Self.longestPause)
         }
-        throw LockTrouble("updating the ConfigMap \(map) conflicted \(Self.triesMax) times in a row")
+        throw TransientLockError("updating the ConfigMap \(map) conflicted \(Self.triesMax) times in a row")
     }
 
     private static func record(_ text: String?, _ name: String) throws -> LeaseRecord? {
         guard let text, !text.isEmpty else { return nil }
         do {
             return try JSONDecoder().decode(LeaseRecord.self, from: Data(text.utf8))
-        } catch { throw LockTrouble("the record of the lock \"\(name)\" can't be read", isLasting: true) }
+        } catch { throw TransientLockError("the record of the lock \"\(name)\" can't be read", isLasting: true) }
     }
 
     private static func text(_ record: LeaseRecord) throws -> AnyJSON {

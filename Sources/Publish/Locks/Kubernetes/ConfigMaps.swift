@@ -26,7 +26,7 @@ struct ConfigMaps: Sendable {
             made = try await ask(.post, path, own)
         }
         guard Self.isMade(made) else { throw trouble(made, "create the ConfigMap \(name)") }
-        guard let map = try await read(name) else { throw LockTrouble("the ConfigMap \(name) was deleted") }
+        guard let map = try await read(name) else { throw TransientLockError("the ConfigMap \(name) was deleted") }
         return map
     }
 
@@ -48,7 +48,7 @@ struct ConfigMaps: Sendable {
         guard answer.status == 200 else { throw trouble(answer, "read the ConfigMap \(name)") }
         do {
             return try JSONDecoder().decode(AnyJSON.self, from: Data(answer.body))
-        } catch { throw LockTrouble("it is not a Kubernetes API: \(answer.text)", isLasting: true) }
+        } catch { throw TransientLockError("it is not a Kubernetes API: \(answer.text)", isLasting: true) }
     }
 
     private static func object(_ kind: String, _ name: String) -> AnyJSON {
@@ -58,13 +58,13 @@ struct ConfigMaps: Sendable {
     /// Made now, or by somebody else meanwhile.
     private static func isMade(_ answer: APIResponse) -> Bool { [200, 201, 409].contains(answer.status) }
 
-    private func trouble(_ answer: APIResponse, _ what: String) -> LockTrouble {
+    private func trouble(_ answer: APIResponse, _ what: String) -> TransientLockError {
         let trouble = answer.trouble
-        return LockTrouble("permission denied to \(what): \(trouble.reason)", isLasting: trouble.isLasting)
+        return TransientLockError("permission denied to \(what): \(trouble.reason)", isLasting: trouble.isLasting)
     }
 
     private func ask(_ method: HTTPRequest.Method, _ path: String, _ body: AnyJSON?) async throws -> APIResponse {
         let bytes = try body.map { Array(try JSONEncoder().encode($0)) }
-        return try await LockTrouble.catching { try await client.send(method, path, body: bytes) }
+        return try await TransientLockError.catching { try await client.send(method, path, body: bytes) }
     }
 }

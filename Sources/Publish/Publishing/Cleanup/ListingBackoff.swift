@@ -9,11 +9,11 @@ struct ListingBackoff {
 
     init(_ clock: any Clock<Duration>) { self.clock = clock }
 
-    /// Throws after `Agreement.tagLagMax`.
+    /// Throws after `PublishProtocol.tagLagMax`.
     mutating func wait(for subject: String) async throws {
-        guard waited < Agreement.tagLagMax else {
+        guard waited < PublishProtocol.tagLagMax else {
             throw PublishingError(
-                "the registry does not show \(subject) after \(Agreement.tagLagMax.components.seconds) s, so builds "
+                "the registry does not show \(subject) after \(PublishProtocol.tagLagMax.components.seconds) s, so builds "
                     + "and a cleanup can't see each other. Check the registry, and try again")
         }
         try await clock.sleep(for: delay)

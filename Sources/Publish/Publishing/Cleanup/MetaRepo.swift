@@ -17,7 +17,7 @@ package final class MetaRepo: Sendable {
     package let markers: MarkerImages
     package let primary: MarkerImages
     private let isMarked = Atomic(false)
-    private let markerWrites = KeyedFlights<String>()
+    private let markerWrites = SingleFlight<String>()
 
     package static let markerPrefix = "werf-meta-repo-marker-"
     private static let addressLabel = "metarepoaddress"

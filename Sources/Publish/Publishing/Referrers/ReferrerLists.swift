@@ -18,7 +18,7 @@ final class ReferrerLists: Sendable {
     let client: RegistryClient
     let repository: RepositoryName
     private let hasAPI = Mutex<Bool?>(nil)
-    private let probes = KeyedFlights<Int>()
+    private let probes = SingleFlight<Int>()
 
     init(_ images: RegistryImages) { (client, repository) = (images.client, images.repository) }
 

@@ -76,7 +76,7 @@ package final class ContextTree: ContextListing, Sendable {
 
     // MARK: Names
 
-    /// The `ContextName` of the selected files. It holds no time, no commit and nothing of this host.
+    /// The `ContextDigest` of the selected files. It holds no time, no commit and nothing of this host.
     /// Throws when one of them is not committed.
     package func name(of patterns: [String]) throws -> String {
         try checkCommitted(patterns)
@@ -134,7 +134,7 @@ package final class ContextTree: ContextListing, Sendable {
     }
 
     private func name(of files: Files) throws -> String {
-        var name = ContextName()
+        var name = ContextDigest()
         let paths = files.committed.lazy.map { [scope] in GoPath.relative($0.path, to: scope) }
         try name.add(files.committed, at: paths, from: tree.contents, hashes)
         if let added, !files.added.isEmpty {

@@ -45,7 +45,7 @@ final class DirectoryContext: ContextListing, Sendable {
             }
     }
 
-    /// The `ContextName` of what `patterns` can read.
+    /// The `ContextDigest` of what `patterns` can read.
     func name(of patterns: [String]) throws -> String { try selected(patterns).name }
 
     func excludes(_ source: String) -> Bool { source != "." && !ignore.isMatched(PathBytes(source.utf8)) }
@@ -54,7 +54,7 @@ final class DirectoryContext: ContextListing, Sendable {
         ContextSnapshot(try selected(patterns).context, from: files)
     }
 
-    func shipped(_ patterns: [String]) throws -> (files: [ShippedFile], folders: [ContextFolder]) {
+    func shipped(_ patterns: [String]) throws -> (files: [ShippedFile], folders: [ContextDirectory]) {
         let context = try selected(patterns).context
         let shipped = try context.entries.map { ShippedFile(entry: $0, source: .listed(try $0.treeFile(), files)) }
         return (shipped, context.folders)
@@ -75,9 +75,9 @@ final class DirectoryContext: ContextListing, Sendable {
     private func selected(_ patterns: [String]) throws -> (context: ShippedContext, name: String) {
         try selections.value(for: .sources(patterns)) {
             let selection = try ContextSelection(patterns, in: self)
-            var (entries, folders) = ([ContextEntry](), [ContextFolder]())
+            var (entries, folders) = ([ContextEntry](), [ContextDirectory]())
             // The mode of the context's own directory reaches no image, and differs from one user to the next.
-            folders.append(ContextFolder(path: [], modified: files.modified.clamped))
+            folders.append(ContextDirectory(path: [], modified: files.modified.clamped))
             // Directories that were only entered, and count if something in them does.
             var entered: [DirectoryFiles.Entry] = []
             for entry in try files.entries(matching: AllOf([selection, ignore]), isHashed: true) {
@@ -91,7 +91,7 @@ final class DirectoryContext: ContextListing, Sendable {
                     entries.append(ContextEntry(entry))
                 }
                 folders += entered.map {
-                    ContextFolder(path: $0.path, modified: $0.modified.clamped, permissions: $0.permissions)
+                    ContextDirectory(path: $0.path, modified: $0.modified.clamped, permissions: $0.permissions)
                 }
                 entered.removeAll(keepingCapacity: true)
             }

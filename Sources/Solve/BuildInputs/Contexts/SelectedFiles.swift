@@ -38,7 +38,7 @@ struct SelectedFiles {
     }
 
     /// The files by the digests of their bytes, and the directories that hold them.
-    func shipped() throws -> (files: [ShippedFile], folders: [ContextFolder]) {
+    func shipped() throws -> (files: [ShippedFile], folders: [ContextDirectory]) {
         let contents = context.tree.contents
         let digests = try context.hashes.digests(of: files.committed, from: contents)
         var shipped: [ShippedFile] = []
@@ -52,6 +52,6 @@ struct SelectedFiles {
                 shipped.append(ShippedFile(entry: entry, source: .onDisk(file, added)))
             }
         }
-        return (shipped, ContextFolder.sorted(times.directories))
+        return (shipped, ContextDirectory.sorted(times.directories))
     }
 }

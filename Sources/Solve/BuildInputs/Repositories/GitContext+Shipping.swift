@@ -5,9 +5,9 @@ import Git
 import Stages
 
 extension GitContext {
-    /// The `ContextName`. Only files that a filter makes are read.
+    /// The `ContextDigest`. Only files that a filter makes are read.
     func name(_ hashes: BlobHashes) throws -> String {
-        var name = ContextName()
+        var name = ContextDigest()
         try name.add(files, at: paths, from: contents, hashes)
         for entry in try generatedFiles().map(\.entry) {
             name.add(path: entry.path, kind: entry.kind, content: entry.digest.rawBytes, isGit: false)
@@ -16,22 +16,22 @@ extension GitContext {
         return name.finish()
     }
 
-    func shipped(_ hashes: BlobHashes) throws -> (files: [ShippedFile], folders: [ContextFolder]) {
+    func shipped(_ hashes: BlobHashes) throws -> (files: [ShippedFile], folders: [ContextDirectory]) {
         let digests = try hashes.digests(of: files, from: contents)
         let times = times()
         let shipped = files.indices.map { index in
             ShippedFile(files[index], at: paths[index], digest: digests[index], time: times.files[index], in: contents)
         }
         let empty = Set(emptyDirectories)
-        let folders = ContextFolder.sorted(times.directories).map {
+        let folders = ContextDirectory.sorted(times.directories).map {
             empty.contains($0.path) ? Self.emptyFolder($0.path, modified: $0.modified) : $0
         }
         return (shipped + (try generatedFiles()), folders)
     }
 
     /// Only a folder with permissions exists without an entry.
-    private static func emptyFolder(_ path: PathBytes, modified: Int64) -> ContextFolder {
-        ContextFolder(path: path, modified: modified, permissions: 0o755)
+    private static func emptyFolder(_ path: PathBytes, modified: Int64) -> ContextDirectory {
+        ContextDirectory(path: path, modified: modified, permissions: 0o755)
     }
 
     private func generatedFiles() throws -> [ShippedFile] {

@@ -3,14 +3,14 @@ import Digests
 import Stages
 
 /// Stages are known by their numbers. A linked image counts as one writer.
-struct CacheGraph: Sendable {
+struct CacheMountGraph: Sendable {
     /// By stage.
     private(set) var caches: [[MountedCache]] = []
     /// By stage and cache, the writers among its ancestors.
     private var ancestors: [[BlobDigest: Set<Int>]] = []
     /// By cache, sets of writers that do not all depend on each other, and that a later stage needs in one copy.
     private var groups: [BlobDigest: [Set<Int>]] = [:]
-    /// `CacheJob.build` of the first linked image that has writers.
+    /// `CacheMountJob.build` of the first linked image that has writers.
     private(set) var linkedBuild: BlobDigest?
 
     init(_ stages: [Stage] = []) {

@@ -9,12 +9,12 @@ struct NeededWrite: Sendable {
     /// For a writer that may have recorded nothing: the one host whose copy is taken to have its files, and when it ran.
     var untracked: (node: Scheduler.NodeID, at: Int64)?
 
-    func write(for node: Scheduler.NodeID) -> CacheWrite {
-        CacheWrite(id: id, untrackedAt: untracked?.node == node ? untracked?.at : nil)
+    func write(for node: Scheduler.NodeID) -> CacheMountWrite {
+        CacheMountWrite(id: id, untrackedAt: untracked?.node == node ? untracked?.at : nil)
     }
 }
 
-struct CacheLocations: Sendable {
+struct CacheMountLocations: Sendable {
     /// Why no copy has a step's writes, where the cause is another build and no loss.
     enum Conflict: Sendable {
         case overwritten
@@ -44,7 +44,7 @@ struct CacheLocations: Sendable {
 
     private struct Known: Sendable {
         let node: Scheduler.NodeID
-        let copy: CacheCopy
+        let copy: CacheMountCopy
     }
 
     /// Milliseconds: a node's estimate is not trusted beyond an hour.
@@ -57,13 +57,13 @@ struct CacheLocations: Sendable {
     /// By cache and write, the newest generations in which a node ever reported it at all, and with intact files.
     private var reported: [BlobDigest: [BlobDigest: (any: Int64, intact: Int64)]] = [:]
 
-    mutating func note(_ reports: [Scheduler.NodeID: CacheReport], for query: CacheQuery, _ writers: CacheWriters) {
+    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery, _ writers: CacheMountWriters) {
         for item in query.items {
             asked[item.cache, default: []].append(Set(item.writes))
             for (node, report) in reports.sorted(by: { $0.key.raw < $1.key.raw }) {
                 var copies = report.items.filter { $0.cache == item.cache }.flatMap(\.copies)
                 if !writers.tracksWrites(node), report.warmth.keys.contains(where: { $0.cache == item.cache }) {
-                    copies = [CacheCopy()]
+                    copies = [CacheMountCopy()]
                     copies[0].untrackedUntil = .max
                 }
                 for copy in copies { add(copy, at: node, in: item.cache) }
@@ -71,7 +71,7 @@ struct CacheLocations: Sendable {
         }
     }
 
-    private mutating func add(_ copy: CacheCopy, at node: Scheduler.NodeID, in cache: BlobDigest) {
+    private mutating func add(_ copy: CacheMountCopy, at node: Scheduler.NodeID, in cache: BlobDigest) {
         let intact = Set(copy.writes.filter { copy.overwritten[$0] == nil })
         for id in copy.writes + copy.missing {
             var newest = reported[cache]?[id] ?? (0, .min)
@@ -84,7 +84,7 @@ struct CacheLocations: Sendable {
     }
 
     /// Drops the copies that have any of the query's writes. Their other writes must then be asked for again.
-    mutating func forget(_ query: CacheQuery, _ writers: CacheWriters) {
+    mutating func forget(_ query: CacheMountQuery, _ writers: CacheMountWriters) {
         for item in query.items {
             var doubted: Set<BlobDigest> = []
             known[item.cache]?.removeAll { known in
@@ -102,13 +102,13 @@ struct CacheLocations: Sendable {
     }
 
     /// A step ran on `node` with a copy that covers `need`.
-    mutating func noteRun(on node: Scheduler.NodeID, _ need: CacheNeed, wrote write: BlobDigest?, moveTime: Int64) {
+    mutating func noteRun(on node: Scheduler.NodeID, _ need: CacheMountNeed, wrote write: BlobDigest?, moveTime: Int64) {
         let source = known[need.cache]?.first {
             $0.copy.covers(need.writes) && $0.copy.isComplete == (need.fallback == .none)
         }
         let ids = need.writes.map(\.id)
         let missing = need.fallback == .none ? [] : source?.copy.missing ?? ids
-        var copy = CacheCopy(missing: missing, generation: need.generation)
+        var copy = CacheMountCopy(missing: missing, generation: need.generation)
         let intact = source?.copy.writes.filter { source?.copy.overwritten[$0] == nil } ?? []
         copy.add((ids.isEmpty ? [] : intact) + ids + [write].compactMap(\.self))
         copy.moveTime = max(moveTime, ids.isEmpty ? 0 : source?.copy.moveTime ?? 0)
@@ -117,12 +117,12 @@ struct CacheLocations: Sendable {
 
     /// Nil when the nodes must be asked: they never were, or those that had the data have left and may have handed it over.
     func holders(
-        of writes: [NeededWrite], in cache: BlobDigest, generation: Int64, for job: CacheJob, _ writers: CacheWriters
+        of writes: [NeededWrite], in cache: BlobDigest, generation: Int64, for job: CacheMountJob, _ writers: CacheMountWriters
     ) -> Holders? {
         let current = (known[cache] ?? []).filter { $0.copy.generation >= generation }
         var covering = current.filter { known in known.copy.covers(writes.map { $0.write(for: known.node) }) }
-        let exact = writes.map { CacheWrite(id: $0.id) }
-        // One overwritten write is enough for a node to refuse the step, as in `CacheCopies.hasOverwritten`.
+        let exact = writes.map { CacheMountWrite(id: $0.id) }
+        // One overwritten write is enough for a node to refuse the step, as in `CacheMountCopies.hasOverwritten`.
         let isOverwritten = current.contains { $0.copy.hasOverwritten(exact, for: job) }
         covering.removeAll { $0.copy.hasOverwritten(exact, for: job) }
         func sends(_ known: Known) -> Bool { writers.movesCopies(known.node) && known.copy.covers(exact) }

@@ -20,29 +20,29 @@ struct CacheMountPlan: Sendable {
     /// Milliseconds. A spare copy delays the holder's own steps by about this at most.
     private static let spareTimeMax: Int64 = 30_000
 
-    private var table = CacheWriteTable()
-    private var locations = CacheLocations()
+    private var table = CacheMountWriteTable()
+    private var locations = CacheMountLocations()
     private var readers: [StageIndex: Reader] = [:]
     /// By the digest of a writer, the planned stages that need its write.
     private var dependents: [StageDigest: Set<StageIndex>] = [:]
     /// Of the jobs that run.
-    private var sent: [BuildMachine.Job: [CacheNeed]] = [:]
+    private var sent: [BuildMachine.Job: [CacheMountNeed]] = [:]
     /// Jobs that must not reach their node.
     private var misplaced: Set<BuildMachine.Job> = []
     private var isReleased = false
-    var renewals: CacheRenewals
+    var renewals: CacheMountRenewals
 
-    init(renewals: CacheRenewals) { self.renewals = renewals }
+    init(renewals: CacheMountRenewals) { self.renewals = renewals }
 
     // MARK: Questions
 
     mutating func note(_ candidates: [StepCandidate], of image: ImageState) { table.note(candidates, of: image) }
 
-    func resolver(_ writers: CacheWriters) -> NeedResolver { NeedResolver(table, locations, renewals, writers) }
+    func resolver(_ writers: CacheMountWriters) -> NeedResolver { NeedResolver(table, locations, renewals, writers) }
 
     /// Gives the query that tells the nodes of a reset, if there is one.
-    mutating func note(_ reports: [Scheduler.NodeID: CacheReport], for query: CacheQuery, _ writers: CacheWriters)
-        -> CacheQuery?
+    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery, _ writers: CacheMountWriters)
+        -> CacheMountQuery?
     {
         table.note(reports, now: writers.now)
         locations.note(reports, for: query, writers)
@@ -55,42 +55,42 @@ struct CacheMountPlan: Sendable {
     }
 
     /// Ends the reservations of the build and of its links, once.
-    mutating func release(_ writers: CacheWriters) -> CacheQuery? {
+    mutating func release(_ writers: CacheMountWriters) -> CacheMountQuery? {
         let caches = renewals.reserved.sorted()
         guard !isReleased, !caches.isEmpty else { return nil }
         isReleased = true
         let linked = writers.images.flatMap(\.stages).compactMap { $0.linkedImage?.cacheMounts?.build }
         let items = Set(linked + [writers.build]).sorted().flatMap { build in
             caches.map { cache in
-                var item = CacheQuery.Item(cache: cache, writes: [])
-                item.job = CacheJob(build: build, image: build, platform: "")
+                var item = CacheMountQuery.Item(cache: cache, writes: [])
+                item.job = CacheMountJob(build: build, image: build, platform: "")
                 item.endsReservations = true
                 return item
             }
         }
-        return CacheQuery(items: Array(items.prefix(CacheNeed.countMax)))
+        return CacheMountQuery(items: Array(items.prefix(CacheMountNeed.countMax)))
     }
 
     /// For the builds that link to the image whose last stage this is.
-    func linked(to index: StageIndex, _ writers: CacheWriters) -> LinkedCaches {
+    func linked(to index: StageIndex, _ writers: CacheMountWriters) -> LinkedCacheMounts {
         renewals.linked(as: writers.job(of: index.image).build, written: writers.written(upTo: index))
     }
 
     // MARK: Needs
 
-    private func needs(of index: StageIndex, _ writers: CacheWriters) -> [MountNeed] {
+    private func needs(of index: StageIndex, _ writers: CacheMountWriters) -> [MountNeed] {
         resolver(writers).needs(of: index, isLost: readers[index]?.setbacks ?? 0 >= Self.setbacksMax)
     }
 
     /// Whether it must begin a shard of its own: its request names writes that are known only when it is ready.
-    func dependsOnWrites(_ index: StageIndex, _ writers: CacheWriters) -> Bool {
+    func dependsOnWrites(_ index: StageIndex, _ writers: CacheMountWriters) -> Bool {
         needs(of: index, writers).contains { need in
             !need.lineage.latest.isEmpty || !need.writes.isEmpty || renewals.isEmptied(need.cache.id)
                 || !writers.images[index.image].cacheGraph.partners(of: index.number, need.cache.id).isEmpty
         }
     }
 
-    mutating func add(_ index: StageIndex, vertex: Scheduler.StageIndex, _ writers: CacheWriters) {
+    mutating func add(_ index: StageIndex, vertex: Scheduler.StageIndex, _ writers: CacheMountWriters) {
         for cache in writers.caches(of: index) {
             readers[index] = Reader(vertex: vertex)
             let partners = writers.images[index.image].cacheGraph.partners(of: index.number, cache.id)
@@ -103,23 +103,23 @@ struct CacheMountPlan: Sendable {
 
     // MARK: Placement
 
-    func benefit(of index: StageIndex, _ writers: CacheWriters) -> Scheduler.CacheBenefit? {
+    func benefit(of index: StageIndex, _ writers: CacheMountWriters) -> Scheduler.CacheBenefit? {
         placement(of: index, writers).benefit(of: needs(of: index, writers))
     }
 
-    private func placement(of index: StageIndex, _ writers: CacheWriters) -> CachePlacement {
-        CachePlacement(of: index, setbacks: readers[index]?.setbacks ?? 0, renewals, writers)
+    private func placement(of index: StageIndex, _ writers: CacheMountWriters) -> CacheMountPlacement {
+        CacheMountPlacement(of: index, setbacks: readers[index]?.setbacks ?? 0, renewals, writers)
     }
 
     // MARK: Jobs
 
     /// Adds to the request what the step needs on the job's node. One whose writers must run again gets no fallback, so it ends
     /// there unless it is a cache hit.
-    mutating func complete(_ order: inout StageOrder, for job: BuildMachine.Job, _ writers: CacheWriters) {
+    mutating func complete(_ order: inout ExecRequest, for job: BuildMachine.Job, _ writers: CacheMountWriters) {
         let placement = placement(of: order.stage, writers)
         for need in needs(of: order.stage, writers) {
-            var stated = CacheNeed(
-                cache: need.cache.id, writes: need.writes.prefix(CacheNeed.countMax).map { $0.write(for: job.node) },
+            var stated = CacheMountNeed(
+                cache: need.cache.id, writes: need.writes.prefix(CacheMountNeed.countMax).map { $0.write(for: job.node) },
                 generation: renewals.generation(of: need.cache.id))
             stated.job = self.job(of: order.stage, in: need.cache.id, writers)
             stated.onOverwrite = need.canRerun ? .stop : .fallBack
@@ -136,7 +136,7 @@ struct CacheMountPlan: Sendable {
         if !order.cacheNeeds.isEmpty { sent[job] = order.cacheNeeds }
     }
 
-    private func job(of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters) -> CacheJob {
+    private func job(of index: StageIndex, in cache: BlobDigest, _ writers: CacheMountWriters) -> CacheMountJob {
         var job = writers.job(of: index.image)
         let (image, digest) = (writers.images[index.image], writers[index].state.digest)
         job.protection = renewals.protections[cache] ?? .none
@@ -157,7 +157,7 @@ struct CacheMountPlan: Sendable {
     }
 
     /// More steps wait for the write than its only holder has slots.
-    private func wantsSpare(_ need: MountNeed, on node: Scheduler.NodeID, _ writers: CacheWriters) -> Bool {
+    private func wantsSpare(_ need: MountNeed, on node: Scheduler.NodeID, _ writers: CacheMountWriters) -> Bool {
         let waiting = need.lineage.latest.compactMap { writers[$0].state.digest }.flatMap { dependents[$0] ?? [] }
         return Set(waiting).count { readers[$0]?.hasRun == false } > writers.nodes[node]?.capacity.run ?? 0
             && need.holders?.moveTime ?? 0 <= Self.spareTimeMax
@@ -169,7 +169,7 @@ struct CacheMountPlan: Sendable {
 
     /// Called when the stage has its result. Gives the waiting stages whose placement that changes.
     mutating func noteResult(
-        _ result: StageResult, of job: BuildMachine.Job, _ index: StageIndex, _ writers: CacheWriters
+        _ result: StageResult, of job: BuildMachine.Job, _ index: StageIndex, _ writers: CacheMountWriters
     )
         -> [(stage: StageIndex, vertex: Scheduler.StageIndex)]
     {
@@ -188,7 +188,7 @@ struct CacheMountPlan: Sendable {
                 }
             }
             let isWriter = writers.images[index.image].cacheGraph.writes(index.number, to: need.cache)
-            let write = isWriter ? result.cacheWrite ?? CacheWriteTable.placeholder(digest) : nil
+            let write = isWriter ? result.cacheWrite ?? CacheMountWriteTable.placeholder(digest) : nil
             locations.noteRun(on: job.node, need, wrote: write, moveTime: result.cacheMoveTime)
         }
         return affected.sorted().compactMap { stage in
@@ -199,12 +199,12 @@ struct CacheMountPlan: Sendable {
     /// The job's node could not get the data, and all nodes were asked again. False when the step can never start:
     /// the data is lost, and only nodes that would give it another copy can run it.
     mutating func noteSetback(
-        of job: BuildMachine.Job, _ index: StageIndex, _ reports: [Scheduler.NodeID: CacheReport],
-        _ writers: CacheWriters
+        of job: BuildMachine.Job, _ index: StageIndex, _ reports: [Scheduler.NodeID: CacheMountReport],
+        _ writers: CacheMountWriters
     ) -> Bool {
         let wasKnown = needs(of: index, writers).allSatisfy { $0.writes.isEmpty || $0.holders != nil }
         let stated = sent[job] ?? []
-        let query = CacheQuery(refreshing: stated)
+        let query = CacheMountQuery(refreshing: stated)
         locations.forget(query, writers)
         locations.note(reports, for: query, writers)
         let isHard =
@@ -214,8 +214,8 @@ struct CacheMountPlan: Sendable {
     }
 
     /// The writers whose data the job lacked.
-    func lost(for job: BuildMachine.Job, _ index: StageIndex, _ writers: CacheWriters) -> CacheWriters.Rerun {
-        var rerun = CacheWriters.Rerun()
+    func lost(for job: BuildMachine.Job, _ index: StageIndex, _ writers: CacheMountWriters) -> CacheMountWriters.Rerun {
+        var rerun = CacheMountWriters.Rerun()
         for need in sent[job] ?? [] where need.fallback != .none {
             rerun.add(resolver(writers).lineage(below: index, need.cache), of: need.cache)
         }
@@ -223,16 +223,16 @@ struct CacheMountPlan: Sendable {
     }
 
     /// Nil unless the stage's writers must run again before it can start.
-    func conflict(for index: StageIndex, _ writers: CacheWriters) -> (CacheLocations.Conflict, CacheWriters.Rerun)? {
+    func conflict(for index: StageIndex, _ writers: CacheMountWriters) -> (CacheMountLocations.Conflict, CacheMountWriters.Rerun)? {
         let affected = needs(of: index, writers).filter(\.mustRerun)
-        var rerun = CacheWriters.Rerun()
+        var rerun = CacheMountWriters.Rerun()
         for need in affected { rerun.add(need.lineage, of: need.cache.id) }
         return affected.first?.holders?.conflict.map { ($0, rerun) }
     }
 
     /// All writers of the caches, whose copies are then kept for the build that asked.
-    mutating func lostForLinks(in caches: Set<BlobDigest>, _ writers: CacheWriters) -> CacheWriters.Rerun {
-        var rerun = CacheWriters.Rerun()
+    mutating func lostForLinks(in caches: Set<BlobDigest>, _ writers: CacheMountWriters) -> CacheMountWriters.Rerun {
+        var rerun = CacheMountWriters.Rerun()
         for last in writers.images.compactMap(\.last) {
             for cache in caches { rerun.add(writers.lineage(upTo: last, cache), of: cache) }
         }
@@ -241,8 +241,8 @@ struct CacheMountPlan: Sendable {
     }
 }
 
-extension CacheQuery {
-    init(refreshing needs: [CacheNeed]) {
+extension CacheMountQuery {
+    init(refreshing needs: [CacheMountNeed]) {
         self.init(items: needs.filter { !$0.writes.isEmpty }.map { Item(cache: $0.cache, writes: $0.writes.map(\.id)) })
     }
 }

@@ -3,7 +3,7 @@ import Reports
 import Scheduling
 import Stages
 
-struct CachePlacement {
+struct CacheMountPlacement {
     /// From so many setbacks on a step waits for a node that has its data.
     private static let setbacksBeforeWaiting = 6
     /// Milliseconds: what a move costs beside its files, and how long a holder first and at most waits for its steps.
@@ -14,13 +14,13 @@ struct CachePlacement {
     private static let warmHoldersMax = 2
     private static let hour: Int64 = 3_600_000
 
-    private let warmCaches: WarmCaches
+    private let warmCaches: WarmCacheMounts
     private let setbacks: Int
-    private let renewals: CacheRenewals
-    private let writers: CacheWriters
+    private let renewals: CacheMountRenewals
+    private let writers: CacheMountWriters
 
     /// - Parameter setbacks: grows each time that a node could not get the step's data.
-    init(of index: StageIndex, setbacks: Int, _ renewals: CacheRenewals, _ writers: CacheWriters) {
+    init(of index: StageIndex, setbacks: Int, _ renewals: CacheMountRenewals, _ writers: CacheMountWriters) {
         warmCaches = writers.images[index.image].caches
         self.setbacks = setbacks
         self.renewals = renewals
@@ -57,9 +57,9 @@ struct CachePlacement {
     }
 
     /// Names the nodes that have the writes. False when `node` can't get them, or the nodes must first be asked.
-    func offerWrites(to stated: inout CacheNeed, of need: MountNeed, on node: Scheduler.NodeID) -> Bool {
-        let holders = need.holders ?? CacheLocations.Holders()
-        let senders = holders.senders.filter { $0 != node }.prefix(CacheNeed.holdersMax)
+    func offerWrites(to stated: inout CacheMountNeed, of need: MountNeed, on node: Scheduler.NodeID) -> Bool {
+        let holders = need.holders ?? CacheMountLocations.Holders()
+        let senders = holders.senders.filter { $0 != node }.prefix(CacheMountNeed.holdersMax)
         stated.fallback = holders.isComplete ? .none : holders.nodes.isEmpty ? .empty : .standIn
         stated.holders = senders.compactMap { writers.nodes[$0]?.name }
         stated.patience = senders.contains(where: writers.hasSlots) ? patience : Self.patienceMax
@@ -69,7 +69,7 @@ struct CachePlacement {
     }
 
     /// A node without the cache fetches it if the holder finds that faster than what it saves.
-    func offerWarmCopies(to stated: inout CacheNeed, of need: MountNeed, on node: Scheduler.NodeID) {
+    func offerWarmCopies(to stated: inout CacheMountNeed, of need: MountNeed, on node: Scheduler.NodeID) {
         guard writers.movesCopies(node), !renewals.isEmptied(need.cache.id) else { return }
         let savings = warmCaches.benefit(of: [need.cache.use])?.savings ?? [:]
         let warm = savings.filter { $0.key != node && writers.movesCopies($0.key) }.sorted {

@@ -4,7 +4,7 @@ import Reports
 import Scheduling
 import Stages
 
-struct CacheRenewals: Sendable {
+struct CacheMountRenewals: Sendable {
     private struct Step: Hashable, Sendable {
         let image: Int
         let title: String
@@ -30,7 +30,7 @@ struct CacheRenewals: Sendable {
     private var retried: Set<Step> = []
     /// By reader, how often its writers were overwritten.
     private var overwrites: [Step: Int] = [:]
-    private(set) var protections: [BlobDigest: CacheJob.Protection] = [:]
+    private(set) var protections: [BlobDigest: CacheMountJob.Protection] = [:]
     /// The caches in which linked builds have run writers again for this one.
     private var askedOfLinks: Set<BlobDigest> = []
     /// The caches in which a linking build waits for this one's writes. That build ends their reservations.
@@ -45,8 +45,8 @@ struct CacheRenewals: Sendable {
 
     func isEmptied(_ cache: BlobDigest) -> Bool { resets[cache] != nil }
 
-    func linked(as build: BlobDigest, written: [MountedCache]) -> LinkedCaches {
-        LinkedCaches(
+    func linked(as build: BlobDigest, written: [MountedCache]) -> LinkedCacheMounts {
+        LinkedCacheMounts(
             build: build, written: written, generations: generations, emptied: Set(resets.filter(\.value).keys))
     }
 
@@ -75,7 +75,7 @@ struct CacheRenewals: Sendable {
     /// True when a cache has begun a new generation, which the nodes must be told.
     ///
     /// A generation is taken once in a build: another build's reset must not take this one's writes from its next steps.
-    mutating func note(_ reports: [Scheduler.NodeID: CacheReport], for query: CacheQuery) -> Bool {
+    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery) -> Bool {
         var isRenewed = false
         for cache in query.items.map(\.cache) where generations[cache] == nil || resets[cache] == false {
             let reported = reports.values.flatMap(\.items).filter { $0.cache == cache }.map(\.generation)
@@ -90,17 +90,17 @@ struct CacheRenewals: Sendable {
 
     // MARK: Running writers again
 
-    private func step(_ index: StageIndex, _ writers: CacheWriters) -> Step {
+    private func step(_ index: StageIndex, _ writers: CacheMountWriters) -> Step {
         Step(writers[index].stage.title, of: writers.images[index.image])
     }
 
     /// False when the reader has had its retry after lost files.
-    mutating func takeRetry(of reader: StageIndex, _ writers: CacheWriters) -> Bool {
+    mutating func takeRetry(of reader: StageIndex, _ writers: CacheMountWriters) -> Bool {
         retried.insert(step(reader, writers)).inserted
     }
 
     /// False when the reader's writers were overwritten too often.
-    mutating func protect(_ caches: Set<BlobDigest>, for reader: StageIndex, _ writers: CacheWriters) -> Bool {
+    mutating func protect(_ caches: Set<BlobDigest>, for reader: StageIndex, _ writers: CacheMountWriters) -> Bool {
         let count = overwrites[step(reader, writers), default: 0] + 1
         overwrites[step(reader, writers)] = count
         for cache in caches where protections[cache] != .image { protections[cache] = count > 1 ? .image : .build }
@@ -108,7 +108,7 @@ struct CacheRenewals: Sendable {
     }
 
     /// Whether the reader's writers have already run again because of a conflict.
-    func hadConflict(_ reader: StageIndex, _ writers: CacheWriters) -> Bool { overwrites[step(reader, writers)] != nil }
+    func hadConflict(_ reader: StageIndex, _ writers: CacheMountWriters) -> Bool { overwrites[step(reader, writers)] != nil }
 
     mutating func protect(forLinks caches: Set<BlobDigest>) {
         awaitedByLinks.formUnion(caches)
@@ -116,11 +116,11 @@ struct CacheRenewals: Sendable {
     }
 
     /// The step's new result is a cache hit in later rounds. A published stage must go on ignoring its older tags.
-    mutating func noteRun(of index: StageIndex, _ writers: CacheWriters) {
+    mutating func noteRun(of index: StageIndex, _ writers: CacheMountWriters) {
         if !rerun.isEmpty, writers[index].stage.publicity == .step { rerun.remove(step(index, writers)) }
     }
 
-    mutating func runAgain(_ lost: CacheWriters.Rerun, _ writers: CacheWriters) {
+    mutating func runAgain(_ lost: CacheMountWriters.Rerun, _ writers: CacheMountWriters) {
         rerun.formUnion(lost.stages.filter { writers[$0].stage.linkedImage == nil }.map { step($0, writers) })
         if lost.stages.contains(where: { writers[$0].stage.linkedImage != nil }) { askedOfLinks.formUnion(lost.caches) }
         for image in lost.images { rerunImages[image, default: []].formUnion(lost.caches) }

@@ -4,14 +4,14 @@ import Reports
 import Scheduling
 import Stages
 
-struct CacheWriteTable: Sendable {
+struct CacheMountWriteTable: Sendable {
     /// Milliseconds from the end of a step to the publication of its stage. After a slower one its writes count as lost.
     private static let publishTimeMax: Int64 = 300_000
 
     /// What nodes have cached of the writing steps.
     private var hits: [StageDigest: [StepCandidate]] = [:]
     /// Unix milliseconds at which a step of that name last used the cache on each node.
-    private var lastUses: [CacheUse: [Scheduler.NodeID: Int64]] = [:]
+    private var lastUses: [CacheMountUse: [Scheduler.NodeID: Int64]] = [:]
 
     mutating func note(_ candidates: [StepCandidate], of image: ImageState) {
         for number in image.cacheGraph.caches.indices where !image.cacheGraph.caches[number].isEmpty {
@@ -21,7 +21,7 @@ struct CacheWriteTable: Sendable {
         }
     }
 
-    mutating func note(_ reports: [Scheduler.NodeID: CacheReport], now: Int64) {
+    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], now: Int64) {
         for (node, report) in reports {
             for (use, found) in report.warmth { lastUses[use, default: [:]][node] = found.idle.map { now - $0 } }
         }
@@ -33,7 +33,7 @@ struct CacheWriteTable: Sendable {
     }
 
     /// All that `write` may give for the writer, before it is known which of its cache hits counts.
-    func candidates(_ index: StageIndex, _ writers: CacheWriters) -> [BlobDigest] {
+    func candidates(_ index: StageIndex, _ writers: CacheMountWriters) -> [BlobDigest] {
         let (stage, state) = writers[index]
         if let linked = stage.linkedImage { return [linked.key] }
         if case .reused = state.fate { return [state.published?.facts.imageID].compactMap(\.self) }
@@ -47,8 +47,8 @@ struct CacheWriteTable: Sendable {
     ///
     /// - Parameter sighting: of several runs of one step, the one with the best is chosen.
     func write(
-        of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters,
-        sighting: (BlobDigest) -> CacheLocations.Sighting
+        of index: StageIndex, in cache: BlobDigest, _ writers: CacheMountWriters,
+        sighting: (BlobDigest) -> CacheMountLocations.Sighting
     ) -> NeededWrite? {
         let (stage, state) = writers[index]
         if let linked = stage.linkedImage { return NeededWrite(id: linked.key) }
@@ -76,7 +76,7 @@ struct CacheWriteTable: Sendable {
 
     /// Of the nodes that may have run the writer, the one where a step of its name used the cache last.
     private func untracked(
-        _ id: BlobDigest, _ use: CacheUse, at time: Int64, _ writers: CacheWriters,
+        _ id: BlobDigest, _ use: CacheMountUse, at time: Int64, _ writers: CacheMountWriters,
         mayHaveRun: (Scheduler.NodeID, _ usedAt: Int64) -> Bool
     ) -> NeededWrite {
         let last = (lastUses[use] ?? [:]).filter { mayHaveRun($0.key, $0.value) }.max {

@@ -6,7 +6,7 @@ import Scheduling
 import Stages
 
 /// A view of the build's images at one moment.
-struct CacheWriters {
+struct CacheMountWriters {
     let images: [ImageState]
     let makers: [StageKey: StageIndex]
     let nodes: [Scheduler.NodeID: NodeArrival]
@@ -60,10 +60,10 @@ struct CacheWriters {
     }
 
     /// Without `hasReaders` and `protection`.
-    func job(of image: Int) -> CacheJob {
+    func job(of image: Int) -> CacheMountJob {
         let target = images[image].target
         let owner = BlobDigest(of: Array("\(build.hex) \(target.platform) \(target.name)".utf8))
-        var job = CacheJob(
+        var job = CacheMountJob(
             build: images[image].cacheGraph.linkedBuild ?? build,
             image: BlobDigest(of: owner.rawBytes + Array(String(round).utf8)),
             platform: target.platform.description)
@@ -101,7 +101,7 @@ struct CacheWriters {
         while let next = open.popFirst() {
             guard let last = images[next].last, let published = images[next].published else { continue }
             if self[last].stage.isDeferred, self[last].stage.parent == nil {
-                let isWriter = WrittenCaches.contains(cache, in: published.labels, of: published.id.digest)
+                let isWriter = WrittenCacheMounts.contains(cache, in: published.labels, of: published.id.digest)
                 bases.append(Base(id: published.facts.imageID, image: next, isWriter: isWriter))
                 open += images[next].target.needs.filter { seen.insert($0).inserted }
                 continue
@@ -126,9 +126,9 @@ struct CacheWriters {
     func labels(of index: StageIndex) -> [String: String] {
         let (stage, state) = self[index]
         guard stage.collectsSteps, images[index.image].target.isPublished, let digest = state.digest,
-            let text = WrittenCaches.text(of: written(upTo: index).map(\.id), by: digest)
+            let text = WrittenCacheMounts.text(of: written(upTo: index).map(\.id), by: digest)
         else { return [:] }
-        return [WrittenCaches.label: text]
+        return [WrittenCacheMounts.label: text]
     }
 
     /// The stage itself included.

@@ -7,11 +7,11 @@ import Stages
 /// One cache of one stage, as things stand.
 struct MountNeed {
     let cache: MountedCache
-    let lineage: CacheWriters.Lineage
+    let lineage: CacheMountWriters.Lineage
     let writes: [NeededWrite]
     /// Nil while a writer has yet to run, and when the nodes must be asked.
-    let holders: CacheLocations.Holders?
-    /// As in `CacheNeed`.
+    let holders: CacheMountLocations.Holders?
+    /// As in `CacheMountNeed`.
     let hasPartners: Bool
 
     /// False where the writers are those of an image that this build does not make.
@@ -21,12 +21,12 @@ struct MountNeed {
 
 /// A view of what the build knows at one moment.
 struct NeedResolver {
-    private let table: CacheWriteTable
-    private let locations: CacheLocations
-    private let renewals: CacheRenewals
-    private let writers: CacheWriters
+    private let table: CacheMountWriteTable
+    private let locations: CacheMountLocations
+    private let renewals: CacheMountRenewals
+    private let writers: CacheMountWriters
 
-    init(_ table: CacheWriteTable, _ locations: CacheLocations, _ renewals: CacheRenewals, _ writers: CacheWriters) {
+    init(_ table: CacheMountWriteTable, _ locations: CacheMountLocations, _ renewals: CacheMountRenewals, _ writers: CacheMountWriters) {
         self.table = table
         self.locations = locations
         self.renewals = renewals
@@ -45,7 +45,7 @@ struct NeedResolver {
             writes += lineage.bases.map { NeededWrite(id: $0.id) }
             var holders =
                 isLost
-                ? CacheLocations.Holders()
+                ? CacheMountLocations.Holders()
                 : locations.holders(
                     of: writes, in: cache.id, generation: renewals.generation(of: cache.id),
                     for: writers.job(of: index.image), writers)
@@ -58,7 +58,7 @@ struct NeedResolver {
     }
 
     /// With either writers or one base.
-    func lineage(below index: StageIndex, _ cache: BlobDigest) -> CacheWriters.Lineage {
+    func lineage(below index: StageIndex, _ cache: BlobDigest) -> CacheMountWriters.Lineage {
         resolved(writers.lineage(below: index, cache), cache)
     }
 
@@ -72,7 +72,7 @@ struct NeedResolver {
     }
 
     /// For `uses` of the image's steps, and all writes that these may need.
-    func query(_ uses: [CacheUse], of image: Int) -> CacheQuery {
+    func query(_ uses: [CacheMountUse], of image: Int) -> CacheMountQuery {
         var (uses, ids) = (Set(uses), [BlobDigest: Set<BlobDigest>]())
         for number in writers.images[image].cacheGraph.caches.indices {
             let index = StageIndex(image: image, number: number)
@@ -85,41 +85,41 @@ struct NeedResolver {
                 }
             }
         }
-        let items = ids.sorted { $0.key < $1.key }.prefix(CacheNeed.countMax).map { cache, ids in
-            CacheQuery.Item(
-                cache: cache, writes: Array(ids.sorted().prefix(CacheCopy.writesMax)),
+        let items = ids.sorted { $0.key < $1.key }.prefix(CacheMountNeed.countMax).map { cache, ids in
+            CacheMountQuery.Item(
+                cache: cache, writes: Array(ids.sorted().prefix(CacheMountCopy.writesMax)),
                 generation: renewals.generation(of: cache))
         }
         let sorted = uses.sorted { ($0.cache, $0.step) < ($1.cache, $1.step) }
-        return CacheQuery(uses: Array(sorted.prefix(CacheUse.countMax)), items: items)
+        return CacheMountQuery(uses: Array(sorted.prefix(CacheMountUse.countMax)), items: items)
     }
 
     /// Tells the nodes which of their copies have the writes of a published stage: later builds know only its image ID.
-    func alias(_ index: StageIndex, as id: BlobDigest) -> CacheQuery? {
+    func alias(_ index: StageIndex, as id: BlobDigest) -> CacheMountQuery? {
         let graph = writers.images[index.image].cacheGraph
         let mounted = writers[index].stage.collectsSteps ? Array(graph.caches.joined()) : graph.caches(of: index.number)
-        let items = Set(mounted.filter(\.isWritable).map(\.id)).sorted().compactMap { cache -> CacheQuery.Item? in
+        let items = Set(mounted.filter(\.isWritable).map(\.id)).sorted().compactMap { cache -> CacheMountQuery.Item? in
             let lineage = resolved(writers.lineage(upTo: index, cache), cache)
             let writes = lineage.latest.compactMap { write(of: $0, in: cache)?.id }
-            var item = CacheQuery.Item(cache: cache, writes: writes, alias: id)
+            var item = CacheMountQuery.Item(cache: cache, writes: writes, alias: id)
             item.job = writers.job(of: index.image)
             return writes.isEmpty ? nil : item
         }
-        return items.isEmpty ? nil : CacheQuery(items: Array(items.prefix(CacheNeed.countMax)))
+        return items.isEmpty ? nil : CacheMountQuery(items: Array(items.prefix(CacheMountNeed.countMax)))
     }
 
-    private func resolved(_ lineage: CacheWriters.Lineage, _ cache: BlobDigest) -> CacheWriters.Lineage {
+    private func resolved(_ lineage: CacheMountWriters.Lineage, _ cache: BlobDigest) -> CacheMountWriters.Lineage {
         guard let base = lineage.bases.first(where: { $0.isWriter || sighting(of: $0.id, in: cache) != .none }) else {
-            return CacheWriters.Lineage(latest: lineage.latest, all: lineage.all)
+            return CacheMountWriters.Lineage(latest: lineage.latest, all: lineage.all)
         }
-        return CacheWriters.Lineage(bases: [base])
+        return CacheMountWriters.Lineage(bases: [base])
     }
 
     private func write(of index: StageIndex, in cache: BlobDigest) -> NeededWrite? {
         table.write(of: index, in: cache, writers) { sighting(of: $0, in: cache) }
     }
 
-    private func sighting(of id: BlobDigest, in cache: BlobDigest) -> CacheLocations.Sighting {
+    private func sighting(of id: BlobDigest, in cache: BlobDigest) -> CacheMountLocations.Sighting {
         locations.sighting(of: id, in: cache, generation: renewals.generation(of: cache))
     }
 

@@ -3,10 +3,10 @@ import Scheduling
 import Stages
 
 /// What the nodes said of the cache mounts of one image.
-struct WarmCaches: Sendable {
+struct WarmCacheMounts: Sendable {
     /// Of the stages that came since the last query.
-    var unasked: [CacheUse] = []
-    private var found: [CacheUse: [Scheduler.NodeID: CacheWarmth]] = [:]
+    var unasked: [CacheMountUse] = []
+    private var found: [CacheMountUse: [Scheduler.NodeID: CacheMountWarmth]] = [:]
     /// The node that saves most. It is the home of the image's other stages, so that their layers need not move.
     private(set) var warmest: Scheduler.NodeID?
 
@@ -16,7 +16,7 @@ struct WarmCaches: Sendable {
     private static let runMax: Int64 = 21_600_000
     private static let nanosecondsPerMillisecond: Int64 = 1_000_000
 
-    mutating func note(_ answers: [Scheduler.NodeID: [CacheUse: CacheWarmth]]) {
+    mutating func note(_ answers: [Scheduler.NodeID: [CacheMountUse: CacheMountWarmth]]) {
         for (node, caches) in answers {
             for (use, warmth) in caches { found[use, default: [:]][node] = warmth }
         }
@@ -24,7 +24,7 @@ struct WarmCaches: Sendable {
     }
 
     /// Nil when no cache is warm anywhere. Each cache of a step has an equal share of its saving.
-    func benefit(of uses: [CacheUse]) -> Scheduler.CacheBenefit? {
+    func benefit(of uses: [CacheMountUse]) -> Scheduler.CacheBenefit? {
         var benefit = Scheduler.CacheBenefit(savings: [:])
         for use in uses {
             guard let nodes = found[use] else { continue }
@@ -42,7 +42,7 @@ struct WarmCaches: Sendable {
     }
 
     /// Milliseconds. Until a warm run was timed it is taken to be half of the cold one.
-    private static func estimate(_ nodes: [CacheWarmth]) -> (saving: Int64, duration: Int64) {
+    private static func estimate(_ nodes: [CacheMountWarmth]) -> (saving: Int64, duration: Int64) {
         guard let longest = nodes.compactMap(\.coldRun).max() else { return (unknownSaving, 0) }
         let cold = min(max(longest, 0), runMax)
         let warm = min(max(nodes.compactMap(\.warmRun).min() ?? cold / 2, 0), runMax)

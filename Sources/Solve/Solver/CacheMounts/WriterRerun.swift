@@ -15,7 +15,7 @@ struct WriterRerun {
     /// Nil unless the job lacked what earlier steps wrote, for the first time.
     init?(
         after job: BuildMachine.Job, _ index: StageIndex, which outcome: String, _ carryover: inout Carryover,
-        _ writers: CacheWriters
+        _ writers: CacheMountWriters
     ) {
         let lost = carryover.caches.lost(for: job, index, writers)
         guard carryover.request.retries > 0, !lost.isEmpty, carryover.caches.renewals.takeRetry(of: index, writers)
@@ -27,7 +27,7 @@ struct WriterRerun {
     }
 
     /// Nil unless other builds have left no copy with all that the stage needs.
-    init?(before index: StageIndex, _ carryover: inout Carryover, _ writers: CacheWriters) {
+    init?(before index: StageIndex, _ carryover: inout Carryover, _ writers: CacheMountWriters) {
         guard let (conflict, lost) = carryover.caches.conflict(for: index, writers) else { return nil }
         let title = writers[index].stage.title
         let cause =
@@ -46,14 +46,14 @@ struct WriterRerun {
     }
 
     /// For the builds that link to this one's images.
-    init(forLinksIn caches: Set<BlobDigest>, _ carryover: inout Carryover, _ writers: CacheWriters) {
+    init(forLinksIn caches: Set<BlobDigest>, _ carryover: inout Carryover, _ writers: CacheMountWriters) {
         let lost = carryover.caches.lostForLinks(in: caches, writers)
         reason =
             "a linked target needs files in a cache mount that are lost, so \(writers.names(of: lost)) will run again"
         mark(lost, &carryover, writers)
     }
 
-    private mutating func mark(_ lost: CacheWriters.Rerun, _ carryover: inout Carryover, _ writers: CacheWriters) {
+    private mutating func mark(_ lost: CacheMountWriters.Rerun, _ carryover: inout Carryover, _ writers: CacheMountWriters) {
         carryover.caches.renewals.runAgain(lost, writers)
         // What an earlier round has published is no cache hit either.
         for image in Set(lost.stages.map(\.image)).union(lost.images) {

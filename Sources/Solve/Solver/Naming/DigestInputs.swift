@@ -43,15 +43,15 @@ package struct DigestInputs: Hashable, Sendable {
     }
 }
 
-extension Namer {
+extension DigestMachine {
     /// The inputs of `digest`, which this namer gave to a stage with `rule`.
-    package func inputs(_ rule: NameRule, of digest: StageDigest) -> DigestInputs {
+    package func inputs(_ rule: DigestRule, of digest: StageDigest) -> DigestInputs {
         var inputs = rule.platform.map { [DigestInput("platform", [$0])] } ?? []
         inputs.append(DigestInput("stage", [rule.keyword]))
         for input in rule.inputs {
             let words = input.words.map(text)
             let first = words.first ?? ""
-            let repeatsLabel = first == input.label || first.hasPrefix(input.label + NameInput.lengthMark)
+            let repeatsLabel = first == input.label || first.hasPrefix(input.label + DigestRuleInput.lengthMark)
             inputs.append(DigestInput(input.label, repeatsLabel ? Array(words.dropFirst()) : words))
         }
         if let previous = rule.previous { inputs.append(DigestInput("built on", [self.digest(of: previous) ?? ""])) }

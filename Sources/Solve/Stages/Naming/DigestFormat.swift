@@ -7,7 +7,7 @@ package enum DigestFormat {
 
     /// What werf keeps in the label `werf-stage-content-digest` of a stage that it built: the digest of a stage that
     /// would follow it with no inputs of its own (Digests.md#stage-digest).
-    package static func content(of digest: StageDigest, rule: NameRule, commits: [String]? = nil) -> StageDigest {
+    package static func content(of digest: StageDigest, rule: DigestRule, commits: [String]? = nil) -> StageDigest {
         var parts = rule.platform.map { [$0] } ?? []
         parts += [version, (rule.contentKeyword ?? rule.keyword) + "-content", "", digest.hex, word(for: commits)]
         return StageDigest(of: parts)

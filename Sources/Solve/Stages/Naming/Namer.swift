@@ -5,10 +5,10 @@ package import Digests
 ///
 /// Naming can't be one pass, because a digest may contain the image name of another stage, which is known only when
 /// that stage was found or published (Digests.md#staged-images). A stage *waits* while its name needs another's.
-package struct Namer: Sendable {
+package struct DigestMachine: Sendable {
     package enum Event: Sendable {
         /// A stage and how it is named. Stages are added in the order of their indices.
-        case added(StageIndex, NameRule)
+        case added(StageIndex, DigestRule)
         /// A base image: the digest of its manifest stands for it.
         case resolved(StageIndex, manifest: BlobDigest)
         /// A stage was found or published; `imageName` is `REPO:TAG`.
@@ -25,7 +25,7 @@ package struct Namer: Sendable {
         case base(manifest: BlobDigest)
     }
 
-    private var rules: [StageIndex: NameRule] = [:]
+    private var rules: [StageIndex: DigestRule] = [:]
     private var names: [StageIndex: Name] = [:]
     private var imageNames: [StageIndex: String] = [:]
     /// Who must be looked at again when this stage gets a digest or an image name.
@@ -44,7 +44,7 @@ package struct Namer: Sendable {
         }
         var known = events.flatMap { note($0) }
         if known.isEmpty { return [] }
-        var wave = NamingWave()
+        var wave = DigestWave()
         var named: [(stage: StageIndex, digest: StageDigest)] = []
         while !known.isEmpty {
             let ready = known.compactMap { stage in takeRule(of: stage).map { (stage: stage, rule: $0) } }
@@ -88,7 +88,7 @@ package struct Namer: Sendable {
     }
 
     /// The rule of a stage that can be named now, once.
-    private mutating func takeRule(of stage: StageIndex) -> NameRule? {
+    private mutating func takeRule(of stage: StageIndex) -> DigestRule? {
         guard names[stage] == nil, let rule = rules[stage] else { return nil }
         if let missing = firstUnknown(of: rule) {
             waiters[missing, default: []].append(stage)
@@ -97,7 +97,7 @@ package struct Namer: Sendable {
         return rules.removeValue(forKey: stage)
     }
 
-    private func firstUnknown(of rule: NameRule) -> StageIndex? {
+    private func firstUnknown(of rule: DigestRule) -> StageIndex? {
         if let previous = rule.previous, names[previous] == nil { return previous }
         for word in rule.inputs.lazy.flatMap(\.words) {
             if let missing = unknown(word) { return missing }
@@ -105,7 +105,7 @@ package struct Namer: Sendable {
         return rule.base.flatMap(unknown)
     }
 
-    private func unknown(_ word: NameWord) -> StageIndex? {
+    private func unknown(_ word: DigestWord) -> StageIndex? {
         switch word {
         case .text: nil
         case .imageName(let stage): imageNames[stage] == nil ? stage : nil
@@ -114,7 +114,7 @@ package struct Namer: Sendable {
     }
 
     /// The word as it is hashed; empty while it is not known.
-    package func text(_ word: NameWord) -> String {
+    package func text(_ word: DigestWord) -> String {
         switch word {
         case .text(let text): text
         case .imageName(let stage): imageNames[stage] ?? ""

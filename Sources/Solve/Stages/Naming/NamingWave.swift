@@ -2,12 +2,12 @@
 import Digests
 
 /// Room for texts, used again by one wave after the other.
-struct NamingWave {
+struct DigestWave {
     private var inputs = JoinedTexts()
     private var texts = JoinedTexts()
 
     /// The digests of stages with `rules`, in their order; `namer` knows all that they name.
-    mutating func digests(_ rules: [NameRule], in namer: Namer) -> [StageDigest] {
+    mutating func digests(_ rules: [DigestRule], in namer: DigestMachine) -> [StageDigest] {
         inputs.removeAll()
         texts.removeAll()
         for rule in rules {

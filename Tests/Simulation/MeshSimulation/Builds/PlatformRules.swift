@@ -68,7 +68,7 @@ final class PlatformRules: Sendable {
             platforms: hosts[Int(node.id.raw)])
     }
 
-    private func check(_ order: StageOrder, on node: Scheduler.NodeID) {
+    private func check(_ order: ExecRequest, on node: Scheduler.NodeID) {
         let mode = hosts[Int(node.raw)].mode(for: order)
         world.require(mode != nil, "node \(node.raw) cannot run \(order.title)")
         guard mode == .emulated else { return }
@@ -94,16 +94,16 @@ final class PlatformRules: Sendable {
 
 private struct CheckedWorker: WorkerLink {
     let worker: any WorkerLink
-    let check: @Sendable (StageOrder) -> Void
+    let check: @Sendable (ExecRequest) -> Void
 
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
         try await worker.remembered(steps)
     }
 
-    func caches(_ query: CacheQuery) async throws -> CacheReport { try await worker.caches(query) }
+    func caches(_ query: CacheMountQuery) async throws -> CacheMountReport { try await worker.caches(query) }
 
     func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         shard.forEach(check)

@@ -91,7 +91,7 @@ package final class DialledLinks: NodeLinks {
         dialler.yield(Dialled(link: link, greeted: greeter))
         for await end in greeted {
             guard let end else { return }
-            throw NodeTrouble("no link to \(name): \(end)")
+            throw TransientNodeError("no link to \(name): \(end)")
         }
         throw CancellationError()
     }

@@ -23,14 +23,14 @@ final class LayerFetcher: Sendable {
     private let disk: SimulatedDisk
     private let links: DialledLinks
     private let nodes: @Sendable () -> [NodePlace]
-    private let beliefs: @Sendable (HeldName) async -> [String]
+    private let beliefs: @Sendable (HeldDigest) async -> [String]
     private let published: PublishedPlaces?
     private let distrusted = Mutex<Set<String>>([])
 
     /// - Parameter published: nil on nodes, which read no repo.
     init(
         world: SimulatedWorld, disk: SimulatedDisk, links: DialledLinks, nodes: @escaping @Sendable () -> [NodePlace],
-        beliefs: @escaping @Sendable (HeldName) async -> [String], published: PublishedPlaces? = nil
+        beliefs: @escaping @Sendable (HeldDigest) async -> [String], published: PublishedPlaces? = nil
     ) {
         (self.world, self.disk, self.links, self.nodes) = (world, disk, links, nodes)
         (self.beliefs, self.published) = (beliefs, published)
@@ -59,7 +59,7 @@ final class LayerFetcher: Sendable {
 
     /// Those who are said to have it, then others; whoever is distrusted comes last.
     private func places(of layer: BlobDigest, _ hints: [String]) async -> [NodePlace] {
-        let believed = await beliefs(HeldName(layer: layer))
+        let believed = await beliefs(HeldDigest(layer: layer))
         let (all, distrusted) = (nodes(), distrusted.withLock { $0 })
         let named =
             believed.compactMap { name in all.first { $0.name == name } }

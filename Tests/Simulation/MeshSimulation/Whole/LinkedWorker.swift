@@ -10,7 +10,7 @@ import Solver
 import Stages
 import Synchronization
 
-struct RefusedSimulatedOrder: RefusedOrder, CustomStringConvertible {
+struct RefusedSimulatedOrder: RefusedRequest, CustomStringConvertible {
     let description: String
 }
 
@@ -30,7 +30,7 @@ struct LinkedWorker: WorkerLink {
     }
 
     func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress tell: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         let progress = ShardProgress(shard, progress: tell) { _, _ in }
@@ -48,13 +48,13 @@ struct LinkedWorker: WorkerLink {
                 try await hand([open[0]] + following, layers, progress, desk, report)
             }
         } catch let error as LinkLost {
-            throw NodeTrouble("\(error)")
+            throw TransientNodeError("\(error)")
         } catch let error as CallError where error.isRetryable {
-            throw NodeTrouble("\(error)")
+            throw TransientNodeError("\(error)")
         }
     }
 
-    private func shipped(_ order: StageOrder) -> [ShippedLayer] {
+    private func shipped(_ order: ExecRequest) -> [ShippedLayer] {
         let contents = (order.work.needsNothingBelow ? [] : [order.parent]) + order.sources.values
         let names = Set(contents.flatMap(\.layers))
         return names.sorted { $0.diffID < $1.diffID }.map { layer in
@@ -72,14 +72,14 @@ struct LinkedWorker: WorkerLink {
             guard try await fetcher.bring(layer, hints: holders) else { throw LostSimulatedLayer(layer: layer) }
             try await client.world.pass(longest: 100)
             guard let disk = client.network.reachable(node, from: client.name) else {
-                throw NodeTrouble("\(node) did not take a layer")
+                throw TransientNodeError("\(node) did not take a layer")
             }
-            do { try disk.add(layer) } catch { throw NodeTrouble("\(node) did not take a layer: \(error)") }
+            do { try disk.add(layer) } catch { throw TransientNodeError("\(node) did not take a layer: \(error)") }
         }
     }
 
     private func hand(
-        _ orders: [StageOrder], _ layers: [ShippedLayer], _ progress: ShardProgress, _ desk: NodeDesk,
+        _ orders: [ExecRequest], _ layers: [ShippedLayer], _ progress: ShardProgress, _ desk: NodeDesk,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         let name = client.newName()
@@ -105,21 +105,21 @@ struct LinkedWorker: WorkerLink {
         switch try part.take(outcomes) {
         case .made: break
         case .recalled: throw StageRecalled()
-        case .failed(let message, isRetryable: true): throw NodeTrouble(message)
+        case .failed(let message, isRetryable: true): throw TransientNodeError(message)
         case .failed(let message, isRetryable: false): throw SimulatedFault(description: message)
         case .outOfMemory(let message, let memory): throw NodeTooSmall(message, memory: memory)
-        case .stopped: throw NodeTrouble("the node stopped it")
-        case .unsupplied(let message): throw NodeTrouble(message)
-        case .lacksCache(let message): throw CacheUnavailable(message)
+        case .stopped: throw TransientNodeError("the node stopped it")
+        case .unsupplied(let message): throw TransientNodeError(message)
+        case .lacksCache(let message): throw CacheMountUnavailable(message)
         case .refused(let reason): throw RefusedSimulatedOrder(description: reason)
         }
     }
 }
 
-extension StageOrder {
+extension ExecRequest {
     /// With bases in place of stages of the repo, which a node can't read.
-    fileprivate var rooted: StageOrder {
-        StageOrder(
+    fileprivate var rooted: ExecRequest {
+        ExecRequest(
             stage: stage, title: title, digest: digest, work: work,
             parent: work.needsNothingBelow ? StageContent(root: .scratch) : parent.rooted,
             sources: sources.mapValues(\.rooted), isRemembered: isRemembered, origins: origins, awaited: awaited)

@@ -19,7 +19,7 @@ struct MeshPlatforms: Sendable {
     var client: PlatformSupport { PlatformSupport(host: .amd64, emulated: allowsEmulation ? [.arm64] : []) }
 
     /// - Parameter node: nil for a client.
-    func check(_ order: StageOrder, on node: String?, _ world: SimulatedWorld) {
+    func check(_ order: ExecRequest, on node: String?, _ world: SimulatedWorld) {
         let mode = (node.map { nodes[$0] } ?? client).mode(for: order)
         world.require(mode != nil, "\(node ?? "a client") cannot run \(order.title)")
         world.require(allowsEmulation || mode != .emulated, "\(order.title) is emulated although that is forbidden")

@@ -75,7 +75,7 @@ final class NodeLife: NodeServices {
     private static func member(
         _ node: HostedNode, _ gossip: GossipLinks, _ view: MeshView, seed: UInt64, incarnation: UInt64
     ) -> Member {
-        var card = MemberCard(
+        var card = MemberInfo(
             peerAddress: DialledLinks.address(node.name.text).description, key: FakeSigner.key(of: node.name))
         card.slots = UInt32(node.slots)
         let swim = Swim(
@@ -231,7 +231,7 @@ final class NodeLife: NodeServices {
 
 extension NodeLife {
     @concurrent func perform(_ shard: ShippedOrder, events: EventQueue) async -> ShardOutcome {
-        var layers: [StageIndex: LayerName?] = [:]
+        var layers: [StageIndex: LayerID?] = [:]
         var outcomes: [StageOutcome] = []
         for order in [shard] + shard.following {
             let outcome = await perform(alone: order.filled(by: layers), events)
@@ -251,7 +251,7 @@ extension NodeLife {
         return await lasting.perform(order, for: call, events) { await self.perform(order, $0) }
     }
 
-    private func perform(_ order: ShippedOrder, _ voice: StageVoice) async -> StageOutcome {
+    private func perform(_ order: ShippedOrder, _ voice: StageLogBroadcaster) async -> StageOutcome {
         let (title, world) = (order.order.title, node.mesh.world)
         guard !node.disk.isFull else { return .refused(reason: "\(node.name) has no room") }
         guard !isEnding.withLock({ $0 }) else { return .refused(reason: "\(node.name) takes no more work") }
@@ -269,7 +269,7 @@ extension NodeLife {
     }
 
     /// What another build had made at a node.
-    private func result(of holder: String, _ shipped: ShippedOrder, _ voice: StageVoice) async throws -> StageResult? {
+    private func result(of holder: String, _ shipped: ShippedOrder, _ voice: StageLogBroadcaster) async throws -> StageResult? {
         let order = shipped.order
         guard let digest = order.digest else { return nil }
         let step =
@@ -284,7 +284,7 @@ extension NodeLife {
         return StageResult(layer: step.layer, pulledFrom: nil, duration: .zero)
     }
 
-    private func make(_ order: ShippedOrder, _ voice: StageVoice) async -> StageOutcome {
+    private func make(_ order: ShippedOrder, _ voice: StageLogBroadcaster) async -> StageOutcome {
         let trials = health.history
         do {
             node.mesh.slotRules?.enqueue(order.order, at: node)

@@ -11,7 +11,7 @@ final class PublishedPlaces: Sendable {
     init(_ world: SimulatedWorld) { self.world = world }
 
     /// The stage that was to have these layers is `stage`, by everybody's decision.
-    func note(_ layers: [LayerName], in stage: StageID) {
+    func note(_ layers: [LayerID], in stage: StageID) {
         stages.withLock { stages in for layer in layers { stages[layer.diffID] = stage } }
     }
 

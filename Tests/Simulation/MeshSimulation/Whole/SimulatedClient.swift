@@ -159,7 +159,7 @@ package final class SimulatedClient: Sendable {
     }
 
     /// As the first node that answers says.
-    private func holders(of name: HeldName, _ nodes: MeshNodes) async -> [String] {
+    private func holders(of name: HeldDigest, _ nodes: MeshNodes) async -> [String] {
         for place in nodes.holders.prefix(2) {
             let query = AvailabilityQuery(names: [name])
             if let answer = try? await links.node(at: place.address).desk.availability(query) {
@@ -180,7 +180,7 @@ private struct OwnRunner: StageRunner {
     func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord] { client.disk.remembered(steps) }
 
     @concurrent func run(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
+        _ order: ExecRequest, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
         began()
         project.check(order)

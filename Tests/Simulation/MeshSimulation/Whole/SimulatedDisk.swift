@@ -20,8 +20,8 @@ package final class SimulatedDisk: Sendable {
         var layers: [BlobDigest: Layer] = [:]
         var steps: [StageDigest: StepRecord] = [:]
         var room = Int.max
-        var held: [HeldName] = []
-        var dropped: [HeldName] = []
+        var held: [HeldDigest] = []
+        var dropped: [HeldDigest] = []
     }
 
     /// What was written so long before a loss of power is safe.
@@ -52,14 +52,14 @@ package final class SimulatedDisk: Sendable {
             guard state.layers[layer] == nil else { return }
             guard state.layers.count < state.room else { throw FullDisk() }
             state.layers[layer] = Layer(writtenAt: clock.now.elapsed)
-            state.held.append(HeldName(layer: layer))
+            state.held.append(HeldDigest(layer: layer))
         }
     }
 
     private func drop(_ layer: BlobDigest) {
         state.withLock { state in
             state.layers[layer] = nil
-            state.dropped.append(HeldName(layer: layer))
+            state.dropped.append(HeldDigest(layer: layer))
         }
     }
 
@@ -77,12 +77,12 @@ package final class SimulatedDisk: Sendable {
     func remember(_ step: StepRecord, as digest: StageDigest) {
         state.withLock { state in
             state.steps[digest] = step
-            state.held.append(HeldName(step: digest))
+            state.held.append(HeldDigest(step: digest))
         }
     }
 
     /// What came and went since the last look.
-    func takeNews() -> (held: [HeldName], dropped: [HeldName]) {
+    func takeNews() -> (held: [HeldDigest], dropped: [HeldDigest]) {
         state.withLock { state in
             defer { (state.held, state.dropped) = ([], []) }
             return (state.held, state.dropped)

@@ -59,18 +59,18 @@ package final class SimulatedNetwork: Sendable {
         return links
     }
 
-    /// The near end of a new link. Throws `NodeTrouble`.
+    /// The near end of a new link. Throws `TransientNodeError`.
     func dial(_ from: PeerIdentity, _ to: String) async throws -> SimulatedLink {
         try await clock.sleep(for: .milliseconds(state.withLock { $0.random.below(20) }))
         let (isDark, stalls) = state.withLock { ($0.dark.contains(to), $0.stalledUntil) }
         let stall = stall(between: from.name, to, stalls)
         if isDark || stall > .zero {
             try await clock.sleep(for: isDark ? Self.connectTimeMax : min(stall, Self.connectTimeMax))
-            if isDark || stall > Self.connectTimeMax { throw NodeTrouble("\(to) does not answer") }
+            if isDark || stall > Self.connectTimeMax { throw TransientNodeError("\(to) does not answer") }
         }
         return try state.withLock { state in
             guard let listener = state.listeners[to] else {
-                throw NodeTrouble("nobody listens at \(to)", isAbsent: !state.dark.contains(to))
+                throw TransientNodeError("nobody listens at \(to)", isAbsent: !state.dark.contains(to))
             }
             let ends = SimulatedLink.pair(
                 from, listener.identity, clock: clock, seed: state.random.next(), longestDelay: Self.delayMax)

@@ -24,9 +24,9 @@ final class SlotRules: Sendable {
 
     private var now: Duration { world.clock.now.elapsed }
 
-    private static func key(_ order: StageOrder) -> String { order.digest?.hex ?? "\(order.title)" }
+    private static func key(_ order: ExecRequest) -> String { order.digest?.hex ?? "\(order.title)" }
 
-    func enqueue(_ order: StageOrder, at node: HostedNode) {
+    func enqueue(_ order: ExecRequest, at node: HostedNode) {
         world.say("\(order.title) asks \(node.name) for a slot")
         let key = Self.key(order)
         state.withLock { $0.waiting[key] = $0.waiting[key] ?? ("\(order.title)", now) }
@@ -38,7 +38,7 @@ final class SlotRules: Sendable {
         }
     }
 
-    func start(_ order: StageOrder, at node: HostedNode) {
+    func start(_ order: ExecRequest, at node: HostedNode) {
         let isFirst = state.withLock { state in
             state.waiting[Self.key(order)] = nil
             state.idle[node.name.text]?.removeFirst()

@@ -10,7 +10,7 @@ struct StageMaker: Sendable {
     let layers: LayerFetcher
 
     /// - Parameter hints: by layer, who is said to have it.
-    func make(_ order: StageOrder, hints: [BlobDigest: [String]]) async throws -> StageResult {
+    func make(_ order: ExecRequest, hints: [BlobDigest: [String]]) async throws -> StageResult {
         let start = world.clock.now
         world.say("\(host) runs \(order.title)")
         let contents =

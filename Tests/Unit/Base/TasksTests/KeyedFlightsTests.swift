@@ -23,7 +23,7 @@ import Testing
     }
 
     @Test func `is done by one at a time`() async throws {
-        let flights = KeyedFlights<Int>()
+        let flights = SingleFlight<Int>()
         let tally = Tally()
         try await withThrowingTaskGroup(of: Void.self) { group in
             for number in 0..<200 {
@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test func `is done by as many at a time as its width`() async throws {
-        let flights = KeyedFlights<Int>(width: 3)
+        let flights = SingleFlight<Int>(width: 3)
         let tally = Tally()
         let releases = Tally()
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -64,7 +64,7 @@ import Testing
     }
 
     @Test func `is not waited for by who is cancelled, and goes on`() async throws {
-        let flights = KeyedFlights<Int>()
+        let flights = SingleFlight<Int>()
         let (begun, released) = (Signal(), Signal())
         try await withThrowingTaskGroup(of: Int.self) { group in
             group.addTask {
@@ -99,7 +99,7 @@ import Testing
 
     @Test(arguments: [1, nil] as [Int?])
     func `gives its value to those who share, and its turn to the others`(value: Int?) async throws {
-        let flights = KeyedFlights<Int>()
+        let flights = SingleFlight<Int>()
         let begun = Signal()
         async let first = flights.share(1) { () -> Int? in
             begun.fire()
@@ -116,7 +116,7 @@ import Testing
     }
 
     @Test func `gives its error to those who share`() async {
-        let flights = KeyedFlights<Int>()
+        let flights = SingleFlight<Int>()
         let tally = Tally()
         await withTaskGroup(of: Void.self) { group in
             for _ in 0..<3 {
@@ -135,7 +135,7 @@ import Testing
     }
 
     @Test func `passes to the next who shares when its caller is cancelled`() async throws {
-        let flights = KeyedFlights<Int>()
+        let flights = SingleFlight<Int>()
         let (begun, never) = (Signal(), Signal())
         let first = Task {
             try await flights.share(1) { () -> Int in

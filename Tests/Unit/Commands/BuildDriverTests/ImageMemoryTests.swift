@@ -8,14 +8,14 @@ import Testing
 @testable import BuildDriver
 
 @Suite struct `Memory of builds` {
-    private func stage(_ name: String, _ text: String, _ word: String = "x") -> ImageMemory.Stage {
+    private func stage(_ name: String, _ text: String, _ word: String = "x") -> ImageInputs.Stage {
         let inputs = DigestInputs(
             digest: StageDigest(of: [name, text, word]), inputs: [DigestInput("Command", [word])])
-        return ImageMemory.Stage(name, text: text, inputs)
+        return ImageInputs.Stage(name, text: text, inputs)
     }
 
-    private func memory(_ stages: [ImageMemory.Stage]) -> ImageMemory {
-        ImageMemory(image: "app", commit: "c", stages: stages)
+    private func memory(_ stages: [ImageInputs.Stage]) -> ImageInputs {
+        ImageInputs(image: "app", commit: "c", stages: stages)
     }
 
     @Test func `an instruction that moved is found by its text`() {
@@ -48,7 +48,7 @@ import Testing
     @Test func `files are read as they were written, and nothing else is`() throws {
         let root = FilePath(NSTemporaryDirectory()).appending("weft-memory-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(atPath: root.string) }
-        let builds = try BuildMemory(root: root, project: "shop")
+        let builds = try LastBuildInputs(root: root, project: "shop")
         #expect(builds.read("app") == nil)
         let first = memory([stage("app/dockerfile", ""), stage("app/RUN1", "RUN a")])
         try builds.write(first)

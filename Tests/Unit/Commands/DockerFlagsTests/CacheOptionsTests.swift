@@ -7,22 +7,22 @@ import Testing
 @Suite struct `The cache flags` {
     @Test func `name each cache once, with or without attributes`() throws {
         let repository = try RepositoryName("r.test/cache")
-        let options = CacheOptions(from: ["r.test/cache:a,r.test/cache", "type=registry,ref=r.test/cache:a,other=1"])
-        let places: [CacheAddress.Place] = options.imports.map(\.place)
+        let options = RemoteCacheOptions(from: ["r.test/cache:a,r.test/cache", "type=registry,ref=r.test/cache:a,other=1"])
+        let places: [RemoteCacheAddress.Place] = options.imports.map(\.place)
         #expect(places == [.registry(repository, tag: "a"), .registry(repository, tag: "latest")])
         #expect(options.warnings == [])
     }
 
     @Test(arguments: [("", false, false), (",mode=max", true, true), (",mode=max,mounts=false", true, false)])
     func `export all steps and mounts only when asked`(more: String, hasAllSteps: Bool, hasMounts: Bool) throws {
-        let address = try #require(CacheOptions(to: ["type=local,dest=d" + more]).exports.first)
+        let address = try #require(RemoteCacheOptions(to: ["type=local,dest=d" + more]).exports.first)
         #expect(address.hasAllSteps == hasAllSteps)
         #expect(address.hasMounts == hasMounts)
     }
 
     @Test func `take a class only for imports, and a reset only for exports`() throws {
         let value = "type=local,src=in,dest=out,tag=t,class=ci,reset=true"
-        let options = CacheOptions(from: [value], to: [value])
+        let options = RemoteCacheOptions(from: [value], to: [value])
         let source = try #require(options.imports.first)
         let target = try #require(options.exports.first)
         #expect(source.buildClass == "ci" && source.hasMounts)
@@ -36,7 +36,7 @@ import Testing
         "type=local,src=d", "type=local,dest=d,mode=most", "type=local,dest=d,mounts=hunter2", "type=\"local",
     ])
     func `ignore a bad value with one warning that shows no token`(value: String) throws {
-        let options = CacheOptions(to: [value, value])
+        let options = RemoteCacheOptions(to: [value, value])
         #expect(options.exports.isEmpty && options.warnings.count == 1)
         let warning = try #require(options.warnings.first)
         #expect(warning.hasPrefix("--cache-to is ignored"))
@@ -44,13 +44,13 @@ import Testing
     }
 
     @Test func `are bounded`() {
-        let options = CacheOptions(from: (0..<100).map { "r.test/cache:\($0)" })
+        let options = RemoteCacheOptions(from: (0..<100).map { "r.test/cache:\($0)" })
         #expect(options.imports.count == 64 && options.warnings.count == 1)
     }
 
     @Test(arguments: ["a", "other"]) func `of buildx export to one directory, on top of its import`(source: String) {
         let digest = BlobDigest(of: [1])
-        let options = CacheOptions(
+        let options = RemoteCacheOptions(
             clientImports: [["type": "local", "src": source, "digest": digest.description]],
             exports: [
                 ["type": "local", "dest": "a"], ["type": "local", "dest": "b"],

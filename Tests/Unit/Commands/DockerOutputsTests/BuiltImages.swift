@@ -41,7 +41,7 @@ final class BuiltImages {
     ) throws -> [FinishedImage] {
         var config = ImageConfig(platform: try Platform(platform))
         config.config.labels = labels
-        var (blobs, built) = ([Descriptor](), [LayerName]())
+        var (blobs, built) = ([Descriptor](), [LayerID]())
         for files in layers {
             let tar = EncodedDocument(bytes: try TarFile.archive(files), mediaType: .dockerLayerTar)
             _ = try store.blobs.write { try $0.append(tar.bytes) }
@@ -52,7 +52,7 @@ final class BuiltImages {
                 config.history.append(HistoryEntry(created: Self.baseCreated))
             } else {
                 try store.layers.add(packed.digest, expecting: tar.digest)
-                built.append(LayerName(diffID: tar.digest, byteCount: Int64(tar.bytes.count)))
+                built.append(LayerID(diffID: tar.digest, byteCount: Int64(tar.bytes.count)))
             }
         }
         let manifest = Manifest(config: config.encoded().descriptor, layers: blobs)
@@ -62,7 +62,7 @@ final class BuiltImages {
         let content = StageContent(
             root: .base(base), layers: built,
             changes: built.map { _ in .history(createdBy: "RUN", isEmptyLayer: false) })
-        let order = AssemblyOrder(digest: StageDigest(of: [platform]), content: content, platform: config.platform)
+        let order = AssemblyRequest(digest: StageDigest(of: [platform]), content: content, platform: config.platform)
         return [try ImageAssembler(store: store) { 1_893_553_445_678 }.image(of: order)]
     }
 

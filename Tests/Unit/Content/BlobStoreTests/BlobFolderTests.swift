@@ -138,14 +138,14 @@ import Testing
     }
 
     @Test func `that another downloads is awaited while bytes come`() throws {
-        var (patience, now) = (PartialPatience(), ContinuousClock.now)
+        var (patience, now) = (PartialBlobTimeout(), ContinuousClock.now)
         func isOver(_ write: Int64?, after time: Duration) -> Bool {
             now += time
             return patience.isOver(lastWrite: write, now: now)
         }
         for write in [nil, 1, 2] as [Int64?] {
             #expect(!isOver(write, after: .zero))
-            #expect(!isOver(write, after: PartialPatience.stillTimeMax - .milliseconds(1)))
+            #expect(!isOver(write, after: PartialBlobTimeout.stillTimeMax - .milliseconds(1)))
         }
         #expect(isOver(2, after: .milliseconds(1)))
         #expect(!isOver(3, after: .zero))

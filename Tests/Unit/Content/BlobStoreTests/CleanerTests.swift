@@ -66,10 +66,10 @@ private struct OldStore {
         let folder = scratch["layer-" + name]
         try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: false)
         try FileManager.default.moveItem(
-            atPath: scratch[name].string, toPath: folder.appending(LayerFolder.filesName).string)
+            atPath: scratch[name].string, toPath: folder.appending(LayerDirectory.filesName).string)
         try other.layers.adopt(folder, summary)
         let path = store.layers.path.appending(summary.diffID.hex)
-        try setAge(path.appending(LayerFolder.recordName), age)
+        try setAge(path.appending(LayerDirectory.recordName), age)
         return summary.diffID
     }
 

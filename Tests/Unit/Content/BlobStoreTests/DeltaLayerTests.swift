@@ -12,7 +12,7 @@ import Testing
     private let scratch: Scratch
     private let base: BlobDigest
     private let layer: BlobDigest
-    private var layers: LayerFolder { scratch.store.layers }
+    private var layers: LayerDirectory { scratch.store.layers }
 
     private static let baseScript = "mkdir d e && echo 1 | tee d/kept d/gone d/edited e/x d.x file"
     private static let deltaScript = "mkdir d file && echo 2 | tee d/edited e && mknod d/gone c 0 0"

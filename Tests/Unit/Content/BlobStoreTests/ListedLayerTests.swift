@@ -10,7 +10,7 @@ import Testing
 
 @Suite(Privilege.trait) struct `A listed layer` {
     private let scratch: Scratch
-    private var layers: LayerFolder { scratch.store.layers }
+    private var layers: LayerDirectory { scratch.store.layers }
 
     private static let script = """
         mkdir -p a/deep empty "é b"; seq 300000 > large; for n in $(seq 600); do echo $n > a/$n; done

@@ -174,7 +174,7 @@ extension Store {
         defer { try? file.close() }
         _ = try StoreCleaner(scratch.store).cleanAll()
         #expect(!scratch.store.blobs.contains(blob))
-        #expect(BlobDigest(finishing: try BlobFolder.hash(file, "blob")) == blob)
+        #expect(BlobDigest(finishing: try BlobDirectory.hash(file, "blob")) == blob)
     }
 }
 

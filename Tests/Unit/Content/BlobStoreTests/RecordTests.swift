@@ -46,7 +46,7 @@ import Testing
 
     @Test func `have a bound`() throws {
         let scratch = try Scratch()
-        let bytes = [UInt8](repeating: 0, count: StepFolder.recordBytesMax + 1)
+        let bytes = [UInt8](repeating: 0, count: StepRecordDirectory.recordBytesMax + 1)
         #expect(throws: StoreError.self) { try scratch.store.steps.write(digest, bytes) }
         #expect(try scratch.unfinished().isEmpty)
     }
@@ -103,7 +103,7 @@ import Testing
 
     @Test func `tried by many at once have one winner`() async throws {
         let scratch = try Scratch()
-        let results = try await withThrowingTaskGroup(of: TagFolder.Creation.self) { group in
+        let results = try await withThrowingTaskGroup(of: TagDirectory.Creation.self) { group in
             for index in 0..<16 {
                 group.addTask { try scratch.store.tags.create("t", of: "p", [UInt8(index)]) }
             }

@@ -20,7 +20,7 @@ import Testing
 
     private let scratch: Scratch
     private let parts: BlobParts
-    private var blobs: BlobFolder { scratch.store.blobs }
+    private var blobs: BlobDirectory { scratch.store.blobs }
 
     init() throws {
         scratch = try Scratch()

@@ -76,7 +76,7 @@ final class Scratch: Sendable {
         let folder = self["layer-\(UInt64.random(in: .min ... .max))"]
         try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: false)
         try FileManager.default.moveItem(
-            atPath: self[name].string, toPath: folder.appending(LayerFolder.filesName).string)
+            atPath: self[name].string, toPath: folder.appending(LayerDirectory.filesName).string)
         return try store.layers.adopt(folder, summary)
     }
 
@@ -118,12 +118,12 @@ func run(_ command: String...) throws -> String {
     return String(decoding: data, as: UTF8.self)
 }
 
-extension LayerFolder {
+extension LayerDirectory {
     /// Top first. Mirrors may change afterwards.
     func lowerPaths(_ diffIDs: [BlobDigest]) throws -> [FilePath] { try MountedLayers(diffIDs, of: self).paths }
 }
 
-extension LayerFolder {
+extension LayerDirectory {
     /// Makes the blob of an upper directory. Nil for an empty layer.
     func compress(_ upper: FilePath, times: LayerTimes, cores: Int) throws -> (
         summary: LayerSummary, blob: CompressedBlob

@@ -14,7 +14,7 @@ struct DiskTree: Sendable {
     /// Throws `specialFile` for a socket, fifo or device.
     init(_ folder: FilePath, isSkipped: @escaping (PathBytes) -> Bool = { _ in false }) throws {
         var walk = DiskWalk(isSkipped: isSkipped)
-        let root = try DiskFolder(folder)
+        let root = try DiskDirectory(folder)
         let directory = try walk.directory(root, at: [], depth: 0) ?? walk.emptyDirectory()
         tree = try walk.builder.finish(root: directory)
         self.folder = folder
@@ -23,7 +23,7 @@ struct DiskTree: Sendable {
 
 extension DiskTree: FileContents {
     func read(_ files: [TreeFile], into sink: inout some FileSink) throws {
-        let root = try DiskFolder(folder)
+        let root = try DiskDirectory(folder)
         for (index, file) in files.enumerated() {
             try root.read(file.path, isLink: file.kind == .link, index: index, into: &sink)
         }
@@ -44,7 +44,7 @@ private struct DiskWalk {
     }
 
     /// Nil when there is no file below.
-    mutating func directory(_ folder: borrowing DiskFolder, at path: PathBytes, depth: Int) throws -> Int? {
+    mutating func directory(_ folder: borrowing DiskDirectory, at path: PathBytes, depth: Int) throws -> Int? {
         guard depth < FileTree.depthMax else {
             throw FileTreeError.tooDeep(path: folder.path, limit: FileTree.depthMax)
         }
@@ -70,7 +70,7 @@ private struct DiskWalk {
 
     mutating func emptyDirectory() throws -> Int { try define([]) }
 
-    private mutating func list(_ folder: borrowing DiskFolder, at path: PathBytes) throws -> [Found] {
+    private mutating func list(_ folder: borrowing DiskDirectory, at path: PathBytes) throws -> [Found] {
         var all: [Found] = []
         for name in try folder.names() where name != Array(".git".utf8) {
             let entryPath = path.isEmpty ? name : path + [GoPath.slash] + name
@@ -84,7 +84,7 @@ private struct DiskWalk {
         return all
     }
 
-    private func blob(of found: Found, in folder: borrowing DiskFolder) throws -> ObjectID {
+    private func blob(of found: Found, in folder: borrowing DiskDirectory) throws -> ObjectID {
         let file = try folder.file(found.name)
         defer { try? file.close() }
         var hasher = GitObject.hasher(.blob, byteCount: found.status.byteCount)

@@ -52,7 +52,7 @@ import Testing
         let target = fixture.path.appending("out")
         let found = try files.tree.files()
         try Materialiser.write(found, from: files, into: target, times: found.map { _ in 1 })
-        let folder = try DiskFolder(target)
+        let folder = try DiskDirectory(target)
         #expect(try Set(folder.names()) == Set(names))
         for name in names { #expect(try folder.bytes(of: name, limitBytes: 100) == Array("content".utf8)) }
     }

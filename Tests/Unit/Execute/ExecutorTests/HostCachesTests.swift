@@ -15,11 +15,11 @@ import Testing
 @Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root"), .timeLimit(.minutes(5))) struct `Copies of a cache` {
     /// The sender's side of the exchange, without a network.
     private struct Peer: CacheMountPeers {
-        let source: HostCaches
+        let source: HostCacheMounts
 
-        func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {
+        func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64 {
             let copy = try await source.sender.freeze(request)
-            let receiver = try CacheReceiver(request, header: copy.header, listing: copy.listing.encoded, into: caches)
+            let receiver = try CacheMountReceiver(request, header: copy.header, listing: copy.listing.encoded, into: caches)
             let (bytes, contents) = (receiver.wantedBytes, try copy.contents(receiver.request))
             while let piece = try contents.next() { try receiver.take(piece[...]) }
             try receiver.commit()
@@ -30,30 +30,30 @@ import Testing
     private static let cache = BlobDigest(of: Array("x".utf8))
 
     private let scratch: Scratch
-    private let (a, b): (HostCaches, HostCaches)
+    private let (a, b): (HostCacheMounts, HostCacheMounts)
 
     init() throws {
         scratch = try Scratch()
-        a = HostCaches(store: try Store(root: FilePath(scratch.path).appending("a")))
-        b = HostCaches(store: try Store(root: FilePath(scratch.path).appending("b")), peers: Peer(source: a))
+        a = HostCacheMounts(store: try Store(root: FilePath(scratch.path).appending("a")))
+        b = HostCacheMounts(store: try Store(root: FilePath(scratch.path).appending("b")), peers: Peer(source: a))
     }
 
     private static func id(_ name: String) -> BlobDigest { BlobDigest(of: Array(name.utf8)) }
 
     private static func request(
-        _ writes: [String] = [], _ fallback: CacheNeed.Fallback = .none, generation: Int64 = 0,
-        change: (inout CacheNeed) -> Void = { _ in }
-    ) -> CacheRequest {
-        var need = CacheNeed(cache: cache, writes: writes.map { CacheWrite(id: id($0)) }, generation: generation)
+        _ writes: [String] = [], _ fallback: CacheMountNeed.Fallback = .none, generation: Int64 = 0,
+        change: (inout CacheMountNeed) -> Void = { _ in }
+    ) -> CacheMountRequest {
+        var need = CacheMountNeed(cache: cache, writes: writes.map { CacheMountWrite(id: id($0)) }, generation: generation)
         (need.fallback, need.holders) = (fallback, ["a"])
         change(&need)
-        return CacheRequest(partition: "", directory: cache, need: need)
+        return CacheMountRequest(partition: "", directory: cache, need: need)
     }
 
     /// Starts a step that is known by `name`, and makes a file of that name unless `isIdle`.
     @discardableResult
     private func start(
-        _ name: String, on host: HostCaches, _ request: CacheRequest = request(),
+        _ name: String, on host: HostCacheMounts, _ request: CacheMountRequest = request(),
         sharing: CacheMounts.Sharing = .shared,
         isIdle: Bool = false
     ) async throws -> MountedCopy {
@@ -72,7 +72,7 @@ import Testing
             .sorted()
     }
 
-    private func count(on host: HostCaches) -> Int { host.copies.records.flatMap(\.copies.entries).count }
+    private func count(on host: HostCacheMounts) -> Int { host.copies.records.flatMap(\.copies.entries).count }
 
     @Test func `a locked one is awaited, until the wait is cancelled`() async throws {
         let first = try await start("first", on: a, sharing: .locked)
@@ -103,7 +103,7 @@ import Testing
 
     @Test func `a step whose data is lost gets no other copy, and is warm the next time`() async throws {
         try await start("older", on: a)
-        await #expect(throws: CacheUnavailable.self) { try await start("read", on: a, Self.request(["lost"])) }
+        await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, Self.request(["lost"])) }
         #expect(try await names(start("read", on: a, Self.request(["lost"], .empty))) == ["read"])
         #expect(try await names(start("unrelated", on: a)) == ["older", "unrelated"])
         #expect(try await names(start("again", on: a, Self.request(["lost"], .standIn))) == ["again", "read"])
@@ -113,23 +113,23 @@ import Testing
         let place = try await start("written", on: a).place
         try Kernel.removeTree(FileName(a.copies.path(place).string))
         #expect(try await start("other", on: a).place == place)
-        await #expect(throws: CacheUnavailable.self) { try await start("read", on: a, Self.request(["written"])) }
+        await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, Self.request(["written"])) }
     }
 
     @Test func `a new generation starts empty, and leaves a running build its copy`() async throws {
         try await start("broken", on: a)
-        _ = a.answer(CacheQuery(items: [CacheQuery.Item(cache: Self.cache, writes: [], generation: 1)]), for: "")
+        _ = a.answer(CacheMountQuery(items: [CacheMountQuery.Item(cache: Self.cache, writes: [], generation: 1)]), for: "")
         #expect(try await names(start("fresh", on: a)) == ["fresh"])
         #expect(try await names(start("running", on: a, Self.request(["broken"]))) == ["broken", "running"])
-        await #expect(throws: CacheUnavailable.self) {
+        await #expect(throws: CacheMountUnavailable.self) {
             try await start("new", on: a, Self.request(["broken"], generation: 1))
         }
     }
 
     @Test func `a directory of an earlier release has the writes from before the upgrade only`() async throws {
         try Kernel.ensureDirectory(a.copies.store.prepareCaches().appending(Self.cache.hex).string)
-        func request(at time: Int64) -> CacheRequest { Self.request(["old"]) { $0.writes[0].untrackedAt = time } }
-        await #expect(throws: CacheUnavailable.self) { try await start("read", on: a, request(at: 1 << 60)) }
+        func request(at time: Int64) -> CacheMountRequest { Self.request(["old"]) { $0.writes[0].untrackedAt = time } }
+        await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, request(at: 1 << 60)) }
         #expect(try await !start("read", on: a, request(at: 0)).isNew)
     }
 
@@ -152,7 +152,7 @@ import Testing
     @Test func `a copy that a step uses does not move until the step ends`() async throws {
         try await start("one", on: a)
         let running = try await start("half", on: a)
-        await #expect(throws: CacheUnavailable.self) { try await b.obtain(Self.request(["one"])) }
+        await #expect(throws: CacheMountUnavailable.self) { try await b.obtain(Self.request(["one"])) }
         async let moved = b.obtain(Self.request(["one"]) { $0.patience = 120_000 })
         while !a.copies.isGated(running.place) { try await Task.sleep(for: .milliseconds(5)) }
         running.lease.end()
@@ -160,7 +160,7 @@ import Testing
     }
 
     @Test func `a spare can be fetched while steps use the original`() async throws {
-        let source = HostCaches(store: a.copies.store, peers: Peer(source: b))
+        let source = HostCacheMounts(store: a.copies.store, peers: Peer(source: b))
         try await start("one", on: source)
         let request = Self.request(["one"]) { $0.keepsSpare = true }
         for _ in 0..<2 { #expect(try await source.obtain(request) == nil && count(on: a) == 2) }
@@ -172,14 +172,14 @@ import Testing
     @Test func `a copy whose update was cut short is given to no step`() async throws {
         let place = try await start("one", on: a).place
         try a.copies.update(Self.request().key, directory: nil) { $0[place]?.isUpdating = true }
-        await #expect(throws: CacheUnavailable.self) { try await start("read", on: a, Self.request(["one"])) }
+        await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, Self.request(["one"])) }
         #expect(try await names(start("next", on: a)) == ["next"] && count(on: a) == 1)
     }
 
     /// A step of its own build that must not take overwritten files.
-    private static func request(of build: String, _ writes: [String] = []) -> CacheRequest {
+    private static func request(of build: String, _ writes: [String] = []) -> CacheMountRequest {
         request(writes) { need in
-            (need.job, need.onOverwrite) = (CacheJob(build: id(build), image: id(build), platform: ""), .stop)
+            (need.job, need.onOverwrite) = (CacheMountJob(build: id(build), image: id(build), platform: ""), .stop)
         }
     }
 
@@ -188,11 +188,11 @@ import Testing
         let other = try await start("other", on: a, Self.request(of: "2"), isIdle: true)
         try Kernel.remove("program", at: .duplicate(of: other.lease.descriptor))
         other.lease.end()
-        await #expect(throws: CacheUnavailable.self) {
+        await #expect(throws: CacheMountUnavailable.self) {
             try await start("read", on: a, Self.request(of: "3", ["program"]))
         }
         try await b.takeOver(Self.request(["other"]), history: [], from: "a")
-        await #expect(throws: CacheUnavailable.self) {
+        await #expect(throws: CacheMountUnavailable.self) {
             try await start("read", on: b, Self.request(of: "3", ["program"]))
         }
         #expect(try await names(start("read", on: b, Self.request(of: "3", ["other"]))) == ["read"])
@@ -201,7 +201,7 @@ import Testing
     @Test func `of a copy without a log, only the last write counts`() async throws {
         for name in ["earlier", "last"] { try await start(name, on: a) }
         try a.copies.update(Self.request().key, directory: nil) { $0.entries[0].log = CopyLog() }
-        await #expect(throws: CacheUnavailable.self) {
+        await #expect(throws: CacheMountUnavailable.self) {
             try await start("read", on: a, Self.request(of: "1", ["earlier"]))
         }
         #expect(try await names(start("read", on: a, Self.request(of: "1", ["last"]))) == ["earlier", "last", "read"])
@@ -210,22 +210,22 @@ import Testing
     @Test func `a reader of another build leaves a reserved copy alone`() async throws {
         var need = Self.request(of: "1").need
         (need.job.protection, need.job.hasReaders) = (.build, true)
-        try await start("program", on: a, CacheRequest(partition: "", directory: Self.cache, need: need))
+        try await start("program", on: a, CacheMountRequest(partition: "", directory: Self.cache, need: need))
         #expect(try await names(start("foreign", on: a, Self.request(of: "2", ["program"]))) == ["foreign", "program"])
         #expect(try await names(start("own", on: a, Self.request(of: "1", ["program"]))).contains("foreign") == false)
     }
 
     @Test func `a record is read as it was written`() throws {
-        var entry = CacheCopies.Entry(
-            place: CacheCopies.Place(directory: Self.cache, number: 3),
-            copy: CacheCopy(writes: [Self.id("a")], missing: [Self.id("b")], generation: -1), head: Self.id("c"),
+        var entry = CacheMountCopies.Entry(
+            place: CacheMountCopies.Place(directory: Self.cache, number: 3),
+            copy: CacheMountCopy(writes: [Self.id("a")], missing: [Self.id("b")], generation: -1), head: Self.id("c"),
             usedAt: 4)
         (entry.copy.untrackedUntil, entry.copy.moveTime, entry.measureAt, entry.isUpdating) = (5, 6, 7, true)
-        (entry.steps, entry.origin) = ([Self.id("d"): 8], CacheCopies.Origin(head: Self.id("e"), files: Self.id("f")))
-        var record = CacheRecord(key: CacheKey(cache: Self.cache, partition: "ci"))
+        (entry.steps, entry.origin) = ([Self.id("d"): 8], CacheMountCopies.Origin(head: Self.id("e"), files: Self.id("f")))
+        var record = CacheMountRecord(key: CacheMountKey(cache: Self.cache, partition: "ci"))
         (record.copies.generation, record.copies.entries) = (2, [entry])
         let released = record
-        var job = CacheJob(build: Self.id("g"), image: Self.id("h"), platform: "linux/arm64")
+        var job = CacheMountJob(build: Self.id("g"), image: Self.id("h"), platform: "linux/arm64")
         (job.hasReaders, job.protection) = (true, .build)
         var work = CopyUser.Work()
         (work.command, work.recipe, work.sources) = (.max, 9, 10)
@@ -235,12 +235,12 @@ import Testing
         entry.log.commands = [CopyLog.Command(hash: 16, version: 17, score: -1)]
         entry.copy.noteOverwritten(Self.id("a"), by: job.image)
         record.copies.entries = [entry]
-        #expect(try CacheRecord(encoded: record.encoded) == record)
+        #expect(try CacheMountRecord(encoded: record.encoded) == record)
         // Release 0.3.0 wrote no logs.
         let releasedCount = record.encoded.count - entry.encodedLog.count - 2
-        #expect(try CacheRecord(encoded: Array(record.encoded.prefix(releasedCount))) == released)
+        #expect(try CacheMountRecord(encoded: Array(record.encoded.prefix(releasedCount))) == released)
         for count in record.encoded.indices where count != releasedCount {
-            #expect(throws: (any Error).self) { try CacheRecord(encoded: Array(record.encoded.prefix(count))) }
+            #expect(throws: (any Error).self) { try CacheMountRecord(encoded: Array(record.encoded.prefix(count))) }
         }
     }
 }

@@ -32,7 +32,7 @@ import Testing
             try Kernel.writeFile(
                 try FileName(folder + "/file"), [UInt8](repeating: 1, count: size), mode: 0o600)
         }
-        let keeper = RoomKeeper(
+        let keeper = DiskSpaceGuard(
             floor: floor, threads: BlockingThreads(count: 1), free: { disk.free.withLock { $0 } },
             clean: { clean(disk) })
         return try await withThrowingTaskGroup(of: (Int, String).self) { group in
@@ -55,7 +55,7 @@ import Testing
         }
     }
 
-    private static func outcome(of folder: String, _ keeper: RoomKeeper, _ disk: Disk) async -> String {
+    private static func outcome(of folder: String, _ keeper: DiskSpaceGuard, _ disk: Disk) async -> String {
         do {
             return try await keeper.watching(folder) {
                 disk.started.withLock { $0 += 1 }
@@ -68,9 +68,9 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func `is made by the end of who wrote most`() async throws {
         let sizes = [100_000, 300_000, 200_000]
         #expect(try await outcomes(sizes, rooms: [Self.floor], ended: 0) == ["done", "done", "done"])
-        #expect(try await outcomes(sizes, rooms: [Self.floor, 900], ended: 1) == ["done", "TakenRoom", "done"])
+        #expect(try await outcomes(sizes, rooms: [Self.floor, 900], ended: 1) == ["done", "DiskSpaceExceeded", "done"])
         // While it grows again the others stay.
-        #expect(try await outcomes(sizes, rooms: [900, 901], ended: 1) == ["done", "TakenRoom", "done"])
+        #expect(try await outcomes(sizes, rooms: [900, 901], ended: 1) == ["done", "DiskSpaceExceeded", "done"])
     }
 
     @Test(.timeLimit(.minutes(1))) func `is looked for in the store before a step is ended`() async throws {
@@ -83,17 +83,17 @@ import Testing
         let waited = try await outcomes([300_000, 0], rooms: [900], ended: 0) { _ in false }
         #expect(waited == ["done", "done"])
         let hurried = try await outcomes([300_000, 0], rooms: [499], ended: 2) { _ in false }
-        #expect(hurried == ["TakenRoom", "ScarceRoom"])
+        #expect(hurried == ["DiskSpaceExceeded", "LowDiskSpace"])
     }
 
     @Test(.timeLimit(.minutes(1))) func `is made by the end of all when hardly any is left`() async throws {
         let found = try await outcomes([100_000, 300_000, 200_000], rooms: [499], ended: 3)
-        #expect(found == ["ScarceRoom", "TakenRoom", "ScarceRoom"])
+        #expect(found == ["LowDiskSpace", "DiskSpaceExceeded", "LowDiskSpace"])
     }
 
     @Test(.timeLimit(.minutes(1))) func `is not had from who wrote nothing`() async throws {
         #expect(try await outcomes([0, 0], rooms: [501], ended: 0) == ["done", "done"])
-        #expect(try await outcomes([0, 0], rooms: [499], ended: 2) == ["ScarceRoom", "ScarceRoom"])
+        #expect(try await outcomes([0, 0], rooms: [499], ended: 2) == ["LowDiskSpace", "LowDiskSpace"])
         // It would be enough for now, and the disk is full of something else.
         #expect(try await outcomes([100_000, 0], rooms: [999_000], ended: 0, floor: 1_000_000) == ["done", "done"])
     }
@@ -105,7 +105,7 @@ import Testing
             try FileName(scratch.path + "/file"), [UInt8](repeating: 1, count: 100_000), mode: 0o600)
         let cases = [(1_000, 1_000, false), (1_000, 500, false), (1_000, 0, true), (1_000_000, 0, false)]
         for (floor, free, isGuilty) in cases {
-            let keeper = RoomKeeper(
+            let keeper = DiskSpaceGuard(
                 floor: Int64(floor), threads: BlockingThreads(count: 1), free: { Int64(free) }, clean: { true })
             let fault = await keeper.fault(of: scratch.path)
             #expect((fault != nil) == isGuilty, "\(free) of \(floor)")

@@ -86,7 +86,7 @@ import Testing
     }
 
     @Test func `a step keeps its name when only the configuration around it changes`() throws {
-        func last(_ text: String) throws -> NameRule? { try lower(recipe(text)).stages.last?.rule }
+        func last(_ text: String) throws -> DigestRule? { try lower(recipe(text)).stages.last?.rule }
         #expect(try last("FROM base\nCOPY a /b\n") == last("FROM base\nLABEL x=1\nCOPY a /b\n"))
         #expect(
             try last("FROM base\nLABEL x=1\nCOPY a /b\n")?.inputs

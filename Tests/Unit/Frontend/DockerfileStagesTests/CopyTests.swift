@@ -84,7 +84,7 @@ import Testing
         let text = "FROM base\nADD https://host/f /\nADD --checksum=sha256:\(Self.zeros) https://host/g /\n"
         #expect(
             try lower(recipe(text)).unknownRemotes.map { [$0.url, $0.place] } == [["https://host/f", "Dockerfile:2:1"]])
-        func rule(_ content: String) throws -> NameRule? {
+        func rule(_ content: String) throws -> DigestRule? {
             let image = try DockerfileLowering.lower(
                 recipe(text), bases: ["base": base("base")],
                 remotes: ["https://host/f": BlobDigest(of: Array(content.utf8))],
@@ -101,7 +101,7 @@ import Testing
     }
 
     @Test func `what the context says against a source bears the step's place`() throws {
-        struct Refusing: ContextNames {
+        struct Refusing: ContextDigests {
             struct Bad: Error {}
             func unstagedChecksum(sources: [String]) throws -> String { throw Bad() }
             func stagedChecksum(globs: [String]) throws -> String { throw Bad() }
@@ -119,7 +119,7 @@ import Testing
             }
         }
         let copying = try recipe("FROM base\nCOPY a /x\n")
-        let error = #expect(throws: StagingError.self) { try UnstagedName.rule(copying, names: Refusing()) }
+        let error = #expect(throws: StagingError.self) { try UnstagedDigest.rule(copying, names: Refusing()) }
         #expect(error?.place == "Dockerfile:2:1")
     }
 
@@ -129,7 +129,7 @@ import Testing
     }
 
     @Test func `a linked copy with a numeric owner doesn't depend on what is below`() throws {
-        func rule(_ text: String, _ flags: String) throws -> NameRule? {
+        func rule(_ text: String, _ flags: String) throws -> DigestRule? {
             try lower(recipe("FROM base\nRUN \(text)\nCOPY \(flags) a /b\n")).stages.last?.rule
         }
         #expect(try rule("1", "--link --chown=1:2") == rule("2", "--link --chown=1:2"))

@@ -31,8 +31,8 @@ import Testing
         let title = StageTitle(image: "app", name: "dockerfile", text: "", place: "")
         let stages =
             image.stages + [image.dockerImage(titled: title, for: Platform(os: "linux", architecture: "amd64"))]
-        var namer = Namer()
-        let events = stages.enumerated().map { Namer.Event.added(StageIndex(image: 0, number: $0), $1.rule) }
+        var namer = DigestMachine()
+        let events = stages.enumerated().map { DigestMachine.Event.added(StageIndex(image: 0, number: $0), $1.rule) }
         for case .named(let index, let digest) in namer.step(events) where index.number == image.stages.count {
             return digest
         }
@@ -82,7 +82,7 @@ import Testing
         inputs.scanner = SBOMScanner(image: "scanner", parameters: [:])
         let scanner = try base("scanner") { $0.config.command = ["scan"] }
         let lowered = try lower(recipe("FROM scratch\nRUN install", docker: inputs), bases: ["scanner": scanner])
-        let layer = LayerName(diffID: BlobDigest(of: [1]), byteCount: 1)
+        let layer = LayerID(diffID: BlobDigest(of: [1]), byteCount: 1)
         var chains = LayerChains()
         for (number, stage) in lowered.stages.enumerated() {
             chains.begin(stage)

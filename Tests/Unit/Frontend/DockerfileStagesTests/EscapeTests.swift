@@ -10,8 +10,8 @@ import Testing
         "# escape=^\n\(text)\n".replacing("^", with: escape)
     }
 
-    private func words(_ text: String) throws -> [NameWord] {
-        try UnstagedName.rule(recipe(dockerfile(text, "`")), names: FixedNames()).inputs.flatMap(\.words)
+    private func words(_ text: String) throws -> [DigestWord] {
+        try UnstagedDigest.rule(recipe(dockerfile(text, "`")), names: FixedNames()).inputs.flatMap(\.words)
     }
 
     @Test(arguments: ["`", "\\"], [false, true])

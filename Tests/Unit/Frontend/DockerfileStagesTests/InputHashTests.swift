@@ -6,7 +6,7 @@ import Stages
 import Testing
 
 /// A context in which every pattern is the path of one file.
-private struct Files: ContextNames {
+private struct Files: ContextDigests {
     let contents: [String: String]
 
     func unstagedChecksum(sources: [String]) -> String { "" }

@@ -27,7 +27,7 @@ import Testing
         let text = text(count)
         #expect(try lower(recipe(text)).stages.count == 1 + count * 4 / 5)
         #expect(try lower(recipe(text, staged: true)).stages.count == 1 + count * 4 / 5)
-        #expect(try UnstagedName.rule(recipe(text), names: FixedNames()).inputs.count == 1 + count * 6 / 5)
+        #expect(try UnstagedDigest.rule(recipe(text), names: FixedNames()).inputs.count == 1 + count * 6 / 5)
     }
 
     @Test func `a chain of nothing but configuration is lowered`() throws {

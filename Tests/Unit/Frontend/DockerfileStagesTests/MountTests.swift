@@ -151,7 +151,7 @@ import Testing
     }
 
     @Test func `what a mount is like is part of the step's name`() throws {
-        func rule(_ options: String) throws -> NameRule? {
+        func rule(_ options: String) throws -> DigestRule? {
             try lower(recipe("FROM base\nRUN --mount=\(options) x\n")).stages.last?.rule
         }
         let plain = try rule("type=cache,target=/c")

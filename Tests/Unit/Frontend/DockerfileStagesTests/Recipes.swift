@@ -29,7 +29,7 @@ func recipe(
 }
 
 /// Answers every question about files with one fixed text, so that digests can be computed by hand.
-struct FixedNames: ContextNames {
+struct FixedNames: ContextDigests {
     var checksum = "checksum"
 
     func unstagedChecksum(sources: [String]) -> String { checksum }

@@ -110,7 +110,7 @@ import Testing
     }
 
     @Test(arguments: ["h=[::1]", "h:host-gateway"]) func `a host is in the digest as written`(entry: String) throws {
-        let rule = try UnstagedName.rule(recipe("FROM base\n", addHost: [entry]), names: FixedNames())
+        let rule = try UnstagedDigest.rule(recipe("FROM base\n", addHost: [entry]), names: FixedNames())
         #expect(rule.inputs.flatMap(\.words) == [.text(entry), .text("base")])
     }
 

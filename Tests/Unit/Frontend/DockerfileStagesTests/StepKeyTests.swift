@@ -13,7 +13,7 @@ import Testing
         }
     }
 
-    private static func rules(_ text: String, on image: BaseImage, cacheVersion: String = "") throws -> [NameRule] {
+    private static func rules(_ text: String, on image: BaseImage, cacheVersion: String = "") throws -> [DigestRule] {
         try lower(recipe(text, cacheVersion: cacheVersion), bases: ["base": image]).stages
             .filter(\.work.changesFiles).map(\.rule)
     }

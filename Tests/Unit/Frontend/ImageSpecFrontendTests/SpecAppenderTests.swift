@@ -13,7 +13,7 @@ import Testing
 private struct Below: Frontend {
     func expand(_ request: ExpansionRequest) -> Expansion {
         let title = StageTitle(image: "app", name: "dockerfile", text: "", place: "")
-        let rule = NameRule(platform: "linux/arm64", keyword: "dockerfile", inputs: [])
+        let rule = DigestRule(platform: "linux/arm64", keyword: "dockerfile", inputs: [])
         var stage = Stage(title: title, publicity: .published, parent: nil, work: .collect, rule: rule)
         stage.labels = StageLabel.service(project: "shop", builder: "weft-1", commit: "head", dependencies: [])
         stage.isDeferred = request.deferred == nil

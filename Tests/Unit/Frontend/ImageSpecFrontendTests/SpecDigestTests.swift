@@ -17,7 +17,7 @@ import Testing
     /// The log has the digest of the stage below and not its inputs, so the test adds that digest itself.
     @Test func `is werf's for the project's spec alone`() throws {
         let rule = try plan("~", global: Self.global).rule(on: StageIndex(image: 0, number: 0), platform: nil)
-        let inputs = JoinedHash.sha256(rule.inputs.flatMap(\.words).map(Namer().text))
+        let inputs = JoinedHash.sha256(rule.inputs.flatMap(\.words).map(DigestMachine().text))
         #expect(inputs == "18334e36e0b8d8a8ee27b6a58274a767375532f8174734a9295eb3d5193c68e4")
         let below = "b47558a406c3a7cd462480112b49d7bdd7b7fca01cfce68cceb5e1b3"
         let digest = StageDigest(of: [DigestFormat.version, rule.keyword, inputs, below, ""])
@@ -47,10 +47,10 @@ import Testing
     ])
     func `is werf's for a merged spec`(spec: String, recorded: String) throws {
         let (below, top) = (StageIndex(image: 0, number: 0), StageIndex(image: 0, number: 1))
-        let from = NameRule(
-            platform: nil, keyword: "from", inputs: [NameInput("base", words: [.text(Self.baseContent)])])
+        let from = DigestRule(
+            platform: nil, keyword: "from", inputs: [DigestRuleInput("base", words: [.text(Self.baseContent)])])
         let rule = try plan(spec, global: Self.global).rule(on: below, platform: nil)
-        var namer = Namer()
+        var namer = DigestMachine()
         _ = namer.step([.added(below, from), .added(top, rule)])
         #expect(namer.digest(of: below) == "354325ddad116c70ee4f03a9ebfed524d25971448467fb68426e043e")
         #expect(namer.digest(of: top) == recorded)
@@ -64,7 +64,7 @@ import Testing
     ])
     func `leaves out differences that the record has`(one: String, other: String) throws {
         let plans = try [one, other].map { try plan("{config: {\($0)}}") }
-        let digests = plans.map { JoinedHash.sha256($0.spec.digestInputs.flatMap(\.words).map(Namer().text)) }
+        let digests = plans.map { JoinedHash.sha256($0.spec.digestInputs.flatMap(\.words).map(DigestMachine().text)) }
         #expect(digests[0] == digests[1])
         #expect(plans[0].inputs(below: "") != plans[1].inputs(below: ""))
     }

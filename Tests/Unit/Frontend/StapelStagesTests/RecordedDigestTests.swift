@@ -68,8 +68,8 @@ struct RecordedDigestTests {
     }
 
     private static func named(_ stages: [Stage]) -> [StageDigest] {
-        var namer = Namer()
-        let events = stages.enumerated().map { Namer.Event.added(StageIndex(image: 0, number: $0), $1.rule) }
+        var namer = DigestMachine()
+        let events = stages.enumerated().map { DigestMachine.Event.added(StageIndex(image: 0, number: $0), $1.rule) }
         return namer.step(events).map { if case .named(_, let digest) = $0 { digest } else { fatalError() } }
     }
 

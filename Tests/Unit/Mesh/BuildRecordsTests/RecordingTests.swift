@@ -72,7 +72,7 @@ import Testing
         let call: RecordCall = { node, query in
             guard node.name == full else { return try set.withLock { try $0.answer(query, from: caller(), at: 0) } }
             try await waitUntil("the other node has it") { !fixture.files.isEmpty }
-            throw NodeTrouble("its disk is full")
+            throw TransientNodeError("its disk is full")
         }
         let recorder = BuildRecorder(build(), mask: mask, clock: MeshClock(StoppedClock())) { "unused" }
         recorder.finish(.succeeded, error: "")
@@ -91,7 +91,7 @@ import Testing
         let down = Mutex<Set<String>>([])
         let call: RecordCall = { node, query in
             guard let index = nodes.firstIndex(of: node), !down.withLock({ $0.contains(node.name) }) else {
-                throw NodeTrouble("down")
+                throw TransientNodeError("down")
             }
             return try await stores[index].answer(RecordQuery(encoded: query.encoded), from: caller())
         }

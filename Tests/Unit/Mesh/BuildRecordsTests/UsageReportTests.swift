@@ -115,7 +115,7 @@ import Testing
             "old": stripped, "a": Array(all.prefix(10_000)), "b": Array(all.suffix(10_000)),
         ]
         let call: RecordCall = { node, query in
-            guard let builds = held[node.name], case .list(let filter) = query else { throw NodeTrouble("down") }
+            guard let builds = held[node.name], case .list(let filter) = query else { throw TransientNodeError("down") }
             return RecordAnswer(builds: Array(builds.prefix(filter.limit)))
         }
         let address = PeerAddress(host: "localhost", port: 1)

@@ -76,7 +76,7 @@ import Testing
 
     @Test(arguments: Seeds.first(20))
     func `to all, though packets are lost, and so is what went`(seed: UInt64) throws {
-        let layer = HeldName(layer: BlobDigest(of: [1]))
+        let layer = HeldDigest(layer: BlobDigest(of: [1]))
         let heard = try Self.tell(seed: seed) { keepers, clock in
             var heard: [[String]] = []
             for name in Self.names.dropFirst() { await keepers[name]?.note(held: [layer], dropped: []) }

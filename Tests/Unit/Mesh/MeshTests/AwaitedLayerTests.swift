@@ -5,8 +5,8 @@ import Stages
 import Testing
 
 @Suite struct `An order of a shard` {
-    private static func layer(_ name: String) -> LayerName {
-        LayerName(diffID: BlobDigest(of: Array(name.utf8)), byteCount: 1)
+    private static func layer(_ name: String) -> LayerID {
+        LayerID(diffID: BlobDigest(of: Array(name.utf8)), byteCount: 1)
     }
 
     private static func stage(_ number: Int) -> StageIndex { StageIndex(image: 0, number: number) }
@@ -16,7 +16,7 @@ import Testing
     }
 
     /// `a ? b ? ?`: layers that are known, and one that each stage 1 to 3 makes.
-    private static let order = StageOrder(
+    private static let order = ExecRequest(
         stage: stage(4), title: Drawn.title, digest: nil, work: .config,
         parent: StageContent(
             root: .scratch, layers: [layer("a"), layer("b")], changes: history([false, true, false, true, true])),
@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test func `has every layer at its place, whatever order they come in`() {
-        let made: [StageIndex: LayerName?] = [
+        let made: [StageIndex: LayerID?] = [
             Self.stage(1): Self.layer("1"), Self.stage(2): Self.layer("2"), Self.stage(3): Self.layer("3"),
         ]
         let whole = ["a", "1", "b", "2", "3"].map(Self.layer)
@@ -54,8 +54,8 @@ import Testing
     }
 
     @Test func `has no layer of a stage that changed no file`() {
-        let made: [StageIndex: LayerName?] = [
-            Self.stage(1): LayerName?.none, Self.stage(2): Self.layer("2"), Self.stage(3): LayerName?.none,
+        let made: [StageIndex: LayerID?] = [
+            Self.stage(1): LayerID?.none, Self.stage(2): Self.layer("2"), Self.stage(3): LayerID?.none,
         ]
         let parent = Self.order.filled(by: made).parent
         #expect(parent.layers == ["a", "b", "2"].map(Self.layer))

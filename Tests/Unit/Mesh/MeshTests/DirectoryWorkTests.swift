@@ -12,7 +12,7 @@ import Testing
         ProtocolVersion.required(for: work, origins: nil, ignoresCache: false)
     }
 
-    private func name(_ entries: [ContextEntry], _ folders: [ContextFolder] = []) -> String {
+    private func name(_ entries: [ContextEntry], _ folders: [ContextDirectory] = []) -> String {
         ShippedContext(key: .sources([]), entries: entries, folders: folders).name
     }
 
@@ -44,10 +44,10 @@ import Testing
         var new = entry
         new.permissions = 0o600
         #expect(new.encoded == entry.encoded + [0x30, 0x80, 3])
-        let folder = ContextFolder(path: [0x61], modified: 1, permissions: 0)
-        #expect(folder.encoded == ContextFolder(path: [0x61], modified: 1).encoded + [0x18, 0])
+        let folder = ContextDirectory(path: [0x61], modified: 1, permissions: 0)
+        #expect(folder.encoded == ContextDirectory(path: [0x61], modified: 1).encoded + [0x18, 0])
         #expect(try ContextEntry(encoded: new.encoded) == new)
-        #expect(try ContextFolder(encoded: folder.encoded) == folder)
+        #expect(try ContextDirectory(encoded: folder.encoded) == folder)
     }
 
     @Test func `is named by modes and by directories that have them`() {
@@ -57,15 +57,15 @@ import Testing
             return name([entry])
         }
         let folders = [(0x62, 0o755), (0x62, 0o700), (0x63, 0o755)].map { (byte: UInt8, permissions: UInt32) in
-            name([entry], [ContextFolder(path: [byte], modified: 0, permissions: permissions)])
+            name([entry], [ContextDirectory(path: [byte], modified: 0, permissions: permissions)])
         }
         #expect(Set([name([entry])] + modes + folders).count == 7)
-        #expect(name([entry], [ContextFolder(path: [0x62], modified: 0)]) == name([entry]))
+        #expect(name([entry], [ContextDirectory(path: [0x62], modified: 0)]) == name([entry]))
     }
 
     @Test(arguments: ["", "..", "/a", "a/../b"]) func `is refused with a directory outside the context`(path: String) {
-        let folder = ContextFolder(path: Array(path.utf8), modified: 0, permissions: 0o755)
-        #expect(throws: MessageError.self) { try ContextFolder(encoded: folder.encoded) }
+        let folder = ContextDirectory(path: Array(path.utf8), modified: 0, permissions: 0o755)
+        #expect(throws: MessageError.self) { try ContextDirectory(encoded: folder.encoded) }
     }
 
     @Test func `is refused with more than mode bits`() {

@@ -14,7 +14,7 @@ enum Drawn {
     static func order(watcher: String = "ear", contexts: [ShippedContext] = []) -> ShippedOrder {
         ShippedOrder(
             build: "b-1",
-            order: StageOrder(
+            order: ExecRequest(
                 stage: StageIndex(image: 0, number: 1), title: title, digest: StageDigest(of: ["a"]), work: .config,
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: true,
                 origins: nil),

@@ -8,7 +8,7 @@ import Testing
 @Suite struct `A shortened request` {
     private func request(_ numbers: [UInt8], movedFrom: Int = .max) -> ShippedOrder {
         var order = GoldenMessages.order.order
-        let layers = numbers.map { LayerName(diffID: BlobDigest(of: [$0]), byteCount: 9) }
+        let layers = numbers.map { LayerID(diffID: BlobDigest(of: [$0]), byteCount: 9) }
         order.parent = StageContent(root: .scratch, layers: layers)
         let shipped = layers.enumerated().map {
             ShippedLayer(diffID: $1.diffID, blob: nil, byteCount: 9, holders: [$0 < movedFrom ? "a" : "b"])

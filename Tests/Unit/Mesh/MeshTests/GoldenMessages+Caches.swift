@@ -8,21 +8,21 @@ import Stages
 extension GoldenMessages {
     static var caches: [(String, any Message)] {
         let other = BlobDigest(of: [2])
-        var need = CacheNeed(cache: blob, writes: [CacheWrite(id: other, untrackedAt: 0)], generation: 1)
+        var need = CacheMountNeed(cache: blob, writes: [CacheMountWrite(id: other, untrackedAt: 0)], generation: 1)
         (need.fallback, need.holders, need.patience, need.keepsSpare) = (.empty, ["a"], 3, true)
-        var order = StageOrder(
+        var order = ExecRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "a", name: "", text: "", place: ""),
             digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
             origins: nil)
         (order.cacheNeeds, order.cacheSalt) = ([need], other)
-        var copy = CacheCopy(writes: [blob], missing: [other], generation: 1)
+        var copy = CacheMountCopy(writes: [blob], missing: [other], generation: 1)
         (copy.untrackedUntil, copy.moveTime) = (2, 3)
         var step = StepRecord(layer: nil, on: .anything)
         step.cacheWrite = blob
         var result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)
         (result.cacheWrite, result.cacheMoveTime) = (blob, 4)
-        let query = CacheQuery(items: [CacheQuery.Item(cache: blob, writes: [other], generation: 1, alias: blob)])
-        let report = CacheReport(items: [CacheReport.Item(cache: blob, generation: 1, copies: [copy])])
+        let query = CacheMountQuery(items: [CacheMountQuery.Item(cache: blob, writes: [other], generation: 1, alias: blob)])
+        let report = CacheMountReport(items: [CacheMountReport.Item(cache: blob, generation: 1, copies: [copy])])
         return [
             (
                 "cache.order",
@@ -34,21 +34,21 @@ extension GoldenMessages {
             ("cache.query", StepQuery(steps: [], partition: "ci", caches: query)),
             ("cache.report", RememberedSteps(steps: [:], caches: report)),
             ("cache.outcome", StageOutcome.lacksCache(message: "a")),
-            ("cache.transfer", CacheTransfer(partition: "ci", directory: blob, need: need, history: [5])),
+            ("cache.transfer", CacheMountTransfer(partition: "ci", directory: blob, need: need, history: [5])),
         ]
     }
 
     static var cacheJobs: [(String, any Message)] {
         let other = BlobDigest(of: [2])
-        var need = CacheNeed(cache: blob)
-        need.job = CacheJob(build: blob, image: other, platform: "linux/amd64")
+        var need = CacheMountNeed(cache: blob)
+        need.job = CacheMountJob(build: blob, image: other, platform: "linux/amd64")
         (need.job.hasReaders, need.job.protection, need.onOverwrite, need.saving) = (true, .image, .stop, 4)
         need.hasPartners = true
-        var transfer = CacheTransfer(partition: "ci", directory: blob, need: need)
+        var transfer = CacheMountTransfer(partition: "ci", directory: blob, need: need)
         transfer.wantsState = true
-        var item = CacheQuery.Item(cache: blob, writes: [])
+        var item = CacheMountQuery.Item(cache: blob, writes: [])
         (item.job, item.endsReservations) = (need.job, true)
-        var copy = CacheCopy(writes: [blob, other])
+        var copy = CacheMountCopy(writes: [blob, other])
         copy.noteOverwritten(other, by: blob)
         return [("job.transfer", transfer), ("job.query", item), ("job.copy", copy)]
     }
@@ -59,7 +59,7 @@ extension GoldenMessages {
         record.keys = [digest]
         var result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)
         result.record = record
-        var order = StageOrder(
+        var order = ExecRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "a", name: "", text: "", place: ""),
             digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
             origins: nil)

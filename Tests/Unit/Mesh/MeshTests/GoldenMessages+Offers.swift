@@ -7,7 +7,7 @@ import Stages
 
 extension GoldenMessages {
     static var offers: [(String, any Message)] {
-        var order = StageOrder(
+        var order = ExecRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "a", name: "", text: "", place: ""),
             digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
             origins: nil)

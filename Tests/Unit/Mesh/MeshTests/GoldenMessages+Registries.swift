@@ -11,7 +11,7 @@ extension GoldenMessages {
         let mirrors = [target.reference.repository: [mirror]]
         var commands = StapelCommands(language: .bash, items: [])
         commands.proxies = ["no_proxy=a"]
-        let order = StageOrder(
+        let order = ExecRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "", name: "", text: "", place: ""),
             digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
             origins: nil)

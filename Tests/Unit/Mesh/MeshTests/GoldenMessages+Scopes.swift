@@ -8,7 +8,7 @@ extension GoldenMessages {
     static var scopes: [(String, any Message)] {
         var record = StepRecord(layer: nil, on: .anything)
         record.taint = StepTaint(audience: .repository, actors: ["a:41"])
-        var order = StageOrder(
+        var order = ExecRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "", name: "", text: "", place: ""),
             digest: nil,
             work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil)

@@ -12,8 +12,8 @@ import Stages
 enum GoldenMessages {
     static let blob = BlobDigest(of: [1])
     static let digest = StageDigest(of: ["a"])
-    static let cacheUse = CacheUse(cache: blob, step: BlobDigest(of: [2]))
-    static let layer = LayerName(diffID: blob, byteCount: 300)
+    static let cacheUse = CacheMountUse(cache: blob, step: BlobDigest(of: [2]))
+    static let layer = LayerID(diffID: blob, byteCount: 300)
     static let shipped = ShippedLayer(diffID: blob, blob: BlobDigest(of: [2]), byteCount: 7, holders: ["n1", "n2"])
 
     static let context = ShippedContext(
@@ -92,7 +92,7 @@ enum GoldenMessages {
 
     static let order = ShippedOrder(
         build: "b-1",
-        order: StageOrder(
+        order: ExecRequest(
             stage: StageIndex(image: 1, number: 2), title: Drawn.title, digest: digest, work: .run(run),
             parent: StageContent(root: .base(base), layers: [layer], changes: changes),
             sources: [
@@ -115,13 +115,13 @@ enum GoldenMessages {
                 entries: [
                     ContextEntry(path: Array("src/a.c".utf8), kind: .file, digest: blob, modified: 1_800_000_000)
                 ],
-                folders: [ContextFolder(path: Array("src".utf8), modified: 1_800_000_001)])
+                folders: [ContextDirectory(path: Array("src".utf8), modified: 1_800_000_001)])
         ], layers: [], secrets: [], watcher: "ear-1", partition: "ci")
 
     /// Two stages more, which stand on what is made before them.
     static let shard = order.followed(
         by: [nil, StageIndex(image: 3, number: 0)].map { source in
-            let follower = StageOrder(
+            let follower = ExecRequest(
                 stage: StageIndex(image: 1, number: 3), title: Drawn.title, digest: digest, work: .config,
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: true, origins: nil,
                 awaited: [AwaitedLayer(maker: order.order.stage, source: source, below: 2, line: source.map(\.number))])
@@ -172,8 +172,8 @@ enum GoldenMessages {
         StageDigest(of: ["c"]): StepRecord(layer: layer, on: .chain(nil), reading: [nil, blob]),
     ])
 
-    static func statement(by maker: UInt8) -> StepStatement {
-        StepStatement(certificate: [maker, 0], partition: "ci", madeAt: 1_800_000_000, signature: [7, 8])
+    static func statement(by maker: UInt8) -> StepSignature {
+        StepSignature(certificate: [maker, 0], partition: "ci", madeAt: 1_800_000_000, signature: [7, 8])
     }
 
     /// Two of one maker, one of another, and one that nobody signed.
@@ -217,7 +217,7 @@ enum GoldenMessages {
         [
             ("order", order), ("order.dated", datedOrder), ("card", Drawn.card), ("card.full", fullCard),
             ("card.locks", lockingCard), ("rows", MemberRows(rows: [row])),
-            ("availability.query", AvailabilityQuery(names: [HeldName(step: digest), HeldName(layer: blob)])),
+            ("availability.query", AvailabilityQuery(names: [HeldDigest(step: digest), HeldDigest(layer: blob)])),
             (
                 "availability.answer",
                 AvailabilityAnswer(
@@ -246,7 +246,7 @@ enum GoldenMessages {
             ("ledger.repos", LedgerAnswer.repos(["r/p", "s"])),
             ("ledger.status?", LedgerQuery(.status)), ("ledger.admit", LedgerQuery(.admit(url: "https://h:2"))),
             ("ledger.dismiss", LedgerQuery(.dismiss(7))),
-            ("ledger.join", LedgerQuery(.join(VoterOrder(members: [member], files: files, token: "t")))),
+            ("ledger.join", LedgerQuery(.join(VoterAssignment(members: [member], files: files, token: "t")))),
             ("ledger.restore", LedgerQuery(.restore([record]), repo: "r/p")),
             ("ledger.succeed", LedgerQuery(.succeed(keys: ["k", "l"]))), ("ledger.keys?", LedgerQuery(.keys)),
             ("ledger.forget", LedgerQuery(.forget([record.id]), repo: "r/p", buildClass: "c", epoch: "e")),
@@ -263,11 +263,11 @@ enum GoldenMessages {
             ("certificate.keyless", CertificateAnswer.keyless),
             ("gossip", GossipPacket(bytes: [1, 2, 3])), ("steps", StepQuery(steps: [digest], partition: "ci")),
             ("remembered", remembered), ("remembered.stated", stated),
-            ("steps.caches", StepQuery(steps: [], partition: "ci", caches: CacheQuery(uses: [cacheUse]))),
+            ("steps.caches", StepQuery(steps: [], partition: "ci", caches: CacheMountQuery(uses: [cacheUse]))),
             (
                 "remembered.caches",
                 RememberedSteps(
-                    steps: [:], caches: CacheReport(warmth: [cacheUse: CacheWarmth(idle: 0, coldRun: 9, warmRun: 3)]))
+                    steps: [:], caches: CacheMountReport(warmth: [cacheUse: CacheMountWarmth(idle: 0, coldRun: 9, warmRun: 3)]))
             ),
             ("needs", NeedsQuery(objects: [blob], layers: [shipped])),
             ("needs.takers", NeedsQuery(objects: [blob], layers: [shipped], takers: ["n1"])),

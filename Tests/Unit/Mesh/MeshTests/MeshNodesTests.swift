@@ -29,7 +29,7 @@ import Testing
 
         func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
             hosts.withLock { _ = $0.insert(address.host) }
-            throw NodeTrouble("\(address) does not answer")
+            throw TransientNodeError("\(address) does not answer")
         }
 
         func hear(_ listener: @escaping @Sendable (EndedLink) -> Void) {}

@@ -18,7 +18,7 @@ extension MessageDrawing {
                 path: Array("src/ä \(number).c".utf8), kind: drawing.random.pick([.file, .executable, .link]),
                 digest: drawing.object(), modified: drawing.optional { Int64($0.random.below(1 << 33)) })
         }
-        let folders = list { ContextFolder(path: Array($0.text().utf8), modified: Int64($0.random.below(1 << 33))) }
+        let folders = list { ContextDirectory(path: Array($0.text().utf8), modified: Int64($0.random.below(1 << 33))) }
         return ShippedContext(key: ContextKey(encoded: list { $0.text() }), entries: entries, folders: folders)
     }
 
@@ -56,9 +56,9 @@ extension MessageDrawing {
         return record
     }
 
-    mutating func statement() -> StepStatement {
+    mutating func statement() -> StepSignature {
         // Few makers, so that some share a certificate.
-        StepStatement(
+        StepSignature(
             certificate: random.pick([[], [1], [2, 3]]), partition: word(), madeAt: count(),
             signature: list { UInt8(truncatingIfNeeded: $0.small()) })
     }
@@ -156,7 +156,7 @@ extension MessageDrawing {
             case 10: .dismiss(random.next())
             case 11:
                 .join(
-                    VoterOrder(
+                    VoterAssignment(
                         members: list { $0.member() },
                         files: optional { VoterFiles(certificate: $0.bytes(), key: $0.bytes(), authority: $0.bytes()) })
                 )
@@ -216,8 +216,8 @@ extension MessageDrawing {
 
     mutating func stageID() -> StageID { StageID(digest: digest(), timestamp: count()) }
 
-    mutating func heldName() -> HeldName {
-        flag() ? HeldName(step: digest()) : flag() ? HeldName(layer: blob()) : HeldName(blob: blob())
+    mutating func heldName() -> HeldDigest {
+        flag() ? HeldDigest(step: digest()) : flag() ? HeldDigest(layer: blob()) : HeldDigest(blob: blob())
     }
 
     mutating func want() -> ClaimWant {

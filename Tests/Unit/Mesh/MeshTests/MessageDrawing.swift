@@ -39,7 +39,7 @@ struct MessageDrawing {
     mutating func stage() -> StageIndex { StageIndex(image: small(), number: random.below(3) - 1) }
 
     mutating func title() -> StageTitle { StageTitle(image: text(), name: text(), text: text(), place: text()) }
-    mutating func layer() -> LayerName { LayerName(diffID: blob(), byteCount: count()) }
+    mutating func layer() -> LayerID { LayerID(diffID: blob(), byteCount: count()) }
 
     // MARK: Images
 
@@ -169,8 +169,8 @@ struct MessageDrawing {
             unpacksRemoteFiles: flag(), repositories: list { $0.blob() })
     }
 
-    mutating func order() -> StageOrder {
-        StageOrder(
+    mutating func order() -> ExecRequest {
+        ExecRequest(
             stage: stage(), title: title(), digest: optional { $0.digest() }, work: work(), parent: content(),
             sources: Dictionary(list { ($0.stage(), $0.content()) }) { first, _ in first }, isRemembered: flag(),
             origins: optional { $0.origins() }, awaited: list { $0.awaited() })

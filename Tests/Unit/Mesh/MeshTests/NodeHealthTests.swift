@@ -19,7 +19,7 @@ private final class Host: Sendable {
                 left -= 1
                 return left >= 0
             }
-            if fails { throw NodeTrouble("no\nnetwork") }
+            if fails { throw TransientNodeError("no\nnetwork") }
         } suspectsFault: {
             false
         } changed: { fault in

@@ -9,17 +9,17 @@ import Testing
 @Suite struct `Protocol version 2` {
     private static let salt = BlobDigest(of: [1])
 
-    private static func order(wantsHostNetwork: Bool = false, origins: StepOrigins? = nil) -> StageOrder {
+    private static func order(wantsHostNetwork: Bool = false, origins: StepOrigins? = nil) -> ExecRequest {
         let work = RunWork(
             arguments: ["x"], environment: [], workingDirectory: "/", user: "", mounts: [], network: .host,
             wantsHostNetwork: wantsHostNetwork, hosts: [], script: nil, scriptName: nil)
-        return StageOrder(
+        return ExecRequest(
             stage: StageIndex(image: 0, number: 1), title: Drawn.title, digest: StageDigest(of: ["a"]),
             work: .run(work),
             parent: StageContent(root: .scratch), sources: [:], isRemembered: true, origins: origins)
     }
 
-    private static func shipped(_ order: StageOrder) -> ShippedOrder {
+    private static func shipped(_ order: ExecRequest) -> ShippedOrder {
         ShippedOrder(build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
     }
 

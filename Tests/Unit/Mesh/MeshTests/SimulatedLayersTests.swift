@@ -8,8 +8,8 @@ import Testing
 @testable import MeshSimulation
 
 @Suite struct `A layer of a simulated mesh` {
-    private static let own = LayerName(diffID: BlobDigest(of: [1]), byteCount: 1)
-    private static let others = LayerName(diffID: BlobDigest(of: [2]), byteCount: 1)
+    private static let own = LayerID(diffID: BlobDigest(of: [1]), byteCount: 1)
+    private static let others = LayerID(diffID: BlobDigest(of: [2]), byteCount: 1)
 
     private static func world() -> SimulatedWorld {
         SimulatedWorld(seed: 0, clock: SimulatedClock(SeededExecutor(seed: 0)), faults: .none)

@@ -84,7 +84,7 @@ import Testing
     private func story(seed: UInt64, recallAt milliseconds: Int) throws -> [String] {
         try Simulation.run(seed: seed) { clock in
             let (admission, events, diary) = (Admission(slots: 1), EventQueue(of: Drawn.title), Diary())
-            let voice = StageVoice(StageVoice.Listener(number: 1, title: Drawn.title, events: events))
+            let voice = StageLogBroadcaster(StageLogBroadcaster.Listener(number: 1, title: Drawn.title, events: events))
             await withDiscardingTaskGroup { group in
                 group.addTask { _ = try? await admission.run("a") { try await clock.sleep(for: .milliseconds(100)) } }
                 group.addTask {

@@ -14,8 +14,8 @@ import Testing
         return .stapel(work)
     }
 
-    private func order(_ work: StageWork) -> StageOrder {
-        StageOrder(
+    private func order(_ work: StageWork) -> ExecRequest {
+        ExecRequest(
             stage: StageIndex(image: 0, number: 1), title: Drawn.title, digest: nil, work: work,
             parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil)
     }
@@ -52,7 +52,7 @@ import Testing
         var pinned = order(changed { _ in })
         pinned.existingDirectories = ["t"]
         #expect(pinned.encoded == order(pinned.work).encoded + [0x5a, 1, UInt8(ascii: "t")])
-        #expect(try StageOrder(encoded: pinned.encoded).existingDirectories == ["t"])
+        #expect(try ExecRequest(encoded: pinned.encoded).existingDirectories == ["t"])
         #expect(pinned.protocolVersion == 4)
     }
 

@@ -43,8 +43,8 @@ import Testing
     }
 
     private static func digest(of work: StageWork, _ context: ShippedContext = context) throws -> StageDigest? {
-        var namer = Namer()
-        let rule = try StepNames.rule(of: work, origins) { _ in context.name }
+        var namer = DigestMachine()
+        let rule = try StepDigests.rule(of: work, origins) { _ in context.name }
         guard case .named(_, let digest)? = namer.step(.added(StageIndex(image: 0, number: 1), rule)).first else {
             return nil
         }
@@ -55,7 +55,7 @@ import Testing
         _ work: StageWork, called digest: StageDigest?, origins: StepOrigins? = origins,
         context: ShippedContext = context
     ) -> String? {
-        let order = StageOrder(
+        let order = ExecRequest(
             stage: StageIndex(image: 0, number: 1), title: Drawn.title, digest: digest, work: work,
             parent: StageContent(root: .scratch), sources: [:], isRemembered: true, origins: origins)
         return ShippedOrder(

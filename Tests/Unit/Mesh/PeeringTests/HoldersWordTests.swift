@@ -19,7 +19,7 @@ import Testing
             let isFound = try await fetcher.fetch(Self.blob)
             #expect(isFound)
         }
-        let held = HeldName(blob: Self.blob.digest)
+        let held = HeldDigest(blob: Self.blob.digest)
         #expect(fetcher.beliefs.findings == [.init(name: held, node: "maker", wasThere: true)])
     }
 
@@ -31,13 +31,13 @@ import Testing
             query.diffIDs.map { LayerBlob(diffID: $0, blob: Self.blob.digest, byteCount: Self.blob.size) }
         })
         let desk = NodeDesk.open(claims, on: liar.links.system)
-        let layer = LayerName(diffID: BlobDigest(of: [1]), byteCount: Self.blob.size)
+        let layer = LayerID(diffID: BlobDigest(of: [1]), byteCount: Self.blob.size)
         try await nodes.running {
             let isFound = try await fetcher.layers.bring(layer) { _ in }
             #expect(!isFound)
         }
         withExtendedLifetime(desk) {}
-        let held = HeldName(layer: layer.diffID)
+        let held = HeldDigest(layer: layer.diffID)
         #expect(fetcher.beliefs.findings == [.init(name: held, node: "liar", wasThere: false)])
     }
 }

@@ -72,7 +72,7 @@ final class HeardLog: LogHandler, Sendable {
 extension Makers {
     /// A member with a certificate of this authority, as membership knows it.
     func row(_ name: String) throws -> Swim.Row {
-        var card = MemberCard(peerAddress: "10.0.0.1:5090", key: try signer(name).certificate)
+        var card = MemberInfo(peerAddress: "10.0.0.1:5090", key: try signer(name).certificate)
         card.slots = 4
         let records = CertifiedRecords(key: NodeKey(), authority: authority.certificate)
         let reading = ClockReading(moment: Moment(nanoseconds: 0), wallMilliseconds: 0)

@@ -24,9 +24,9 @@ import Transport
 @testable import PeerConnections
 
 /// Whom everybody believes to have everything; what a fetch finds out is written down, and changes nothing.
-final class SameBeliefs: Beliefs {
+final class SameBeliefs: ContentLocator {
     struct Finding: Hashable {
-        let name: HeldName
+        let name: HeldDigest
         let node: String
         let wasThere: Bool
     }
@@ -38,9 +38,9 @@ final class SameBeliefs: Beliefs {
 
     var findings: [Finding] { found.withLock { $0 } }
 
-    func holders(of name: HeldName) async -> [String] { names }
+    func holders(of name: HeldDigest) async -> [String] { names }
 
-    func note(_ name: HeldName, wasAt node: String, _ wasThere: Bool) {
+    func note(_ name: HeldDigest, wasAt node: String, _ wasThere: Bool) {
         found.withLock { $0.append(Finding(name: name, node: node, wasThere: wasThere)) }
     }
 }
@@ -113,7 +113,7 @@ final class TestNode: Sendable {
     let store: Store
     let links: PeerLinks
     let denied: DeniedPeers
-    let distrust: Distrust
+    let distrust: PeerPenalties
     let beliefs: SameBeliefs
     let layers: PeerLayers
     let uplink: Uplink
@@ -130,7 +130,7 @@ final class TestNode: Sendable {
             name: name, program: "weft-test", clock: MeshClock(ContinuousClock()), protocols: protocols)
         let client = try CurrentTLSContext(nodes.settings(.client, name))
         denied = DeniedPeers(nodes.authority.certificate, memory: nil, logger: nodes.logger)
-        distrust = Distrust(logger: nodes.logger)
+        distrust = PeerPenalties(logger: nodes.logger)
         links = PeerLinks(
             system: system, context: client, denied: denied, limits: nodes.limits, absenceMax: nodes.absenceMax,
             logger: nodes.logger)

@@ -299,7 +299,7 @@ import Transport
     }
 }
 
-extension BlobFolder {
+extension BlobDirectory {
     /// Bytes of what was received of a blob.
     fileprivate func partialBytes(of digest: BlobDigest) -> Int64 {
         let path = path(of: digest).removingLastComponent().removingLastComponent().removingLastComponent()

@@ -17,7 +17,7 @@ import Transport
     /// The node may be cut off from a holder that the client reaches.
     @Test func `lacks a layer only when the client finds it nowhere either`() async throws {
         let mesh = try await ScriptedMesh()
-        let layer = LayerName(diffID: BlobDigest(of: [1]), byteCount: 1)
+        let layer = LayerID(diffID: BlobDigest(of: [1]), byteCount: 1)
         let script = ScriptedNode(lacks: { Lacking(objects: [], layers: $0.layers.map(\.diffID)) })
         try await mesh.run(script) { worker in
             await #expect(throws: LostLayer.self) {
@@ -29,7 +29,7 @@ import Transport
 
     @Test func `names the lowest of several lost layers`() async throws {
         let mesh = try await ScriptedMesh()
-        let layers = (0..<20).map { LayerName(diffID: BlobDigest(of: [$0]), byteCount: 1) }
+        let layers = (0..<20).map { LayerID(diffID: BlobDigest(of: [$0]), byteCount: 1) }
         let script = ScriptedNode(lacks: { _ in Lacking(objects: [], layers: layers[2...].map(\.diffID)) })
         try await mesh.run(script) { worker in
             let lost = await #expect(throws: LostLayer.self) {

@@ -33,11 +33,11 @@ private struct NoInputs: StageInputs {
             fetcher: LayerFetcher(store: temporary.store, registry: registry),
             runtimes: RuntimeChoice(preferred: nil) { _ in }, inputs: NoInputs(), threads: BlockingThreads(count: 1),
             stateRoot: temporary.store.root.appending("state").string)
-        let order = StageOrder(
+        let order = ExecRequest(
             stage: StageIndex(image: 0, number: 1),
             title: StageTitle(image: "app", name: "install", text: "", place: ""),
             digest: nil, work: .stapel(work),
-            parent: StageContent(root: .scratch, layers: [LayerName(diffID: BlobDigest(of: [1]), byteCount: 1)]),
+            parent: StageContent(root: .scratch, layers: [LayerID(diffID: BlobDigest(of: [1]), byteCount: 1)]),
             sources: [:], isRemembered: false, origins: StepOrigins(platform: "linux/sparc64", below: [], sources: [:]))
         _ = try await runner.run(order, report: { _ in }, began: {})
     }

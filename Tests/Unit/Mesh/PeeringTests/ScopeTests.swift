@@ -51,13 +51,13 @@ import Testing
     }
 
     private func admitted(
-        _ mounts: [RunMount] = [], proxies: [String] = [], change: (inout StageOrder) -> Void = { _ in }
+        _ mounts: [RunMount] = [], proxies: [String] = [], change: (inout ExecRequest) -> Void = { _ in }
     ) throws -> StepTaint {
         let work = RunWork(
             arguments: ["true"], environment: [], proxies: proxies, workingDirectory: "/", user: "", mounts: mounts,
             network: .none,
             hosts: [], script: nil, scriptName: nil)
-        var order = StageOrder(
+        var order = ExecRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "", name: "", text: "", place: ""),
             digest: nil,
             work: .run(work), parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil)

@@ -52,7 +52,7 @@ final class EmptyPlaces: LayersElsewhere {
     /// What was looked for.
     var asked: [BlobDigest] { state.withLock { $0 } }
 
-    func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
+    func bring(_ layer: LayerID, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
         state.withLock { $0.append(layer.diffID) }
         return false
     }
@@ -87,7 +87,7 @@ struct ScriptedMesh {
             name: "b", links: client.links,
             fetcher: LayerFetcher(
                 store: client.store, registry: registry, elsewhere: elsewhere),
-            shipment: { _ in OrderShipment() }, store: client.store, threads: BlockingThreads(count: 2),
+            shipment: { _ in RequestFiles() }, store: client.store, threads: BlockingThreads(count: 2),
             nodeName: { _ in "node" },
             newName: {
                 names.withLock { names in
@@ -107,8 +107,8 @@ struct ScriptedMesh {
     }
 
     /// Stages without a name, so that nobody has to sign what comes of them.
-    static func order(_ number: Int, root: ContentRoot = .scratch, on layers: [LayerName] = []) -> StageOrder {
-        StageOrder(
+    static func order(_ number: Int, root: ContentRoot = .scratch, on layers: [LayerID] = []) -> ExecRequest {
+        ExecRequest(
             stage: StageIndex(image: 0, number: number),
             title: StageTitle(image: "app", name: "RUN\(number)", text: "RUN true", place: ""), digest: nil,
             work: .config, parent: StageContent(root: root, layers: layers), sources: [:], isRemembered: false,

@@ -31,7 +31,7 @@ import Testing
         let entry = ContextEntry(path: Array("a".utf8), kind: .file, digest: digest, objectID: objectID)
         let order = ShippedOrder(
             build: "b",
-            order: StageOrder(
+            order: ExecRequest(
                 stage: StageIndex(image: 0, number: 0),
                 title: StageTitle(image: "app", name: "COPY1", text: "COPY a /", place: ""), digest: nil, work: .config,
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil),

@@ -92,12 +92,12 @@ private struct BlobRegistry: HTTPService {
 
     @Test func `is forgiven after a time`() {
         let time = Mutex(ContinuousClock.now)
-        let distrust = Distrust(logger: quiet) { time.withLock { $0 } }
+        let distrust = PeerPenalties(logger: quiet) { time.withLock { $0 } }
         distrust.note(.wrongBytes, of: "b", "")
-        time.withLock { $0 += Distrust.time / 2 }
+        time.withLock { $0 += PeerPenalties.time / 2 }
         distrust.note(.slow, of: "c", "")
         #expect(distrust.peers == ["b", "c"])
-        time.withLock { $0 += Distrust.time / 2 }
+        time.withLock { $0 += PeerPenalties.time / 2 }
         #expect(distrust.peers == ["c"])
         #expect(distrust.counts == [.wrongBytes: 1, .slow: 1])
     }

@@ -45,7 +45,7 @@ let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let upstream = ListSource(.upstream("u")) { _, _ in nil }
         let upstreams = Lists(listSources: [upstream], tags: ["v1"], referrers: upstream)
         let sources = SourcesInOrder(
-            peers: peers, upstreams: upstreams, distrust: Distrust(logger: quiet), isOwn: { _ in false })
+            peers: peers, upstreams: upstreams, distrust: PeerPenalties(logger: quiet), isOwn: { _ in false })
         #expect(sources.listSources.map(\.source) == [.peer("b")])
         let repo = try #require(RepoName("app"))
         #expect(try await sources.upstreamTags(of: repo, isNewList: true) == ["v1"])
@@ -64,7 +64,7 @@ let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         }
         let sources = SourcesInOrder(
             peers: found(.peer("b"), isStale: isStale), upstreams: found(.upstream("u")),
-            distrust: Distrust(logger: quiet), isOwn: { _ in isOwn })
+            distrust: PeerPenalties(logger: quiet), isOwn: { _ in isOwn })
         let repo = try #require(RepoName("shop"))
         let answer = try await sources.manifest(.tag("latest"), of: repo, known: nil)
         guard case .found(_, _, let first, _) = answer else { throw Asked() }
@@ -75,14 +75,14 @@ let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     func `believe no memory of a tag that its upstream has no more`(isStale: Bool) async throws {
         let remembered = Lists(manifest: .found(bytes: [], contentType: nil, source: .peer("b"), isStale: isStale))
         let sources = SourcesInOrder(
-            peers: remembered, upstreams: Lists(manifest: .gone), distrust: Distrust(logger: quiet),
+            peers: remembered, upstreams: Lists(manifest: .gone), distrust: PeerPenalties(logger: quiet),
             isOwn: { _ in false })
         let answer = try await sources.manifest(.tag("bad"), of: try #require(RepoName("app")), known: nil)
         if case .found = answer { #expect(!isStale) } else { #expect(isStale) }
     }
 
     @Test func `ask a peer that is distrusted after the upstream`() async throws {
-        let distrust = Distrust(logger: quiet)
+        let distrust = PeerPenalties(logger: quiet)
         let sources = SourcesInOrder(
             peers: Lists(blobSource: .peer("b")), upstreams: Lists(blobSource: .upstream("u")), distrust: distrust,
             isOwn: { _ in false })

@@ -71,10 +71,10 @@ import Testing
     }
 
     /// A lookup calls its witness after it has read the record. This one then removes the record, as an eviction may.
-    private struct EvictingWitness: StepWitness {
+    private struct EvictingWitness: StepSigner {
         let evict: @Sendable () -> Void
 
-        func statement(of step: StepRecord, as digest: StageDigest, for partition: String) -> StepStatement? {
+        func statement(of step: StepRecord, as digest: StageDigest, for partition: String) -> StepSignature? {
             nil
         }
 
@@ -83,7 +83,7 @@ import Testing
             return true
         }
 
-        func signer(of statement: StepStatement) -> String? { nil }
+        func signer(of statement: StepSignature) -> String? { nil }
     }
 
     @Test func `may be evicted during a lookup`() throws {
@@ -111,7 +111,7 @@ import Testing
 
     @Test func `without their layer are no hits, and still outdate older ones`() throws {
         let steps = StepStore(store: temporary.store, witness: nil)
-        let lost = LayerName(diffID: BlobDigest(of: [1]), byteCount: 9)
+        let lost = LayerID(diffID: BlobDigest(of: [1]), byteCount: 9)
         try steps.save(Self.step, as: Self.digest, by: .owner)
         try steps.save(StepRecord(layer: lost, on: .anything), as: Self.digest, by: .owner)
         #expect(given(steps, to: .owner) == Self.step)
@@ -124,15 +124,15 @@ import Testing
         let steps = try store(of: "taker")
         try steps.save(signed, as: Self.digest, by: Self.ci)
         let lost = StepRecord(
-            layer: LayerName(diffID: BlobDigest(of: [1]), byteCount: 9), on: .anything, refreshedAt: 5)
+            layer: LayerID(diffID: BlobDigest(of: [1]), byteCount: 9), on: .anything, refreshedAt: 5)
         let statement = maker.statement(of: lost, as: Self.digest, for: "release")
         try steps.save(lost.signed(statement), as: Self.digest, by: Self.release)
         #expect(given(steps, to: Self.release) == nil && given(steps, to: Self.ci) != nil)
     }
 
     @Test func `are written and read as they are`() {
-        let statement = StepStatement(certificate: [0, 255], partition: "a class", madeAt: -1, signature: [])
-        let layer = LayerName(diffID: BlobDigest(of: [1]), byteCount: 9)
+        let statement = StepSignature(certificate: [0, 255], partition: "a class", madeAt: -1, signature: [])
+        let layer = LayerID(diffID: BlobDigest(of: [1]), byteCount: 9)
         for base in [StepBase.anything, .chain(nil), .chain(BlobDigest(of: [2]))] {
             let step = StepRecord(layer: base == .anything ? nil : layer, on: base, reading: [nil])
             for statement in [nil, statement] {

@@ -9,7 +9,7 @@ import Testing
 
 @Suite(.tags(.io)) struct `A result of a step` {
     static let step = StepRecord(
-        layer: LayerName(diffID: BlobDigest(of: [1]), byteCount: 9), on: .chain(BlobDigest(of: [2])),
+        layer: LayerID(diffID: BlobDigest(of: [1]), byteCount: 9), on: .chain(BlobDigest(of: [2])),
         reading: [nil, BlobDigest(of: [3])])
     static let digest = StageDigest(of: ["step"])
     private static let day = MeshAuthority.day
@@ -46,7 +46,7 @@ import Testing
     }
 
     @Test func `is signed in these words`() {
-        let text = StepStatement.text(
+        let text = StepSignature.text(
             of: Self.step, as: Self.digest, partition: "ci", maker: "n1", madeAt: 1_900_000_000)
         #expect(
             String(decoding: text, as: UTF8.self) == """
@@ -72,7 +72,7 @@ import Testing
         for other in [
             StepRecord(layer: nil, on: Self.step.base, reading: sources),
             StepRecord(
-                layer: LayerName(diffID: BlobDigest(of: [1]), byteCount: 8), on: Self.step.base, reading: sources),
+                layer: LayerID(diffID: BlobDigest(of: [1]), byteCount: 8), on: Self.step.base, reading: sources),
             StepRecord(layer: layer, on: .anything, reading: sources),
             StepRecord(layer: layer, on: .chain(nil), reading: sources),
             StepRecord(layer: layer, on: Self.step.base, reading: sources.reversed()),
@@ -171,7 +171,7 @@ extension StepRecord {
     ) -> StepRecord {
         signed(
             statement.map {
-                StepStatement(
+                StepSignature(
                     certificate: certificate ?? $0.certificate, partition: partition ?? $0.partition,
                     madeAt: madeAt ?? $0.madeAt, signature: signature ?? $0.signature)
             })

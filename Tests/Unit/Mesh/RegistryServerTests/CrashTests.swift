@@ -24,7 +24,7 @@ import Testing
         repo = try #require(RepoName("team/app"))
     }
 
-    private var folder: RepoFolder { scratch.contents.folder(repo) }
+    private var folder: RepoDirectory { scratch.contents.folder(repo) }
 
     /// The steps of a push in their order, each of which is whole on the disk or not there.
     private var steps: [() throws -> Void] {

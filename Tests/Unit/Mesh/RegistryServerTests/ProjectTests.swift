@@ -169,7 +169,7 @@ extension Scratch {
         var layers: [Descriptor] = []
         for name in files {
             let folder = path.appending("layer-\(UInt64.random(in: .min ... .max))")
-            let upper = folder.appending(LayerFolder.filesName)
+            let upper = folder.appending(LayerDirectory.filesName)
             try FileManager.default.createDirectory(atPath: upper.string, withIntermediateDirectories: true)
             try Data(String(repeating: name, count: repeats).utf8).write(
                 to: URL(filePath: upper.appending(name).string))

@@ -6,8 +6,8 @@ import Testing
 @testable import RemoteCaching
 
 @Suite struct `The index of a cache directory` {
-    private func index(_ tags: [String], _ manifest: String) -> CacheIndex {
-        var made = CacheIndex()
+    private func index(_ tags: [String], _ manifest: String) -> RemoteCacheIndex {
+        var made = RemoteCacheIndex()
         for tag in tags {
             made.append(Descriptor(mediaType: .ociManifest, digest: Sample.digest(manifest), size: 1), as: tag)
         }
@@ -25,7 +25,7 @@ import Testing
         let tags = (0..<ManifestIndex.manifestsMax).map { "\($0)" }
         let merged = index(["a"], "new").followed(by: index(tags, "old"))
         let document = try ManifestDocument(merged.document.bytes, contentType: nil)
-        let read = try #require(CacheIndex(document))
+        let read = try #require(RemoteCacheIndex(document))
         #expect(read.manifests == merged.manifests)
         #expect(read["a"] != nil)
         #expect(read[tags[tags.count - 1]] == nil)
@@ -33,6 +33,6 @@ import Testing
 
     @Test func `is not that of another program`() {
         let other = ManifestIndex(mediaType: .ociIndex, manifests: index(["a"], "new").manifests)
-        #expect(CacheIndex(ManifestDocument.index(other))?.manifests == nil)
+        #expect(RemoteCacheIndex(ManifestDocument.index(other))?.manifests == nil)
     }
 }

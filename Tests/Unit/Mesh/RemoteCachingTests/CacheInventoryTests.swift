@@ -9,28 +9,28 @@ import Testing
 @Suite struct `The inventory of a remote cache` {
     private struct Segment {
         let log: String
-        let entries: [CacheEntry]
-        let item: CacheInventory.Item
+        let entries: [RemoteCacheEntry]
+        let item: RemoteCacheInventory.Item
         let manifest: BlobDigest
     }
 
     private static let names = ["a", "b", "c", "d"]
 
     private func segment(
-        _ entries: [CacheEntry], scope: String = "", sequence: Int64, usedAt: Int64 = 0, isDamaged: Bool = false
+        _ entries: [RemoteCacheEntry], scope: String = "", sequence: Int64, usedAt: Int64 = 0, isDamaged: Bool = false
     ) throws -> Segment {
-        let (log, contents) = (CacheTag.log(scope: scope, partition: ""), CacheSegment(entries))
-        let image = try CacheImage(
+        let (log, contents) = (RemoteCacheTag.log(scope: scope, partition: ""), RemoteCacheSegment(entries))
+        let image = try RemoteCacheImage(
             .segment(isRefresh: entries.contains { $0.generation > 0 }, usedAt: usedAt), log: log, sequence: sequence,
             contents: contents.encoded, blobs: contents.blobs)
-        let item = CacheInventory.Item(
+        let item = RemoteCacheInventory.Item(
             at: image.tag.description, image.manifest.digest, .image(try Sample.manifest(image.manifest.bytes)),
             records: isDamaged ? nil : image.parts[0].bytes)
         return Segment(log: log, entries: entries, item: try #require(item), manifest: image.manifest.digest)
     }
 
     private func kept(_ segments: [Segment], usedSince: Int64) -> Set<BlobDigest> {
-        Set(CacheInventory(segments.map(\.item)).plan(CacheLimits(usedSince: usedSince, bytes: nil, now: 10)).kept)
+        Set(RemoteCacheInventory(segments.map(\.item)).plan(RemoteCacheLimits(usedSince: usedSince, bytes: nil, now: 10)).kept)
     }
 
     @Test func `lets a refresh take only the results of its own log with it`() throws {
@@ -51,7 +51,7 @@ import Testing
         ]
         let manifests = segments.map(\.manifest)
         #expect(kept(segments, usedSince: 0) == [manifests[1], manifests[2]])
-        let guards = CacheInventory(segments.map(\.item)).guards
+        let guards = RemoteCacheInventory(segments.map(\.item)).guards
         #expect(guards.nextDeletions(among: [manifests[1], manifests[0]], keeping: [manifests[2]]) == [manifests[0]])
     }
 
@@ -74,9 +74,9 @@ import Testing
             }
             return Dictionary(pairs, uniquingKeysWith: max)
         }
-        let inventory = CacheInventory(segments.map(\.item))
+        let inventory = RemoteCacheInventory(segments.map(\.item))
         let before = generations(Set(segments.map(\.manifest)))
-        let plan = inventory.plan(CacheLimits(usedSince: .random(in: 0...9, using: &random), bytes: nil, now: 10))
+        let plan = inventory.plan(RemoteCacheLimits(usedSince: .random(in: 0...9, using: &random), bytes: nil, now: 10))
         var (open, kept) = (plan.deleted, Set(plan.kept))
         while case let next = inventory.guards.nextDeletions(among: open, keeping: kept), !next.isEmpty {
             open.removeAll(where: next.contains)

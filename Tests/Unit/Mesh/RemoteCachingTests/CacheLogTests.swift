@@ -10,20 +10,20 @@ import Wire
 
 /// One log's tags and blobs.
 private final class StoredLog: Sendable {
-    private static let name = CacheTag.log(scope: "", partition: "")
+    private static let name = RemoteCacheTag.log(scope: "", partition: "")
 
     private let state = Mutex((blobs: [LogTag: [UInt8]](), version: 0))
 
     var tags: [LogTag] { state.withLock { $0.blobs.keys.sorted { $0.id < $1.id } } }
 
-    var listing: CacheListing {
-        var listing = CacheListing(tags.map(\.description), scope: "")
+    var listing: RemoteCacheListing {
+        var listing = RemoteCacheListing(tags.map(\.description), scope: "")
         listing.version = state.withLock { $0.version }
         return listing
     }
 
-    func reader() -> CacheLog {
-        CacheLog(Self.name, noteDamage: {}, fetch: { tag in self.state.withLock { $0.blobs[tag] } })
+    func reader() -> RemoteCacheLog {
+        RemoteCacheLog(Self.name, noteDamage: {}, fetch: { tag in self.state.withLock { $0.blobs[tag] } })
     }
 
     func set(_ blob: [UInt8]?, at tag: LogTag) {
@@ -35,13 +35,13 @@ private final class StoredLog: Sendable {
 
     @discardableResult
     func add(_ kind: LogTag.Kind, _ contents: [UInt8], sequence: Int64) throws -> LogTag {
-        let wanted: CacheImage.Kind = kind == .index ? .index : .segment(isRefresh: kind == .refresh, usedAt: 0)
-        let image = try CacheImage(wanted, log: Self.name, sequence: sequence, contents: contents, blobs: [])
+        let wanted: RemoteCacheImage.Kind = kind == .index ? .index : .segment(isRefresh: kind == .refresh, usedAt: 0)
+        let image = try RemoteCacheImage(wanted, log: Self.name, sequence: sequence, contents: contents, blobs: [])
         set(image.parts[0].bytes, at: image.tag)
         return image.tag
     }
 
-    func entries(_ keys: [StageDigest], by reader: CacheLog) async throws -> [[CacheEntry]] {
+    func entries(_ keys: [StageDigest], by reader: RemoteCacheLog) async throws -> [[RemoteCacheEntry]] {
         zip(keys, try await reader.segments(for: keys, in: listing)).map { key, segments in segments.flatMap { $0[key] }
         }
     }
@@ -57,10 +57,10 @@ private final class StoredLog: Sendable {
         let last = Self.names.map { Sample.entry($0, result: "last") }
         let segments = [Self.names.map { Sample.entry($0) }, [refreshed, omitted], last, [last[3].omitting]]
         for (number, entries) in segments.enumerated() {
-            try stored.add(.segment, CacheSegment(entries).encoded, sequence: Int64(number))
+            try stored.add(.segment, RemoteCacheSegment(entries).encoded, sequence: Int64(number))
         }
         let found = try await stored.entries(Self.keys, by: stored.reader())
-        let lookup = CacheLookup(entries: Dictionary(uniqueKeysWithValues: zip(Self.keys, found)))
+        let lookup = RemoteCacheLookup(entries: Dictionary(uniqueKeysWithValues: zip(Self.keys, found)))
         #expect(Self.keys.map(lookup.current) == [last[0], refreshed, nil, last[3]])
         #expect(try await stored.reader().obsoleteTags(in: stored.listing) == [stored.tags[0].description])
     }
@@ -68,13 +68,13 @@ private final class StoredLog: Sendable {
     @Test func `gives only refreshes from before a damaged refresh, as long as that is listed`() async throws {
         let (stored, entries) = (StoredLog(), Self.names.map { Sample.entry($0, refreshedAt: $0 == "b" ? 1 : 0) })
         let node = stored.reader()
-        try stored.add(.segment, CacheSegment([entries[0]]).encoded, sequence: 1)
+        try stored.add(.segment, RemoteCacheSegment([entries[0]]).encoded, sequence: 1)
         #expect(try await stored.entries(Self.keys, by: node) == [[entries[0]], [], [], []])
         let lost = try stored.add(.refresh, [], sequence: 3)
-        try stored.add(.segment, CacheSegment([entries[2]]).encoded, sequence: 4)
+        try stored.add(.segment, RemoteCacheSegment([entries[2]]).encoded, sequence: 4)
         try stored.add(
             .index, try #require(try await stored.reader().dueIndex(in: stored.listing)).encoded, sequence: 5)
-        try stored.add(.segment, CacheSegment([entries[1]]).encoded, sequence: 2)
+        try stored.add(.segment, RemoteCacheSegment([entries[1]]).encoded, sequence: 2)
         for reader in [node, stored.reader()] {
             #expect(try await stored.entries(Self.keys, by: reader) == [[], [entries[1].omitting], [entries[2]], []])
             #expect(reader.hasLostRefresh)
@@ -89,7 +89,7 @@ private final class StoredLog: Sendable {
         var random = SeededNumbers(seed: seed)
         let stored = StoredLog()
         let node = stored.reader()
-        var intact: [LogTag: [CacheEntry]] = [:]
+        var intact: [LogTag: [RemoteCacheEntry]] = [:]
         for round in Int64(0)..<60 {
             switch Int.random(in: 0..<10, using: &random) {
             case 0:
@@ -110,7 +110,7 @@ private final class StoredLog: Sendable {
                 }
                 // A slow writer's segment sorts before some that are there already.
                 let sequence = 10 + round - .random(in: 0...5, using: &random)
-                let tag = try stored.add(.segment, CacheSegment(entries).encoded, sequence: sequence)
+                let tag = try stored.add(.segment, RemoteCacheSegment(entries).encoded, sequence: sequence)
                 if Int.random(in: 0..<10, using: &random) == 0 {
                     stored.set([0], at: tag)
                 } else {
@@ -127,7 +127,7 @@ private final class StoredLog: Sendable {
     }
 
     /// By the definition, without an index.
-    private static func latest(_ key: StageDigest, among segments: [LogTag: [CacheEntry]]) -> [CacheEntry] {
+    private static func latest(_ key: StageDigest, among segments: [LogTag: [RemoteCacheEntry]]) -> [RemoteCacheEntry] {
         let all = segments.sorted { $0.key.id > $1.key.id }.flatMap(\.value).filter { $0.keys == [key] }
         return all.enumerated().filter { place, entry in
             !all[..<place].contains { $0.generation >= entry.generation && (entry.isOmitted || !$0.isOmitted) }

@@ -8,9 +8,9 @@ import Testing
 @Suite struct `The plan of an export` {
     /// Each step is built on the one before it. Gives the new entries and the inputs of each batch.
     private func plan(
-        _ steps: [CacheEntry], beside cached: [CacheEntry] = [], inImage: Int? = nil, isFresh: Bool = true
+        _ steps: [RemoteCacheEntry], beside cached: [RemoteCacheEntry] = [], inImage: Int? = nil, isFresh: Bool = true
     )
-        -> [[CacheEntry]]
+        -> [[RemoteCacheEntry]]
     {
         var used: [StageDigest: UsedSteps.Step] = [:]
         for (number, entry) in steps.enumerated() {
@@ -18,7 +18,7 @@ import Testing
                 record: entry.record, layer: entry.record?.layer, inputs: steps[..<number].suffix(1).map { $0.keys[0] },
                 isInImage: number == inImage, entries: [entry])
         }
-        let cache = CacheLookup(entries: Dictionary(grouping: cached) { $0.keys[0] })
+        let cache = RemoteCacheLookup(entries: Dictionary(grouping: cached) { $0.keys[0] })
         let plan = ExportPlan(used, in: steps.map { $0.keys[0] }, hasAllSteps: inImage == nil, beside: cache) { _ in
             isFresh
         }

@@ -8,7 +8,7 @@ import Testing
 @testable import RemoteCaching
 
 @Suite struct `A remote cache of the first format` {
-    private func read(_ name: String) throws -> [CacheEntry] {
+    private func read(_ name: String) throws -> [RemoteCacheEntry] {
         try #require(Format1.segment(try Sample.manifest(Sample.input(name)), of: "")).entries
     }
 
@@ -64,7 +64,7 @@ import Testing
         let entries = try read("steps-1")
         try #require(entries.count == 2)
         let (entry, step) = (entries[0], try #require(entries[0].record))
-        #expect(step.layer == LayerName(diffID: entry.blobs[0].diffID, byteCount: 3_584))
+        #expect(step.layer == LayerID(diffID: entry.blobs[0].diffID, byteCount: 3_584))
         #expect(step.base == StepBase.chain(entries[1].blobs[0].diffID))
         #expect(step.cacheWrite != nil)
         #expect(entry.usedAt == 1_798_847_086)

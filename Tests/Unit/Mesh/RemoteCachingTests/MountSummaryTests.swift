@@ -10,7 +10,7 @@ import Testing
     private func measured(
         megabytes: Int64 = 50, files: Int64 = 0, _ runs: [String: [Int64]], earlier: MountSummary? = nil, now: Int64 = 0
     ) -> MountSummary {
-        var history = CacheHistory(directory: Sample.digest("directory"))
+        var history = CacheMountHistory(directory: Sample.digest("directory"))
         for (step, durations) in runs {
             for duration in durations { history.record(Sample.digest(step), at: 1, duration: duration) }
         }

@@ -18,7 +18,7 @@ import Testing
         let entries = uses.compactMap { name, time in
             PrunePlan.Entry(Sample.digest(name), image(name.map { String($0) }, ["weft.cache.used": "\(time)"]))
         }
-        return PrunePlan(entries, CacheLimits(usedSince: since, bytes: bytes, now: 10))
+        return PrunePlan(entries, RemoteCacheLimits(usedSince: since, bytes: bytes, now: 10))
     }
 
     @Test func `deletes the least recently used, by age or by size`() {
@@ -42,7 +42,7 @@ import Testing
     @Test func `deletes what is obsolete whatever its age`() throws {
         var entry = try #require(PrunePlan.Entry(Sample.digest("a"), image(["a"], ["weft.cache.used": "10"])))
         entry.isObsolete = true
-        #expect(PrunePlan([entry], CacheLimits(usedSince: 0, bytes: nil, now: 10)).deleted == [Sample.digest("a")])
+        #expect(PrunePlan([entry], RemoteCacheLimits(usedSince: 0, bytes: nil, now: 10)).deleted == [Sample.digest("a")])
     }
 
     @Test(arguments: ["", "soon", "-9223372036854775808", "99999999999999999999"])

@@ -11,25 +11,25 @@ enum Sample {
 
     static func key(_ name: String) -> StageDigest { StageDigest(of: [name]) }
 
-    static func blob(_ name: String) -> CacheBlob { CacheBlob(digest(name), digest: digest(name + ".gz"), size: 10) }
+    static func blob(_ name: String) -> RemoteCacheBlob { RemoteCacheBlob(digest(name), digest: digest(name + ".gz"), size: 10) }
 
     static func step(_ name: String) -> StepRecord {
-        StepRecord(layer: LayerName(diffID: digest(name), byteCount: 1_024), on: .chain(nil))
+        StepRecord(layer: LayerID(diffID: digest(name), byteCount: 1_024), on: .chain(nil))
     }
 
     /// A step whose layer has the name `result`.
-    static func entry(_ name: String = "a", result: String? = nil, refreshedAt: Int64 = 0) -> CacheEntry {
+    static func entry(_ name: String = "a", result: String? = nil, refreshedAt: Int64 = 0) -> RemoteCacheEntry {
         var record = step(result ?? name)
         record.refreshedAt = refreshedAt
-        return CacheEntry(keys: [key(name)], content: .step(record), blobs: [blob(result ?? name)])
+        return RemoteCacheEntry(keys: [key(name)], content: .step(record), blobs: [blob(result ?? name)])
     }
 
     static var summary: MountSummary {
         MountSummary(directory: digest("directory"), restoreTime: 1, coldRun: 2, warmRun: 3, measuredAt: 4, epoch: 5)
     }
 
-    static var mount: CacheEntry {
-        CacheEntry(keys: [key("mount")], content: .mount(summary), blobs: [blob("index"), blob("pack")])
+    static var mount: RemoteCacheEntry {
+        RemoteCacheEntry(keys: [key("mount")], content: .mount(summary), blobs: [blob("index"), blob("pack")])
     }
 
     static func input(_ name: String) throws -> [UInt8] {
@@ -39,7 +39,7 @@ enum Sample {
 
     static func manifest(_ bytes: [UInt8]) throws -> Manifest {
         guard case .image(let manifest) = try ManifestDocument(bytes, contentType: nil) else {
-            throw CacheError("it is an index")
+            throw RemoteCacheError("it is an index")
         }
         return manifest
     }

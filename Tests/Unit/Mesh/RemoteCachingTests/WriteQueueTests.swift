@@ -16,8 +16,8 @@ import Testing
     }
 
     private func addMount(step: String, wasEmptied: Bool = false) {
-        let place = CacheCopies.Place(directory: Sample.digest("directory"), number: 0)
-        let request = CacheRequest(partition: "", directory: place.directory, need: CacheNeed(cache: place.directory))
+        let place = CacheMountCopies.Place(directory: Sample.digest("directory"), number: 0)
+        let request = CacheMountRequest(partition: "", directory: place.directory, need: CacheMountNeed(cache: place.directory))
         let use = MountUse(
             copy: place, request: request, steps: [Sample.digest(step)], wasEmptied: wasEmptied,
             wasRestored: false, hasDependents: false)
@@ -56,12 +56,12 @@ import Testing
 
     @Test func `writes the steps that wait together with the first that is due`() {
         addMount(step: "a")
-        for number in 0...CacheSegment.stepsMax { add("\(number)", waits: false) }
+        for number in 0...RemoteCacheSegment.stepsMax { add("\(number)", waits: false) }
         #expect(isIdle)
         now += WriteQueue.stepDelays.lowerBound
         add("late", waits: false)
         let counts = (0..<4).map { _ in queue.next(now: now).count }.sorted()
-        #expect(counts == [0, 1, 2, CacheSegment.stepsMax])
+        #expect(counts == [0, 1, 2, RemoteCacheSegment.stepsMax])
     }
 
     @Test func `waits longer for more steps in a large cache`() {
@@ -118,7 +118,7 @@ import Testing
         queue.finish(job, .busy, now: now)
         #expect(queue.count == 1)
         now += WriteQueue.mountDelay
-        guard case .mount(let use) = try take().work else { throw CacheError("it is no mount") }
+        guard case .mount(let use) = try take().work else { throw RemoteCacheError("it is no mount") }
         #expect(use.steps == [Sample.digest("a"), Sample.digest("b")])
         #expect(use.wasEmptied)
     }

@@ -7,7 +7,7 @@ import Testing
     private static let mesh =
         "tls: {certificate: a.pem, key: a.key, authority: authority.pem}\npeers: {listen: '10.0.0.1:1'}\n"
 
-    private func read(_ keys: String, hasMesh: Bool = true) throws -> CacheSettings? {
+    private func read(_ keys: String, hasMesh: Bool = true) throws -> RemoteCacheSettings? {
         let source = SettingsSource(
             file: "node.yaml", folder: "/etc/weft", cores: 4, memory: 10 << 30, exists: { $0 != "/empty/config.json" })
         return try NodeSettings.read("name: a\n\(hasMesh ? Self.mesh : "")cache: {\(keys)}", from: source).cache

@@ -17,7 +17,7 @@ import Testing
     @Test func `is one voter's where all have as much to give back`() {
         let all = (1...3).map { Self.status($0, used: 20) }
         let turns = Self.members.map { own in
-            RoomTurn.has(own.id, among: Self.members, all.filter { $0.url != own.url })
+            DefragmentationTurn.has(own.id, among: Self.members, all.filter { $0.url != own.url })
         }
         #expect(turns == [true, false, false])
     }
@@ -26,21 +26,21 @@ import Testing
         let (first, second, third) = (
             Self.status(1, used: 50), Self.status(2, used: 20), Self.status(3, used: 20)
         )
-        #expect(RoomTurn.has(2, among: Self.members, [first, third]))
-        #expect(!RoomTurn.has(3, among: Self.members, [first, second]))
+        #expect(DefragmentationTurn.has(2, among: Self.members, [first, third]))
+        #expect(!DefragmentationTurn.has(3, among: Self.members, [first, second]))
     }
 
     @Test func `is nobody's while another is at it, ill or silent`() {
         let well = Self.status(3, used: 50)
         let isAtIt = Self.status(2, word: VoterHealth.roomWord, used: 50)
-        #expect(!RoomTurn.has(1, among: Self.members, [isAtIt, well]))
-        #expect(!RoomTurn.has(1, among: Self.members, [Self.status(2, agrees: false, used: 50), well]))
-        #expect(!RoomTurn.has(1, among: Self.members, [well]))
-        #expect(!RoomTurn.has(1, among: [], []))
+        #expect(!DefragmentationTurn.has(1, among: Self.members, [isAtIt, well]))
+        #expect(!DefragmentationTurn.has(1, among: Self.members, [Self.status(2, agrees: false, used: 50), well]))
+        #expect(!DefragmentationTurn.has(1, among: Self.members, [well]))
+        #expect(!DefragmentationTurn.has(1, among: [], []))
     }
 
     @Test func `is that of the only voter`() {
-        #expect(RoomTurn.has(1, among: Array(Self.members.prefix(1)), []))
+        #expect(DefragmentationTurn.has(1, among: Array(Self.members.prefix(1)), []))
     }
 }
 

@@ -273,7 +273,7 @@ struct `A real registry` {
             try FileManager.default.copyItem(
                 atPath: registry.folder.appending("cert.pem").string, toPath: own.appending("ca.crt").string)
             var configuration = RegistryConfiguration.test()
-            configuration.certificateFolders = CertificateFolders(roots: [docker.string])
+            configuration.certificateFolders = CertificateDirectories(roots: [docker.string])
             try await withClient(configuration) { try await $0.ping(registry.host) }
         }
     }

@@ -11,7 +11,7 @@ import Testing
     private static func publish(fullFor count: Int, reads: Int = 0) throws -> (end: String, news: [LedgerNews]) {
         try Simulation.run(seed: 1) { clock in
             let news = Mutex<[LedgerNews]>([])
-            let ledger = PatientLedger(FullLedger(for: count), limit: .seconds(60), clock: clock) { said in
+            let ledger = RetryingLedger(FullLedger(for: count), limit: .seconds(60), clock: clock) { said in
                 news.withLock { $0.append(said) }
             }
             async let _: Void = {
@@ -50,7 +50,7 @@ import Testing
     @Test func `is ended by a read when no writer waits any more`() throws {
         let news = try Simulation.run(seed: 1) { clock in
             let news = Mutex<[LedgerNews]>([])
-            let ledger = PatientLedger(FullLedger(for: .max), limit: .seconds(60), clock: clock) { said in
+            let ledger = RetryingLedger(FullLedger(for: .max), limit: .seconds(60), clock: clock) { said in
                 news.withLock { $0.append(said) }
             }
             await withTaskGroup(of: Void.self) { group in

@@ -68,7 +68,7 @@ import Testing
 
     @Test func `of a keeper in trouble is one that werf waits at`() async {
         #expect(
-            await Self.ask("/c/locker/acquire", Self.acquire, refusal: KeeperTrouble(reason: "no leader"))
+            await Self.ask("/c/locker/acquire", Self.acquire, refusal: TransientKeeperError(reason: "no leader"))
                 == (200, #"{"err":"should wait","lockHandle":{"lockName":"","uuid":""},"trouble":"no leader"}"#))
     }
 

@@ -99,7 +99,7 @@ struct `Leases of a mesh` {
                                 try await leases.renew(lock, uuid: handle.uuid)
                                 holders.leave()
                                 return try await leases.release(lock, uuid: handle.uuid)
-                            } catch LockRefusal.shouldWait, is KeeperTrouble {
+                            } catch LockRefusal.shouldWait, is TransientKeeperError {
                                 try await Task.sleep(for: .milliseconds(20))
                             }
                         }
@@ -116,7 +116,7 @@ struct `Leases of a mesh` {
             let first = try await leases.acquire(held, LockWish())
             let second = try await leases.acquire(released, LockWish())
             cluster.send(SIGSTOP, to: 0)
-            await #expect(throws: KeeperTrouble.self) { try await leases.acquire(try Self.lock(3), LockWish()) }
+            await #expect(throws: TransientKeeperError.self) { try await leases.acquire(try Self.lock(3), LockWish()) }
             let fault = await #expect(throws: LockFault.self) { try await leases.renew(held, uuid: first.uuid) }
             #expect(fault?.status == .serviceUnavailable)
             try await leases.release(released, uuid: second.uuid)
@@ -182,7 +182,7 @@ struct `Leases of a mesh` {
                 said.withLock { $0.append(line) }
             }
             for _ in 0..<3 {
-                await #expect(throws: KeeperTrouble.self) { try await leases.acquire(try Self.lock(1), LockWish()) }
+                await #expect(throws: TransientKeeperError.self) { try await leases.acquire(try Self.lock(1), LockWish()) }
             }
             let lines = said.withLock { $0 }
             #expect(lines.count == 1 && lines[0].contains("space exceeded"), "\(lines)")

@@ -78,7 +78,7 @@ import Testing
 
 extension SimulatedBuilder {
     /// Of another repo, which offered it when this one had `own`.
-    func adopt(_ id: StageID, beside own: Set<String>, for order: PublishOrder = CalmStory.order("a"))
+    func adopt(_ id: StageID, beside own: Set<String>, for order: PublishRequest = CalmStory.order("a"))
         async throws -> StageID?
     {
         let manifest = EncodedDocument(bytes: Array("adopted \(id)".utf8), mediaType: .dockerManifest)

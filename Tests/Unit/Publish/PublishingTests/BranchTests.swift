@@ -9,9 +9,9 @@ import Testing
 @testable import Publishing
 
 @Suite struct `Stages of branches` {
-    private static func order(at commit: String) -> PublishOrder {
+    private static func order(at commit: String) -> PublishRequest {
         let (plain, head) = (CalmStory.order("a"), MappingCommit(id: commit))
-        var order = PublishOrder(
+        var order = PublishRequest(
             stage: plain.stage, title: plain.title, digest: plain.digest, content: plain.content,
             labels: head.labels(of: Branches.mapping), parent: nil)
         order.selection.commits = [Branches.mapping: head]
@@ -63,7 +63,7 @@ private struct WithoutAncestry: Publisher {
 
     func tags() async throws -> [String] { try await builder.tags() }
     func describe(_ id: StageID) async throws -> PublishedStage? { try await builder.describe(id) }
-    func publish(_ order: PublishOrder) async throws -> (PublishedStage, isAdopted: Bool) {
+    func publish(_ order: PublishRequest) async throws -> (PublishedStage, isAdopted: Bool) {
         var order = order
         order.selection.commits = [:]
         return try await builder.publish(order)

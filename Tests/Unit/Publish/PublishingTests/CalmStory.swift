@@ -18,9 +18,9 @@ enum CalmStory {
     }
 
     static func order(
-        _ name: String, on parent: StageID? = nil, from source: StageID? = nil, layers: [LayerName] = []
-    ) -> PublishOrder {
-        PublishOrder(
+        _ name: String, on parent: StageID? = nil, from source: StageID? = nil, layers: [LayerID] = []
+    ) -> PublishRequest {
+        PublishRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "app", name: name, text: "", place: ""),
             digest: StageDigest(of: [name]),
             content: StageContent(root: parent.map { .published($0) } ?? .scratch, layers: layers),

@@ -9,16 +9,16 @@ import Testing
 
 @Suite struct `The image of a stage` {
     private static let platform = Platform(os: "linux", architecture: "amd64", variant: nil)
-    private static let layer = LayerName(diffID: BlobDigest(of: [9]), byteCount: 1)
+    private static let layer = LayerID(diffID: BlobDigest(of: [9]), byteCount: 1)
 
     private static func draft(
-        on config: ImageConfig, layers: [LayerName] = [], _ changes: [ConfigChange]
+        on config: ImageConfig, layers: [LayerID] = [], _ changes: [ConfigChange]
     ) throws -> ImageDraft {
         let blobs = config.diffIDs.map { Descriptor(mediaType: .dockerLayerGzip, digest: $0, size: 1) }
         let root = BaseImage(
             reference: try ImageReference("registry.example/base:1"), manifestDigest: BlobDigest(of: []),
             manifest: Manifest(config: config.encoded().descriptor, layers: blobs), config: config)
-        let order = PublishOrder(
+        let order = PublishRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "app", name: "a", text: "", place: ""),
             digest: StageDigest(of: ["a"]), content: StageContent(root: .base(root), layers: layers, changes: changes),
             labels: [:], parent: nil, sources: [])

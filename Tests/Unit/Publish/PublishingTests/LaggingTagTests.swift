@@ -19,7 +19,7 @@ import Testing
             let second = try await SimulatedBuilder(calm: "b", registry).publish(CalmStory.order("a"))
             let id = try await first.0.id
             try await registry.world.clock.sleep(for: .seconds(5))
-            return (id, second.0.id, registry.listed().filter { !$0.hasPrefix(Agreement.ledgerTagPrefix) })
+            return (id, second.0.id, registry.listed().filter { !$0.hasPrefix(PublishProtocol.ledgerTagPrefix) })
         }
         #expect(first == second && tags == [first.description])
     }

@@ -8,7 +8,7 @@ import Testing
     @Test func `is used, with a warning that has both digests`() throws {
         let (isAdopted, warnings) = try CalmStory.tell { registry in
             func publish(_ builder: String) async throws -> Bool {
-                let layer = LayerName(diffID: BlobDigest(of: Array(builder.utf8)), byteCount: 1)
+                let layer = LayerID(diffID: BlobDigest(of: Array(builder.utf8)), byteCount: 1)
                 let order = CalmStory.order("a", layers: [layer])
                 return try await SimulatedBuilder(calm: builder, registry).publish(order).isAdopted
             }

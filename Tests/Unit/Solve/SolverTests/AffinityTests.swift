@@ -11,7 +11,7 @@ import Testing
 /// Three shell stages, each given when the one before is published, on a client without slots and some nodes.
 private struct ShellBuild {
     private var machine: BuildMachine
-    private(set) var runs: [(job: BuildMachine.Job, order: StageOrder)] = []
+    private(set) var runs: [(job: BuildMachine.Job, order: ExecRequest)] = []
     private(set) var outcome: BuildOutcome?
 
     static func node(_ number: UInt32, _ capabilities: Capabilities = .bash) -> NodeArrival {
@@ -67,7 +67,7 @@ private struct ShellBuild {
         let stage = Stage(
             title: StageTitle(image: "app", name: name, text: name, place: ""), publicity: .published,
             parent: number == 0 ? nil : StageIndex(image: 0, number: number - 1),
-            work: .stapel(StapelWork(commands: commands)), rule: NameRule(platform: nil, keyword: name, inputs: []))
+            work: .stapel(StapelWork(commands: commands)), rule: DigestRule(platform: nil, keyword: name, inputs: []))
         return Expansion(stages: [stage], next: number == 2 ? .done(last: index) : .after(index))
     }
 }

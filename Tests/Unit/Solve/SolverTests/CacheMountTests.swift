@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct `Cache mounts in the solver` {
     private static let title = StageTitle(image: "app", name: "RUN2", text: "make", place: "")
-    private static let use = CacheUse(cacheID: "objects", of: title)
+    private static let use = CacheMountUse(cacheID: "objects", of: title)
     private static let (one, two, three) = (Scheduler.NodeID(1), Scheduler.NodeID(2), Scheduler.NodeID(3))
 
     private static func project(isStaged: Bool, cache: String?) -> DrawnProject {
@@ -21,12 +21,12 @@ import Testing
 
     @Test(arguments: [true, false], [one, two])
     func `a step and the stages below it go to the warm node`(isStaged: Bool, node: Scheduler.NodeID) throws {
-        var asked: [[CacheUse]] = []
+        var asked: [[CacheMountUse]] = []
         var story = try TwoNodes(
             Self.project(isStaged: isStaged, cache: "objects"), steps: [],
             caches: { uses in
                 asked.append(uses)
-                return [node: [Self.use: CacheWarmth(idle: 5, coldRun: 60_000)]]
+                return [node: [Self.use: CacheMountWarmth(idle: 5, coldRun: 60_000)]]
             })
         var done = 0
         while done < story.shards.count {
@@ -50,14 +50,14 @@ import Testing
     }
 
     /// Each stage is a RUN with the one cache, on the stage with the given number; the second number is a COPY's source.
-    private static func graph(_ shape: [(on: Int, from: Int?)]) -> CacheGraph {
+    private static func graph(_ shape: [(on: Int, from: Int?)]) -> CacheMountGraph {
         var image = DrawnImage.unstaged("app", .base("alpine"))
         for (on, from) in shape {
             var stage = from == nil ? DrawnStage.run("make", on: on) : .copy("files", on: on, from: from)
             stage.cache = "objects"
             image.stages.append(stage)
         }
-        return CacheGraph(image.lowered(image: 0, arguments: [:]).stages)
+        return CacheMountGraph(image.lowered(image: 0, arguments: [:]).stages)
     }
 
     @Test func `writers are partners only if a later step needs them both`() {
@@ -69,10 +69,10 @@ import Testing
     }
 
     @Test func `the node of the latest run saves most, and one that only other steps warmed least`() {
-        var caches = WarmCaches()
+        var caches = WarmCacheMounts()
         caches.note([
-            Self.one: [Self.use: CacheWarmth(idle: 900, coldRun: 50_000, warmRun: 10_000)],
-            Self.two: [Self.use: CacheWarmth(idle: 5, coldRun: 45_000)], Self.three: [Self.use: CacheWarmth()],
+            Self.one: [Self.use: CacheMountWarmth(idle: 900, coldRun: 50_000, warmRun: 10_000)],
+            Self.two: [Self.use: CacheMountWarmth(idle: 5, coldRun: 45_000)], Self.three: [Self.use: CacheMountWarmth()],
         ])
         let savings: [Scheduler.NodeID: Int64] = [
             Self.one: 30_000_000_000, Self.two: 40_000_000_000, Self.three: 10_000_000_000,
@@ -82,17 +82,17 @@ import Testing
     }
 
     @Test func `a cache is worth half of its cold run until a warm one is timed, shared among the step's caches`() {
-        var caches = WarmCaches()
-        caches.note([Self.one: [Self.use: CacheWarmth(idle: 5, coldRun: 8_000)]])
-        let other = CacheUse(cacheID: "modules", of: Self.title)
+        var caches = WarmCacheMounts()
+        caches.note([Self.one: [Self.use: CacheMountWarmth(idle: 5, coldRun: 8_000)]])
+        let other = CacheMountUse(cacheID: "modules", of: Self.title)
         #expect(caches.benefit(of: [Self.use])?.savings == [Self.one: 4_000_000_000])
         #expect(caches.benefit(of: [Self.use, other])?.savings == [Self.one: 2_000_000_000])
         #expect(caches.benefit(of: [other]) == nil)
     }
 
     @Test func `a node cannot claim a saving of more than six hours`() {
-        var caches = WarmCaches()
-        caches.note([Self.one: [Self.use: CacheWarmth(idle: .max, coldRun: .max, warmRun: 0)]])
+        var caches = WarmCacheMounts()
+        caches.note([Self.one: [Self.use: CacheMountWarmth(idle: .max, coldRun: .max, warmRun: 0)]])
         #expect(caches.benefit(of: [Self.use])?.savings == [Self.one: 6 * 3_600 * 1_000_000_000])
     }
 }

@@ -12,7 +12,7 @@ struct EmptyRepo: StageRepo {
     func index(_ request: IndexRequest) async throws -> IndexOutcome? { nil }
     func keep(_ images: [KeptImage]) async throws {}
 
-    func publish(_ order: PublishOrder) async throws -> PublishOutcome {
+    func publish(_ order: PublishRequest) async throws -> PublishOutcome {
         PublishOutcome(
             published: Registry.published(StageID(digest: order.digest, timestamp: 1)), isAdopted: false,
             layers: order.content.layers, pulledFrom: nil, duration: .zero)

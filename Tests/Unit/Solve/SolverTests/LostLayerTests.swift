@@ -85,7 +85,7 @@ import Testing
             Issue.record("the stage is not tried again")
             return
         }
-        let layer = LayerName(diffID: BlobDigest(of: [1]), byteCount: 1)
+        let layer = LayerID(diffID: BlobDigest(of: [1]), byteCount: 1)
         story.send(.ran(jobs[0], StageResult(layer: layer, pulledFrom: nil, duration: .seconds(1))))
         Self.miss(&story)
         let runs = story.lines.filter { $0.hasPrefix("run") }

@@ -8,7 +8,7 @@ import Stages
 struct NoWorker: WorkerLink {
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] { [:] }
     func perform(
-        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws { throw CancellationError() }
 }

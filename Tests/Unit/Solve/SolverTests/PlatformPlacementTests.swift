@@ -17,7 +17,7 @@ import Testing
         func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] { [:] }
 
         func perform(
-            _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+            _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
             progress: @escaping @Sendable (StageProgress) -> Void
         ) async throws {
             for (number, order) in shard.enumerated() {

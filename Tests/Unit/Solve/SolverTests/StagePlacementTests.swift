@@ -22,7 +22,7 @@ import Testing
 
     @Test(arguments: [UInt32(1), 2]) func `an earlier build made what is below it`(node: UInt32) throws {
         let project = DrawnProject(.unstaged("app", .base("alpine"), .run("install"), .run("make")))
-        let installed = LayerName(diffID: BlobDigest(of: [7]), byteCount: 1 << 30)
+        let installed = LayerID(diffID: BlobDigest(of: [7]), byteCount: 1 << 30)
         let story = try TwoNodes(project, steps: []) { steps in
             let step = StepRecord(layer: installed, on: .anything)
             return [StepCandidate(step, as: steps[0], at: .node(Scheduler.NodeID(node)))]

@@ -20,7 +20,7 @@ import Testing
 
     @Test(arguments: [([0, 0], 0), ([0, 5], 1), ([7, 5], 0)] as [([Int64], Int)])
     func `that differ give the layer that was refreshed last`(times: [Int64], winner: Int) throws {
-        let layers = [1, 2].map { LayerName(diffID: BlobDigest(of: [$0]), byteCount: 1) }
+        let layers = [1, 2].map { LayerID(diffID: BlobDigest(of: [$0]), byteCount: 1) }
         let story = try TwoNodes(DrawnProject(.unstaged("app", .run("a"))), steps: []) { digests in
             times.indices.map { node in
                 let step = StepRecord(layer: layers[node], on: .chain(nil), refreshedAt: times[node])

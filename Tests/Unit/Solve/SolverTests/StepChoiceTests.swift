@@ -5,7 +5,7 @@ import Scheduling
 import Stages
 import Testing
 
-private func layer(_ name: String) -> LayerName { LayerName(diffID: BlobDigest(of: Array(name.utf8)), byteCount: 1) }
+private func layer(_ name: String) -> LayerID { LayerID(diffID: BlobDigest(of: Array(name.utf8)), byteCount: 1) }
 
 private func chain(_ names: [String]) -> BlobDigest? { BlobDigest.chain(names.map { layer($0).diffID }) }
 
@@ -17,7 +17,7 @@ private func result(
     var record = StepRecord(
         layer: layer(name), on: .chain(chain(below)), reading: source.map { [chain($0)] } ?? [], refreshedAt: refreshed)
     record.createdAt = created
-    record.statement = StepStatement(certificate: [], partition: partition, madeAt: 0, signature: [])
+    record.statement = StepSignature(certificate: [], partition: partition, madeAt: 0, signature: [])
     var candidate = StepCandidate(
         record, as: StageDigest(of: [String(name.prefix(1))]), at: place, by: StepScope(partition: "own"))
     candidate.isAvailable = isAvailable
@@ -90,7 +90,7 @@ private let places: [StepCandidate.Place] = [.store, .node(Scheduler.NodeID(1)),
         return works.map { work, parent in
             Stage(
                 title: StageTitle(image: "app", name: "", text: "", place: ""), publicity: .step, parent: parent,
-                sources: work.sourceStages, work: work, rule: NameRule(platform: "linux/arm64", keyword: "", inputs: [])
+                sources: work.sourceStages, work: work, rule: DigestRule(platform: "linux/arm64", keyword: "", inputs: [])
             )
         }
     }()

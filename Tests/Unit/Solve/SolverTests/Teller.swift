@@ -18,7 +18,7 @@ struct Registry {
     var ids: [String: StageID] = [:]
     var labels: [StageID: [String: String]] = [:]
 
-    mutating func publish(_ order: PublishOrder) -> StageID {
+    mutating func publish(_ order: PublishRequest) -> StageID {
         time = max(time, order.parent?.timestamp ?? 0) + 1
         let id = StageID(digest: order.digest, timestamp: time)
         tags.append(id.description)
@@ -80,8 +80,8 @@ struct Teller {
     /// `run app/RUN1` → `publish base/RUN1`
     private(set) var predecessors: [String: String] = [:]
     private(set) var outcome: BuildOutcome?
-    private(set) var orders: [String: StageOrder] = [:]
-    private(set) var publications: [String: PublishOrder] = [:]
+    private(set) var orders: [String: ExecRequest] = [:]
+    private(set) var publications: [String: PublishRequest] = [:]
     private(set) var arguments: [String: [String: String]] = [:]
     private(set) var held: [BuildMachine.Effect] = []
     private var open: ArraySlice<BuildMachine.Effect> = []
@@ -224,7 +224,7 @@ struct Teller {
             let (job, order) = (jobs[0], orders[0])
             if let message = failing[line] { return .jobFailed(job, message: message, .failed) }
             layerCount += 1
-            let layer = LayerName(diffID: BlobDigest(of: Array("\(layerCount)".utf8)), byteCount: 1)
+            let layer = LayerID(diffID: BlobDigest(of: Array("\(layerCount)".utf8)), byteCount: 1)
             if let digest = order.digest {
                 steps[digest] = StepRecord(layer: layer, on: order.base, reading: order.sourceChains ?? [])
             }

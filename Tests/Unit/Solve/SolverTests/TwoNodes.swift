@@ -11,12 +11,12 @@ struct TwoNodes {
     private var machine: BuildMachine
     private let project: DrawnProject
     private let memories: ([StageDigest]) -> [StepCandidate]
-    private let caches: ([CacheUse]) -> [Scheduler.NodeID: [CacheUse: CacheWarmth]]
+    private let caches: ([CacheMountUse]) -> [Scheduler.NodeID: [CacheMountUse: CacheMountWarmth]]
     private(set) var shards: [[BuildMachine.Job]] = []
-    private(set) var published: [PublishOrder] = []
+    private(set) var published: [PublishRequest] = []
     /// Publications are answered by `publish` only.
     var publishesLate = false
-    private var publishing: [(job: BuildMachine.Job, order: PublishOrder)] = []
+    private var publishing: [(job: BuildMachine.Job, order: PublishRequest)] = []
     private(set) var stopped: Set<BuildMachine.Job> = []
     private(set) var recalled: [BuildMachine.Job] = []
     private(set) var outcome: BuildOutcome?
@@ -35,7 +35,7 @@ struct TwoNodes {
         _ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000, retries: Int = 0,
         versions: ClosedRange<UInt32> = 1...2,
         memories: @escaping ([StageDigest]) -> [StepCandidate] = { _ in [] },
-        caches: @escaping ([CacheUse]) -> [Scheduler.NodeID: [CacheUse: CacheWarmth]] = { _ in [:] }
+        caches: @escaping ([CacheMountUse]) -> [Scheduler.NodeID: [CacheMountUse: CacheMountWarmth]] = { _ in [:] }
     ) throws {
         (self.project, self.memories, self.caches) = (project, memories, caches)
         var book = DurationBook()
@@ -59,7 +59,7 @@ struct TwoNodes {
     @discardableResult
     mutating func make(_ job: BuildMachine.Job) -> BlobDigest {
         layerCount += 1
-        let layer = LayerName(diffID: BlobDigest(of: Array("\(layerCount)".utf8)), byteCount: 1)
+        let layer = LayerID(diffID: BlobDigest(of: Array("\(layerCount)".utf8)), byteCount: 1)
         send(.ran(job, StageResult(layer: layer, pulledFrom: nil, duration: .seconds(1))))
         return layer.diffID
     }
@@ -71,7 +71,7 @@ struct TwoNodes {
         for (job, order) in ordered { publish(job, order, at: 0) }
     }
 
-    private mutating func publish(_ job: BuildMachine.Job, _ order: PublishOrder, at seconds: Int64) {
+    private mutating func publish(_ job: BuildMachine.Job, _ order: PublishRequest, at seconds: Int64) {
         published.append(order)
         let stage = Registry.published(StageID(digest: order.digest, timestamp: 1))
         let outcome = PublishOutcome(
@@ -89,7 +89,7 @@ struct TwoNodes {
             case .remember(let image, let steps): send(.remembered(image: image, memories(steps)), at: seconds)
             case .findCaches(let image, let query):
                 let found = query.uses.isEmpty ? [:] : caches(query.uses)
-                send(.cachesFound(image: image, query, found.mapValues { CacheReport(warmth: $0) }), at: seconds)
+                send(.cachesFound(image: image, query, found.mapValues { CacheMountReport(warmth: $0) }), at: seconds)
             case .relocate(let job, _): send(.jobFailed(job, message: "misplaced", .lacksCache([:])), at: seconds)
             case .run(let jobs, _): shards.append(jobs)
             case .publish(let job, let order):

@@ -25,13 +25,13 @@ import Testing
         func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] { [:] }
 
         func perform(
-            _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+            _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
             progress: @escaping @Sendable (StageProgress) -> Void
         ) async throws {
-            if state.withLock({ $0.isGone }) { throw NodeTrouble("it is gone") }
+            if state.withLock({ $0.isGone }) { throw TransientNodeError("it is gone") }
             for (number, order) in shard.enumerated() {
                 state.withLock { $0.made += 1 }
-                let layer = LayerName(diffID: BlobDigest(of: Array("\(order.title)".utf8)), byteCount: 1)
+                let layer = LayerID(diffID: BlobDigest(of: Array("\(order.title)".utf8)), byteCount: 1)
                 progress(.made(number, StageResult(layer: layer, pulledFrom: nil, duration: .zero)))
             }
         }

@@ -4,14 +4,14 @@ import Stages
 import Testing
 
 @Suite struct `The log of a copy` {
-    private var (log, copy) = (CopyLog(), CacheCopy())
+    private var (log, copy) = (CopyLog(), CacheMountCopy())
 
     private static func id(_ name: String) -> BlobDigest { BlobDigest(of: Array(name.utf8)) }
 
     /// Its name is `BUILD/IMAGE/STEP`.
     private static func user(_ name: String, sources: UInt64, hasReaders: Bool = false) -> CopyUser {
         let parts = name.split(separator: "/").map(String.init)
-        var (job, work) = (CacheJob(build: id(parts[0]), image: id(parts[0] + parts[1]), platform: ""), CopyUser.Work())
+        var (job, work) = (CacheMountJob(build: id(parts[0]), image: id(parts[0] + parts[1]), platform: ""), CopyUser.Work())
         (job.hasReaders, work.sources) = (hasReaders, sources)
         return CopyUser(id: id(name), job: job, work: work, flags: .writes, startedAt: 0)
     }
@@ -29,7 +29,7 @@ import Testing
     }
 
     private func isIntact(_ write: String, for reader: String) -> Bool {
-        !copy.hasOverwritten([CacheWrite(id: Self.id(write))], for: Self.user(reader, sources: 0).job)
+        !copy.hasOverwritten([CacheMountWrite(id: Self.id(write))], for: Self.user(reader, sources: 0).job)
     }
 
     @Test mutating func `admits other sources only from the same image, until a command has only added files`() {

@@ -6,9 +6,9 @@ import Testing
 @Suite struct `Naming step by step` {
     private func index(_ number: Int) -> StageIndex { StageIndex(image: 0, number: number) }
 
-    private func rule(_ words: NameWord..., previous: Int? = nil, base: NameWord? = nil) -> NameRule {
-        NameRule(
-            platform: nil, keyword: "RUN", inputs: [NameInput("input", words: words)], previous: previous.map(index),
+    private func rule(_ words: DigestWord..., previous: Int? = nil, base: DigestWord? = nil) -> DigestRule {
+        DigestRule(
+            platform: nil, keyword: "RUN", inputs: [DigestRuleInput("input", words: words)], previous: previous.map(index),
             base: base)
     }
 
@@ -16,8 +16,8 @@ import Testing
         JoinedHash.sha3(["1.2", "RUN", JoinedHash.sha256(words)] + tail)
     }
 
-    private func names(_ events: [Namer.Event]) -> ([StageIndex: String], Namer) {
-        var namer = Namer()
+    private func names(_ events: [DigestMachine.Event]) -> ([StageIndex: String], DigestMachine) {
+        var namer = DigestMachine()
         var names: [StageIndex: String] = [:]
         for event in events {
             for case .named(let stage, let digest) in namer.step(event) {
@@ -51,8 +51,8 @@ import Testing
     }
 
     @Test func `a platform other than linux on amd64 goes in front`() {
-        var namer = Namer()
-        let rule = NameRule(platform: "linux/arm64", keyword: "RUN", inputs: [])
+        var namer = DigestMachine()
+        let rule = DigestRule(platform: "linux/arm64", keyword: "RUN", inputs: [])
         guard case .named(_, let name)? = namer.step(.added(index(0), rule)).first else {
             Issue.record("it is not named")
             return
@@ -72,7 +72,7 @@ import Testing
     }
 
     @Test func `one event names all that waited, along the chain`() {
-        var events: [Namer.Event] = [.added(index(1), rule(.imageName(index(0))))]
+        var events: [DigestMachine.Event] = [.added(index(1), rule(.imageName(index(0))))]
         for number in 2...1_000 { events.append(.added(index(number), rule(.text("\(number)"), previous: number - 1))) }
         events.append(.chosen(index(0), imageName: "repo:tag"))
         let (names, namer) = names(events)
@@ -83,7 +83,7 @@ import Testing
 
     @Test func `the order of events changes no name`() {
         let manifest = BlobDigest(of: [1, 2, 3])
-        let events: [Namer.Event] = [
+        let events: [DigestMachine.Event] = [
             .added(index(1), rule(.text("a"), .digest(index(0)))),
             .added(index(2), rule(.imageName(index(1)), .imageName(index(5)), previous: 1)),
             .added(index(3), rule(.digest(index(2)), .digest(index(0)), base: .imageName(index(2)))),
@@ -102,7 +102,7 @@ import Testing
         }
         // The same when they come together.
         for _ in 0..<200 {
-            var namer = Namer()
+            var namer = DigestMachine()
             var stages: [StageIndex] = []
             for case .named(let stage, let digest) in namer.step(events.shuffled(using: &numbers)) {
                 #expect(digest.hex == expected[stage])
@@ -114,8 +114,8 @@ import Testing
     }
 
     @Test func `many that wait for nobody are named at once`() {
-        var namer = Namer()
-        let events = (0..<100).map { Namer.Event.added(index($0), rule(.text("\($0 % 90)"))) }
+        var namer = DigestMachine()
+        let events = (0..<100).map { DigestMachine.Event.added(index($0), rule(.text("\($0 % 90)"))) }
         // One comes twice, and is named once.
         let effects = namer.step(events.reversed() + events.prefix(1))
         #expect(effects.count == 100)

@@ -79,7 +79,7 @@ struct CallRunner {
     }
 
     /// The image that a build would give to the targets that link to it.
-    private func image(of stages: [Stage], for target: BuildTarget, key: StageDigest?, layer: (Int) -> LayerName?)
+    private func image(of stages: [Stage], for target: BuildTarget, key: StageDigest?, layer: (Int) -> LayerID?)
         throws
         -> FinishedImage
     {
@@ -89,7 +89,7 @@ struct CallRunner {
             content = base.linked?.content ?? StageContent(root: .base(base))
         }
         for number in chain { content.add(layer: layer(number), of: stages[number]) }
-        var order = AssemblyOrder(digest: key ?? StageDigest(of: []), content: content, platform: target.platform)
+        var order = AssemblyRequest(digest: key ?? StageDigest(of: []), content: content, platform: target.platform)
         (order.linked, order.isPlatformExplicit) = (stages[chain[0]].linkedImage, target.isPlatformExplicit)
         return try ImageAssembler(store: session.environment.store, now: Clock.milliseconds).image(
             of: order, isDryRun: true)

@@ -101,9 +101,9 @@ extension CallAnswer {
     }
 }
 
-extension LayerName {
+extension LayerID {
     /// Stands in a plan for the layer of a step that has not run. No cache has a result on top of it.
-    static let unbuilt = LayerName(diffID: BlobDigest(of: Array("weft-unbuilt".utf8)), byteCount: 0)
+    static let unbuilt = LayerID(diffID: BlobDigest(of: Array("weft-unbuilt".utf8)), byteCount: 0)
 }
 
 extension Stage {

@@ -28,7 +28,7 @@ import Testing
         #expect(found[1] == "01230a090cac02")
         #expect(found[2] == "01220924031803026e300409060008040b0901ab02d4fdffffff1f0d014d05082f9d2d1748996cea")
         #expect(found[3] == "0121051801000000000000000200000000000000030000000000000006" + "01")
-        #expect(HeldName(.layer, [1, 2, 3]).fingerprint == 191_285_139_417_368)
+        #expect(HeldDigest(.layer, [1, 2, 3]).fingerprint == 191_285_139_417_368)
     }
 
     @Test func `are read as they were written`() throws {

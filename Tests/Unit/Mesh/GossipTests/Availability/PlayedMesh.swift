@@ -55,11 +55,11 @@ struct PlayedMesh {
         }
     }
 
-    func holders(_ name: HeldName, at node: Int) -> [String] {
+    func holders(_ name: HeldDigest, at node: Int) -> [String] {
         nodes[node].holders(of: name) { Int($0.text.dropFirst()) ?? 0 }.map(\.text)
     }
 }
 
-func heldName(_ number: Int, _ kind: HeldName.Kind = .layer) -> HeldName {
-    HeldName(kind, (0..<32).map { UInt8(truncatingIfNeeded: number >> (8 * ($0 % 4)) &+ $0) })
+func heldName(_ number: Int, _ kind: HeldDigest.Kind = .layer) -> HeldDigest {
+    HeldDigest(kind, (0..<32).map { UInt8(truncatingIfNeeded: number >> (8 * ($0 % 4)) &+ $0) })
 }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct `Packets` {
     private func record(_ name: String, incarnation: UInt64 = 3) throws -> MemberRecord {
         let name = try #require(NodeName(name))
-        var card = MemberCard(peerAddress: "h:7", key: FakeSigner.key(of: name))
+        var card = MemberInfo(peerAddress: "h:7", key: FakeSigner.key(of: name))
         card.zone = "z1"
         card.slots = 8
         card.memoryBytes = 1 << 34

@@ -24,7 +24,7 @@ struct PublishingStory: Sendable {
     var outage: Range<Int>?
     /// What stands between the builders and the ledger.
     var breaking: @Sendable (SimulatedLedger) -> any Ledger = { $0 }
-    /// What stands between a build and its host's `Agreement`.
+    /// What stands between a build and its host's `PublishProtocol`.
     var publisher: @Sendable (SimulatedBuilder) -> any Publisher = { $0 }
     /// The commit of each builder, then those of the two calm builds; empty without git files.
     var heads: [MappingCommit] = []

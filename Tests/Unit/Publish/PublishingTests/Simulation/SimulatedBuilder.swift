@@ -1,4 +1,4 @@
-// One who publishes to a simulated registry, by the rules of `Agreement`: the host of a build, with a clock of its own.
+// One who publishes to a simulated registry, by the rules of `PublishProtocol`: the host of a build, with a clock of its own.
 import Digests
 import Images
 import Ledgers
@@ -19,7 +19,7 @@ struct SimulatedBuilder: Publisher {
 
     let builder: String
     let registry: SimulatedRegistry
-    let agreement: Agreement
+    let agreement: PublishProtocol
     let own: SimulatedTags
 
     /// Milliseconds that a clock may be off, and a little more.
@@ -40,9 +40,9 @@ struct SimulatedBuilder: Publisher {
         self.builder = builder
         self.registry = registry
         own = SimulatedTags(builder: builder, simulated: registry, offset: offset, partsTime: partsTime)
-        agreement = Agreement(
+        agreement = PublishProtocol(
             tags: own,
-            ledger: PatientLedger(told, limit: Self.patience, clock: world.clock) {
+            ledger: RetryingLedger(told, limit: Self.patience, clock: world.clock) {
                 world.say("\(builder): \($0)")
             },
             locks: OwnLocks(), project: "shop", isSharedUnknown: false, now: { world.milliseconds + offset },
@@ -58,7 +58,7 @@ struct SimulatedBuilder: Publisher {
 
     func describe(_ id: StageID) async throws -> PublishedStage? { try await agreement.describe(id) }
 
-    func publish(_ order: PublishOrder) async throws -> (PublishedStage, isAdopted: Bool) {
+    func publish(_ order: PublishRequest) async throws -> (PublishedStage, isAdopted: Bool) {
         let image = try image(order)
         registry.push(image)
         let (published, isAdopted) = try await agreement.decide(
@@ -68,7 +68,7 @@ struct SimulatedBuilder: Publisher {
     }
 
     /// No two are equal, and some manifests are too large for the ledger.
-    private func image(_ order: PublishOrder) throws -> SimulatedRegistry.Image {
+    private func image(_ order: PublishRequest) throws -> SimulatedRegistry.Image {
         var below: [BlobDigest] = []
         if case .published(let id) = order.content.root {
             guard let parent = registry.manifest(at: id.description).flatMap(registry.image) else {

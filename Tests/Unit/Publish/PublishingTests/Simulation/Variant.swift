@@ -21,7 +21,7 @@ struct Variant: Hashable, Sendable {
     var commit: String { "commit-\(number)" }
 
     /// As the solver makes it.
-    func order(_ name: String, on parent: StageID? = nil, listing: TagListing = TagListing()) -> PublishOrder {
+    func order(_ name: String, on parent: StageID? = nil, listing: TagListing = TagListing()) -> PublishRequest {
         let digest = StageDigest(of: [name])
         let selection = Selection(
             inputs: mode == .recordless ? nil : BlobDigest(of: Array("\(name) at \(commit)".utf8)), parent: parent,
@@ -29,7 +29,7 @@ struct Variant: Hashable, Sendable {
         var labels = [StageLabel.commitName: commit]
         labels[StageLabel.parentName] = parent?.description
         labels[InputRecord.label] = selection.record(of: digest)?.text
-        var order = PublishOrder(
+        var order = PublishRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "app", name: name, text: "", place: ""),
             digest: digest, content: StageContent(root: parent.map { .published($0) } ?? .scratch), labels: labels,
             parent: parent)
@@ -56,7 +56,7 @@ struct Variant: Hashable, Sendable {
         return stages
     }
 
-    private func check(_ stage: PublishedStage, _ order: PublishOrder, _ builder: SimulatedBuilder) {
+    private func check(_ stage: PublishedStage, _ order: PublishRequest, _ builder: SimulatedBuilder) {
         builder.registry.checkNamed(stage.id, stage.facts.manifestDigest)
         guard mode != .recordless else { return }
         let (world, name) = (builder.registry.world, builder.builder)

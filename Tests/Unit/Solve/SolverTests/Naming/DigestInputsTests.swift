@@ -23,8 +23,8 @@ import Testing
 
     @Test func `a digest comes out again of its inputs`() throws {
         let recipe = try recipe("FROM alpine\nARG A=1\nRUN echo $A\nCOPY . /app\n", args: ["A": "2"])
-        let rule = try UnstagedName.rule(recipe, names: FixedNames())
-        var namer = Namer()
+        let rule = try UnstagedDigest.rule(recipe, names: FixedNames())
+        var namer = DigestMachine()
         guard case .named(_, let digest)? = namer.step(.added(first, rule)).first else {
             Issue.record("the image has no name")
             return
@@ -35,12 +35,12 @@ import Testing
     }
 
     @Test func `a stage tells what it is built on and named by`() {
-        var namer = Namer()
+        var namer = DigestMachine()
         let manifest = BlobDigest(of: [1])
         _ = namer.step(.resolved(first, manifest: manifest))
-        let rule = NameRule(
+        let rule = DigestRule(
             platform: "linux/arm64", keyword: "RUN",
-            inputs: [.labelled("Command", "make"), NameInput("From", words: [.text("From"), .digest(first)])],
+            inputs: [.labelled("Command", "make"), DigestRuleInput("From", words: [.text("From"), .digest(first)])],
             previous: first)
         guard case .named(_, let digest)? = namer.step(.added(second, rule)).first else {
             Issue.record("the stage has no name")

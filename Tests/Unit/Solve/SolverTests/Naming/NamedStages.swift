@@ -8,8 +8,8 @@ struct NamedStages {
 
     /// `imageName` says under which name a stage was published; it is told once the stage has its digest.
     init(_ image: LoweredImage, imageName: (StageIndex) -> String? = { _ in nil }) {
-        var namer = Namer()
-        var effects: [Namer.Effect] = []
+        var namer = DigestMachine()
+        var effects: [DigestMachine.Effect] = []
         for (number, stage) in image.stages.enumerated() {
             let index = StageIndex(image: image.last.image, number: number)
             if case .base(let base) = stage.work {

@@ -85,18 +85,18 @@ import Testing
             head + [
                 "Network", "default", "Security", "sandbox", "Mounts",
                 "Type", "cache", "From", "", "Source", "", "Target", "/c", "ReadOnly", "false", "CacheID", "",
-                "CacheSharing", "", "Required", "false", "UID", "10",
+                "CacheMountSharing", "", "Required", "false", "UID", "10",
                 "Type", "secret", "From", "", "Source", "", "Target", "", "ReadOnly", "true", "CacheID", "s",
-                "CacheSharing", "", "Required", "false", "Mode", "288",
+                "CacheMountSharing", "", "Required", "false", "Mode", "288",
             ])
         try expect(
             "RUN --mount=source=src,target=/s --mount=type=cache,target=/c,sharing=locked,id=x true", "RUN",
             head + [
                 "Network", "default", "Security", "sandbox", "Mounts",
                 "Type", "bind", "From", "", "Source", "src", "Target", "/s", "ReadOnly", "true", "CacheID", "",
-                "CacheSharing", "", "Required", "false",
+                "CacheMountSharing", "", "Required", "false",
                 "Type", "cache", "From", "", "Source", "", "Target", "/c", "ReadOnly", "false", "CacheID", "x",
-                "CacheSharing", "locked", "Required", "false", "SourcesChecksum", "checksum",
+                "CacheMountSharing", "locked", "Required", "false", "SourcesChecksum", "checksum",
             ])
     }
 
@@ -171,7 +171,7 @@ import Testing
             [
                 "Env", Self.path, "Command", "true", "PrependShell", "true", "Network", "default", "Security",
                 "sandbox", "Mounts", "Type", "bind", "From", "repo:tag", "Source", "/x", "Target", "/t", "ReadOnly",
-                "true", "CacheID", "", "CacheSharing", "", "Required", "false",
+                "true", "CacheID", "", "CacheMountSharing", "", "Required", "false",
             ], on: "alpine")
         #expect(named.published(image).last == run)
     }

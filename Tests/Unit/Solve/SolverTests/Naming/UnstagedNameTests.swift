@@ -6,8 +6,8 @@ import Testing
 
 @Suite struct `Names of unstaged images` {
     private func name(_ recipe: ImageRecipe, checksum: String = "files") throws -> String? {
-        let rule = try UnstagedName.rule(recipe, names: FixedNames(checksum: checksum))
-        var namer = Namer()
+        let rule = try UnstagedDigest.rule(recipe, names: FixedNames(checksum: checksum))
+        var namer = DigestMachine()
         for case .named(_, let digest) in namer.step(.added(StageIndex(image: 0, number: 0), rule)) {
             return digest.hex
         }

@@ -8,8 +8,8 @@ import Stages
 import Testing
 
 @Suite struct `Digests recorded by werf` {
-    private func digest(_ rule: NameRule) -> String? {
-        var namer = Namer()
+    private func digest(_ rule: DigestRule) -> String? {
+        var namer = DigestMachine()
         for case .named(_, let digest) in namer.step(.added(StageIndex(image: 0, number: 0), rule)) {
             return digest.hex
         }
@@ -24,7 +24,7 @@ import Testing
         let recipe = try recipe(
             "FROM ubuntu:latest\nRUN echo building first\n",
             platform: Images.Platform(os: "linux", architecture: architecture))
-        #expect(digest(try UnstagedName.rule(recipe, names: FixedNames())) == expected)
+        #expect(digest(try UnstagedDigest.rule(recipe, names: FixedNames())) == expected)
     }
 
     @Test(arguments: [
@@ -44,14 +44,14 @@ import Testing
     @Test func `an unstaged COPY hashes its own text and the files`() throws {
         var names = FixedNames()
         names.checksum = "files"
-        let rule = try UnstagedName.rule(try recipe("FROM alpine\nCOPY . /app\n"), names: names)
+        let rule = try UnstagedDigest.rule(try recipe("FROM alpine\nCOPY . /app\n"), names: names)
         let dependencies = JoinedHash.sha256(["alpine", "COPY . /app", "files"])
         #expect(digest(rule) == JoinedHash.sha3(["1.2", "dockerfile", dependencies]))
     }
 
     @Test func `a content digest follows its stage`() throws {
         let recipe = try recipe("FROM alpine\nRUN true\n")
-        let rule = try UnstagedName.rule(recipe, names: FixedNames())
+        let rule = try UnstagedDigest.rule(recipe, names: FixedNames())
         let stage = try #require(digest(rule).flatMap { StageDigest($0) })
         let expected = JoinedHash.sha3(["1.2", "dockerfile-content", "", stage.hex, ""])
         #expect(DigestFormat.content(of: stage, rule: rule).hex == expected)
