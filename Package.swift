@@ -55,7 +55,7 @@ let modules: [Target] = [
     module("PKI", in: .network, uses: ["COpenSSL", "Digests", "Linux", .system]),
     module(
         "Transport", in: .network,
-        uses: ["HTTP2", "HTTPMessages", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
+        uses: ["HTTP2", "HTTPMessages", "Linux", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
     module("GRPC", in: .network, uses: ["GoCompat", "HTTPMessages", "Tasks", "Transport", "Wire", .httpTypes]),
 
     // Solve: stages, their inputs, and the machines that plan and schedule them.
@@ -292,47 +292,80 @@ let modules: [Target] = [
             "Solver", "Tasks", "TemplateRuntime", "Templates", "YAML", .system,
         ]),
     module(
+        "CommandOptions", in: .commands,
+        uses: [
+            "BlobStore", "CommandSupport", "Images", "Kubernetes", "Layers", "Linux", "MeshAccess", "PKI", "Registry",
+            "SSH", "Settings", "TLS", .system,
+        ]),
+    module(
+        "ProjectLoading", in: .commands,
+        uses: [
+            "BlobStore", "BuildInputs", "CommandOptions", "CommandSupport", "Digests", "DockerFlags",
+            "DockerfileFrontend", "DockerfileStages", "FileTrees", "Git", "GitMappings", "GoCompat", "Images",
+            "Includes", "Linux", "Projects", "Publishing", "Registry", "Reports", "SSH", "Sandbox", "Solver", "Stages",
+            "Tasks", "TemplateRuntime", .system,
+        ]),
+    module(
+        "RebuildCauses", in: .commands,
+        uses: [
+            "BlobStore", "CommandSupport", "Digests", "GoCompat", "Images", "Linux", "MeshProtocol", "ProjectLoading",
+            "Projects", "Reports", "Solver", "Stages", "StapelStages", .system,
+        ]),
+    module(
         "BuildDriver", in: .commands,
         uses: [
-            "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "CommandSupport", "Digests", "DockerFlags",
-            "DockerOutputs", "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Executor", "Fetching",
-            "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images", "Includes", "Kubernetes",
-            "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "Mirroring", "NodeState",
-            "PKI",
-            "PeerConnections", "Projects", "Publishing", "RPC", "Registry", "RegistryCleanup", "RemoteCaching",
+            "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "CommandOptions", "CommandSupport", "Digests",
+            "DockerFlags", "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Executor", "Fetching", "FileTrees",
+            "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images", "Kubernetes", "Layers", "LedgerRPC",
+            "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState", "PKI", "PeerConnections",
+            "ProjectLoading", "Projects", "Publishing", "RPC", "RebuildCauses", "Registry", "RemoteCaching",
             "RemoteExecution", "Reports", "SSH", "Sandbox", "Scheduling", "Settings", "Solver", "Stages",
-            "StapelFrontend", "StapelStages", "TLS", "Tasks", "TemplateRuntime", .logging, .system,
+            "StapelFrontend", "StapelStages", "TLS", "Tasks", .logging, .system,
+        ]),
+    module(
+        "DockerBuilds", in: .commands,
+        uses: [
+            "BlobStore", "BuildDriver", "BuildInputs", "CommandOptions", "CommandSupport", "Digests", "DockerFlags",
+            "DockerOutputs", "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git",
+            "GoCompat", "Images", "Layers", "Linux", "Mirroring", "ProjectLoading", "Projects", "Publishing",
+            "Registry", "Reports", "SSH", "Sandbox", "Solver", "Stages", "Tasks", .system,
+        ]),
+    module(
+        "ImageCommands", in: .commands,
+        uses: [
+            "BuildDriver", "CommandOptions", "CommandSupport", "DockerOutputs", "Dockerfiles", "Fetching", "Git",
+            "GoCompat", "Images", "Kubernetes", "Linux", "ProjectLoading", "Projects", "Publishing", "Registry",
+            "RegistryCleanup", "RemoteCaching", "Reports", "Sandbox", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
         "BuildKitServer", in: .commands,
         uses: [
             "BlobStore", "BuildDriver", "BuildInputs", "BuildKitSession", "BuildRecords", "CommandSupport", "Digests",
-            "DockerFlags",
-            "DockerOutputs", "DockerfileStages", "Dockerfiles", "GRPC", "Git", "GoCompat", "HTTPMessages", "Images",
-            "Linux", "MeshAccess", "MeshProtocol", "NodeDaemon", "PKI", "PeerConnections", "Publishing", "RPC",
-            "Registry", "RemoteCaching", "Reports", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport",
-            .httpTypes, .logging, .system,
+            "DockerBuilds", "DockerFlags", "DockerOutputs", "DockerfileStages", "Dockerfiles", "GRPC", "Git",
+            "GoCompat", "HTTPMessages", "Images", "Linux", "MeshAccess", "MeshProtocol", "NodeDaemon", "PKI",
+            "PeerConnections", "Publishing", "RPC", "Registry", "RemoteCaching", "Reports", "Sandbox", "Settings",
+            "Stages", "TLS", "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
     module("WerfFlags", in: .commands, uses: ["BuildDriver", "CommandSupport", "GoCompat"]),
     module("DigestListing", in: .commands, uses: ["Digests", "FileTrees", "GoCompat"]),
     module(
         "HostChecks", in: .commands,
         uses: [
-            "BlobStore", "BuildDriver", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux",
-            "MeshAccess", "MeshProtocol", "NodeDaemon", "NodeState", "PeerConnections", "RPC", "Registry", "Reports",
-            "Sandbox", "Settings", "Stages", "Tasks", .system,
+            "BlobStore", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux", "MeshAccess",
+            "MeshProtocol", "NodeDaemon", "NodeState", "PeerConnections", "RPC", "Registry", "Reports", "Sandbox",
+            "Settings", "Stages", "Tasks", .system,
         ]),
 
     // The command line, and the one place that joins the parts.
     .target(
         name: "weft",
         dependencies: [
-            "BlobStore", "BuildDriver", "BuildKitServer", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit",
-            "Dashboard", "DigestListing", "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor",
-            "Fetching", "FileTrees", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images",
-            "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshPolicy",
-            "MeshProtocol",
-            "MeshSetup", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Registry", "RegistryCleanup",
+            "BlobStore", "BuildDriver", "BuildKitServer", "BuildRecords", "CIEnvironment", "CommandOptions",
+            "CommandSupport", "Commit", "Dashboard", "DigestListing", "Digests", "DockerBuilds", "DockerFlags",
+            "DockerOutputs", "Enrollment", "Executor", "Fetching", "FileTrees", "Gossip", "HelmValues", "HostChecks",
+            "ImageCommands", "ImageSpecFrontend", "Images", "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "LockServer",
+            "MeshAccess", "MeshAdmin", "MeshPolicy", "MeshProtocol", "MeshSetup", "NodeDaemon", "NodeState", "PKI",
+            "PeerConnections", "ProjectLoading", "Projects", "RebuildCauses", "Registry", "RegistryCleanup",
             "RemoteCaching", "Reports", "SSH", "Sandbox", "SetIDBits", "Settings", "Solver", "Stages", "StapelStages",
             "TLS", "Tasks", "Templates", "Transport", "VoterSupervisor", "WerfFlags", .arguments, .logging, .system,
         ],
@@ -377,10 +410,11 @@ let modules: [Target] = [
     .testTarget(
         name: "WeftTests",
         dependencies: [
-            "BuildDriver", "CommandSupport", "DigestListing", "DockerFlags", "DockerOutputs", "Fetching", "FileTrees",
-            "Git", "Images", "Ledgers", "MeshAccess", "MeshAdmin", "MeshProtocol", "NodeState", "PKI",
-            "PeerConnections", "Projects", "RPC", "Registry", "Reports", "Settings", "Stages", "TLS", "TestSupport",
-            "WerfFlags", "weft", .arguments, .logging, .system,
+            "BuildDriver", "CommandOptions", "CommandSupport", "DigestListing", "DockerFlags", "DockerOutputs",
+            "Fetching", "FileTrees", "Git", "ImageCommands", "Images", "Ledgers", "MeshAccess", "MeshAdmin",
+            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "ProjectLoading", "Projects", "RPC", "Registry",
+            "Reports", "Sandbox", "Settings", "Stages", "TLS", "TestSupport", "WerfFlags", "weft", .arguments, .logging,
+            .system,
         ],
         path: "Tests/Unit/WeftTests", swiftSettings: .house),
     tests(of: "Tasks", in: .base, with: ["MeshSimulation"]),
@@ -458,11 +492,12 @@ let modules: [Target] = [
         with: [
             "Digests", "Etcd", "EtcdTesting", "Images", "Ledgers", "MeshProtocol", "RPC", "Transport", .logging,
         ]),
+    // The driver, and the modules on either side of it. One target compiles faster than six.
     tests(
         of: "BuildDriver", in: .commands,
         with: [
-            "CommandSupport", "Digests", "DockerFlags", "Images", "Ledgers", "MeshProtocol", "Projects", "RPC",
-            "Reports", "Scheduling",
+            "CommandOptions", "CommandSupport", "Digests", "DockerFlags", "ImageCommands", "Images", "Ledgers",
+            "MeshProtocol", "ProjectLoading", "Projects", "RPC", "RebuildCauses", "Reports", "Sandbox", "Scheduling",
             "Solver", "Stages", "Tasks", .system,
         ]),
     tests(of: "BuildRecords", in: .mesh, with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),

@@ -9,7 +9,9 @@ struct FollowedThing {
     private var times: [Int64] = []
 
     init(_ fingerprint: UInt64, of owner: Int, to nodes: Int, at time: Int64) {
-        (self.owner, self.fingerprint, start) = (owner, fingerprint, time)
+        self.owner = owner
+        self.fingerprint = fingerprint
+        start = time
         isKnown = [Bool](repeating: false, count: nodes)
     }
 

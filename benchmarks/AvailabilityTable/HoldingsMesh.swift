@@ -24,7 +24,9 @@ struct HoldingsMesh {
             guard case .send(let packet, let receiver) = effect else { return nil }
             let bytes = packet.encoded()
             guard (try? AvailabilityPacket(bytes)) != nil else { return nil }
-            (self.packet, self.receiver, bytesCount) = (packet, receiver, bytes.count)
+            self.packet = packet
+            self.receiver = receiver
+            bytesCount = bytes.count
         }
     }
 
@@ -122,8 +124,10 @@ struct HoldingsMesh {
         let sets = nodes.map { node in
             let holdings = node.holdings
             var set = HeldSet(Holdings.Peer(name: holdings.name, key: holdings.key), at: Moment(nanoseconds: now))
-            (set.epoch, set.version) = (holdings.epoch, holdings.batched)
-            (set.names, set.chain) = (holdings.own.names, holdings.ownChain)
+            set.epoch = holdings.epoch
+            set.version = holdings.batched
+            set.names = holdings.own.names
+            set.chain = holdings.ownChain
             return set
         }
         for number in nodes.indices {

@@ -7,7 +7,10 @@ package struct Picture {
         let name: String
         let values: [Double]
 
-        package init(_ name: String, _ values: [Double]) { (self.name, self.values) = (name, values) }
+        package init(_ name: String, _ values: [Double]) {
+            self.name = name
+            self.values = values
+        }
     }
 
     private let sizes: [Double]
@@ -21,7 +24,9 @@ package struct Picture {
 
     /// `sizes` are the nodes of each mesh; `bytes` are those that a node sends in a second.
     package init(sizes: [Int], seconds: [Series], bytes: [Series]) {
-        (self.sizes, self.seconds, self.bytes) = (sizes.map { Double($0) }, seconds, bytes)
+        self.sizes = sizes.map { Double($0) }
+        self.seconds = seconds
+        self.bytes = bytes
     }
 
     package var svg: String {

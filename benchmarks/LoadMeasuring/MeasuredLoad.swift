@@ -10,7 +10,9 @@ package struct MeasuredLoad: Sendable {
     ///   - inFlight: how many are under way at a time.
     ///   - count: how many in all; 0: as many as there are in `seconds`.
     package init(inFlight: Int, count: Int = 0, seconds: Int) {
-        (self.inFlight, self.count, self.seconds) = (inFlight, count, seconds)
+        self.inFlight = inFlight
+        self.count = count
+        self.seconds = seconds
     }
 
     /// Does `work` for the numbers from 0 on, and reports it in JSON: seconds.

@@ -52,7 +52,10 @@ struct Options {
         var rest = arguments.makeIterator()
         while let argument = rest.next() {
             switch argument {
-            case "--quick": (sizes, kills, seconds) = ([10, 30, 100], 2, 60)
+            case "--quick":
+                sizes = [10, 30, 100]
+                kills = 2
+                seconds = 60
             case "--sizes": sizes = (rest.next() ?? "").split(separator: ",").compactMap { Int($0) }
             case "--kills": kills = rest.next().flatMap { Int($0) } ?? kills
             case "--seconds": seconds = rest.next().flatMap { Int($0) } ?? seconds

@@ -38,6 +38,8 @@ struct AskedNode {
             try AuthorityCertificate(file: FilePath(settings.authority)), memory: nil, logger: logger)
         links = PeerLinks(system: system, context: context, denied: denied, logger: logger)
         address = PeerAddress(host: settings.join[0].host, port: settings.join[0].port)
-        (self.identity, self.authority, self.logger) = (identity, authority, logger)
+        self.identity = identity
+        self.authority = authority
+        self.logger = logger
     }
 }

@@ -23,7 +23,8 @@ package struct Drain: Sendable {
         for node in 0..<nodes {
             var capacity = Scheduler.NodeCapacity(run: slots, transfer: slots)
             if platforms > 1 {
-                (capacity.nativePlatforms, capacity.emulatedPlatforms) = (1 << (node % (platforms - 1)), .max)
+                capacity.nativePlatforms = 1 << (node % (platforms - 1))
+                capacity.emulatedPlatforms = .max
             }
             scheduler.step(.nodeJoined(Scheduler.NodeID(UInt32(node)), capacity), now: now, into: &effects)
         }

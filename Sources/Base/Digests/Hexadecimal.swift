@@ -41,7 +41,8 @@ package enum Hexadecimal {
     /// The value of a lower-case digit; 255 for anything else.
     static func value(ofDigit digit: UInt8) -> UInt8 {
         // Masks, because the digits of a hash defeat branch prediction.
-        let (number, letter) = (digit &- UInt8(ascii: "0"), digit &- UInt8(ascii: "a"))
+        let number = digit &- UInt8(ascii: "0")
+        let letter = digit &- UInt8(ascii: "a")
         let isNumber = UInt8(truncatingIfNeeded: (Int(number) - 10) >> 8)
         let isLetter = UInt8(truncatingIfNeeded: (Int(letter) - 6) >> 8)
         return number & isNumber | (letter &+ 10) & isLetter | ~(isNumber | isLetter)

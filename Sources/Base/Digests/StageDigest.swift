@@ -53,7 +53,11 @@ package struct StageID: Hashable, Comparable, Sendable, CustomStringConvertible 
     }
 
     /// - Parameter stages: the tags of the platforms' last stages, in the order of the platforms' names.
-    package init(indexOf stages: [String]) { (digest, timestamp, isIndex) = (StageDigest(of: stages), 0, true) }
+    package init(indexOf stages: [String]) {
+        digest = StageDigest(of: stages)
+        timestamp = 0
+        isIndex = true
+    }
 
     /// Nil unless `tag` is 56 hexadecimal digits, `-`, and 13 decimal digits.
     package init?(tag: some StringProtocol) {

@@ -52,7 +52,9 @@ package enum Base64 {
             case .optional: true
             }
         guard isPadded, digitCount % 4 != 1, digitCount > 0 || padCount == 0 else { return nil }
-        var (bytes, bits, bitCount): ([UInt8], Int, Int) = ([], 0, 0)
+        var bytes: [UInt8] = []
+        var bits: Int = 0
+        var bitCount: Int = 0
         bytes.reserveCapacity(digitCount * 3 / 4)
         for digit in text.prefix(digitCount) {
             guard let value = value(of: digit, alphabet) else { return nil }

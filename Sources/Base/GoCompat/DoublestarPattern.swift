@@ -143,13 +143,17 @@ private struct DoublestarMatch {
         if let star, path[star.path] != Self.slash {
             let next = star.path + Rune.count(path, at: star.path)
             self.star = (star.pattern, next)
-            (at, pathAt, isSegmentStart) = (star.pattern, next, false)
+            at = star.pattern
+            pathAt = next
+            isSegmentStart = false
             return true
         }
         guard let doublestar, let separator = path[doublestar.path...].firstIndex(of: Self.slash) else { return false }
         self.doublestar = (doublestar.pattern, separator + 1)
         star = nil
-        (at, pathAt, isSegmentStart) = (doublestar.pattern, separator + 1, true)
+        at = doublestar.pattern
+        pathAt = separator + 1
+        isSegmentStart = true
         return true
     }
 

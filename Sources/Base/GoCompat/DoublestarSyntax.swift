@@ -29,7 +29,8 @@ enum DoublestarSyntax {
     /// `pattern` with a backslash before each `}` that closes nothing.
     static func escapingStrayBraces(_ pattern: [UInt8]) -> [UInt8] {
         var escaped: [UInt8] = []
-        var (depth, index) = (0, 0)
+        var depth = 0
+        var index = 0
         while index < pattern.count {
             var end = index + 1
             switch pattern[index] {
@@ -87,7 +88,10 @@ enum DoublestarSyntax {
             case backslash: index += 1
             case UInt8(ascii: "[") where depth == 0: index = (endOfClass(pattern, from: index) ?? index + 1) - 1
             case UInt8(ascii: "{"):
-                if depth == 0 { (open, choiceStart) = (index, index + 1) }
+                if depth == 0 {
+                    open = index
+                    choiceStart = index + 1
+                }
                 depth += 1
             case UInt8(ascii: ",") where depth == 1:
                 choices.append(pattern[choiceStart..<index])

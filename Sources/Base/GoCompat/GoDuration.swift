@@ -44,7 +44,8 @@ package enum GoDuration {
 
     /// The digits after a point as nanoseconds. Go takes them for one integer, without those that don't fit in it.
     private static func part(of unit: Int, _ digits: String) -> Int {
-        var (value, scale) = (0, 1.0)
+        var value = 0
+        var scale = 1.0
         for digit in digits.utf8 where value <= (Int.max - 9) / 10 {
             value = value * 10 + Int(digit - UInt8(ascii: "0"))
             scale *= 10

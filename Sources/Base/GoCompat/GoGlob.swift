@@ -33,7 +33,8 @@ package struct GoGlob: Sendable, Equatable {
 
     /// As in Go, only the last star is tried again.
     package func matches(_ path: [UInt8]) -> Bool {
-        var (token, position) = (0, 0)
+        var token = 0
+        var position = 0
         var star: (token: Int, position: Int)?
         while position < path.count {
             if token < tokens.count, case .star = tokens[token] {
@@ -43,7 +44,8 @@ package struct GoGlob: Sendable, Equatable {
                 token += 1
                 position += count
             } else if let last = star, path[last.position] != GoPath.slash {
-                (token, position) = (last.token, last.position + Rune.count(path, at: last.position))
+                token = last.token
+                position = last.position + Rune.count(path, at: last.position)
                 star = (token, position)
             } else {
                 return false

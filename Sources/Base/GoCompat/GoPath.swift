@@ -46,11 +46,13 @@ package enum GoPath {
     @_specialize(where Path == [UInt8]) @_specialize(where Path == String.UTF8View)
     package static func isClean<Path: Collection<UInt8>>(_ path: Path) -> Bool {
         // Of the element so far: its bytes, and whether all of them are dots.
-        var (count, hasOnlyDots) = (0, true)
+        var count = 0
+        var hasOnlyDots = true
         for byte in path {
             if byte == slash {
                 if count == 0 || hasOnlyDots && count <= 2 { return false }
-                (count, hasOnlyDots) = (0, true)
+                count = 0
+                hasOnlyDots = true
             } else {
                 count += 1
                 hasOnlyDots = hasOnlyDots && byte == dot

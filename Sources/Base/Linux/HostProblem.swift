@@ -5,7 +5,10 @@ package struct HostProblem: Error, Hashable, CustomStringConvertible {
     /// An imperative, in lower case.
     package let cure: String
 
-    package init(cause: String, cure: String) { (self.cause, self.cure) = (cause, cure) }
+    package init(cause: String, cure: String) {
+        self.cause = cause
+        self.cure = cure
+    }
 
     package var description: String { "\(cause): \(cure)" }
 }

@@ -14,7 +14,11 @@ package struct SystemError: Error, CustomStringConvertible, Equatable {
     /// The limit of rootless builds that caused it.
     package var limit: String?
 
-    package init(call: String, name: FileName, code: Int32) { (self.call, self.name, self.code) = (call, name, code) }
+    package init(call: String, name: FileName, code: Int32) {
+        self.call = call
+        self.name = name
+        self.code = code
+    }
 
     package init(call: String, path: String, code: Int32) {
         self.init(call: call, name: FileName(content: path.utf8.map { CChar(bitPattern: $0) }), code: code)

@@ -34,7 +34,8 @@ final class AgentProcess: Sendable {
     }
 
     private static func start(_ command: Command, at path: String) throws -> (ChildProcess, StopSignal, Handle) {
-        let (started, released) = (try StopSignal(), try StopSignal())
+        let started = try StopSignal()
+        let released = try StopSignal()
         let outcome = Mutex<Result<ChildProcess, any Error>>(.failure(SSHAgentError("no thread is left")))
         let hasThread = WorkerThread.detach {
             outcome.withLock { $0 = Result { try ChildProcess(command, output: .lossyPipe, errors: nil) } }
@@ -61,7 +62,7 @@ final class AgentProcess: Sendable {
     /// or file. The key takes the place of the unused standard output, as a private copy in memory: ssh-add refuses a file
     /// that others can read, and werf does not.
     private static func add(_ key: SSHKey, to socket: String, _ host: SSHHost) throws -> SSHAgentError? {
-        let copy = try Kernel.memoryFile(holding: key.normalized)
+        let copy = try ChildIO.memoryFile(holding: key.normalized)
         try Kernel.changeMode(of: copy, 0o600)
         let name = "/proc/self/fd/1"
         let line = [
@@ -70,7 +71,7 @@ final class AgentProcess: Sendable {
         ]
         let child = try ChildProcess(
             Command(line, environment: ["SSH_AUTH_SOCK=\(socket)", "SSH_ASKPASS_REQUIRE=never"], .sameGroup),
-            input: Kernel.memoryFile(holding: Array("\(key.passphrase ?? "")\n".utf8)), output: .handle(copy),
+            input: ChildIO.memoryFile(holding: Array("\(key.passphrase ?? "")\n".utf8)), output: .handle(copy),
             errors: .pipe)
         var said: [UInt8] = []
         let end = try child.watch(timeout: timeout) { _, bytes in said = (said + bytes).suffix(1_024) }

@@ -17,7 +17,8 @@ package final class AgentRelay: Sendable {
 
     /// - Parameter directory: closed to other users, who could otherwise connect before `mode` is set.
     package init(in directory: String, owner: FileOwner, mode: UInt32) throws {
-        let (directory, name) = (try Kernel.openDirectory(try FileName(directory)), try FileName(Self.socketName))
+        let directory = try Kernel.openDirectory(try FileName(directory))
+        let name = try FileName(Self.socketName)
         listener = try AgentSocket.listen(as: Self.socketName, in: directory)
         try Kernel.chown(name, at: directory, owner)
         try Kernel.changeMode(name, at: directory, mode)

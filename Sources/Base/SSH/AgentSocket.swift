@@ -53,7 +53,7 @@ struct AgentSocket: Sendable {
         }
     }
 
-    func send(_ message: [UInt8]) throws(SystemError) { try Kernel.send(AgentProtocol.framed(message), to: handle) }
+    func send(_ message: [UInt8]) throws(SystemError) { try ChildIO.send(AgentProtocol.framed(message), to: handle) }
 
     /// The next message. Throws when the peer has closed the connection, or announces an empty or oversized message.
     func receive(stop: StopSignal, until deadline: ContinuousClock.Instant? = nil) throws -> [UInt8] {

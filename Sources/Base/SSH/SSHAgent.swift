@@ -30,7 +30,8 @@ package final class SSHAgent: Sendable {
     private let state = Mutex(State())
 
     init(_ source: Source, host: SSHHost) {
-        (self.source, self.host) = (source, host)
+        self.source = source
+        self.host = host
         switch source {
         case .socket, .forwarded, .unusable: break
         case .keys(let keys), .defaultKeys(let keys): state.withLock { $0.keys = keys }
@@ -65,7 +66,8 @@ package final class SSHAgent: Sendable {
         do {
             let file = if case .socket(let path) = source { try Self.open(path) } else { process?.socket }
             guard let file else { return AgentProtocol.replyWithoutKeys(to: request) }
-            let (socket, deadline) = (try AgentSocket(connectingTo: file), ContinuousClock.now + Self.timeout)
+            let socket = try AgentSocket(connectingTo: file)
+            let deadline = ContinuousClock.now + Self.timeout
             var reply: [UInt8] = []
             for message in request {
                 try socket.send(message)
@@ -131,7 +133,8 @@ package final class SSHAgent: Sendable {
     /// Runs `body` with the path of a socket that only `owner` and root can open. ssh-agent itself serves no other user
     /// than its own. When `body` throws and the agent has failed, the agent's error is thrown: it is the cause.
     package func withSocket<Value>(for owner: FileOwner?, _ body: (String) throws -> Value) throws -> Value {
-        let (directory, stop) = (try SocketDirectory(temporaryDirectory: host.environment["TMPDIR"]), try StopSignal())
+        let directory = try SocketDirectory(temporaryDirectory: host.environment["TMPDIR"])
+        let stop = try StopSignal()
         defer { withExtendedLifetime(directory) { stop.raise() } }
         let owner = owner ?? FileOwner(uid: geteuid(), gid: getegid())
         let relay = try AgentRelay(in: directory.path, owner: owner, mode: 0o600)

@@ -46,7 +46,10 @@ package final class SSHAgents: Sendable {
             : Self.source(of: keys, host) { argument throws(SSHAgentError) in try SSHKey(argument: argument, host: host)
             }
         if case .unusable(let error) = self.keys { host.warn("whatever uses the SSH agent will fail: \(error)") }
-        (self.host, self.projectDirectory, self.secretFile, forwarding) = (host, projectDirectory, secretFile, nil)
+        self.host = host
+        self.projectDirectory = projectDirectory
+        self.secretFile = secretFile
+        forwarding = nil
     }
 
     /// The agents of a remote caller, and none of this host. An agent's paths are its id alone.
@@ -57,7 +60,10 @@ package final class SSHAgents: Sendable {
         exchange: @escaping ForwardedExchange
     ) {
         self.sharedSecret = sharedSecret
-        (keys, self.host, projectDirectory, self.secretFile) = (nil, host, "/", secretFile)
+        keys = nil
+        self.host = host
+        projectDirectory = "/"
+        self.secretFile = secretFile
         forwarding = (caller, exchange)
     }
 

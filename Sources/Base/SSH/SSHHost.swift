@@ -13,7 +13,9 @@ package struct SSHHost: Sendable {
     let warn: @Sendable (String) -> Void
 
     package init(environment: [String: String], prompt: Prompt?, warn: @escaping @Sendable (String) -> Void) {
-        (self.environment, self.prompt, self.warn) = (environment, prompt, warn)
+        self.environment = environment
+        self.prompt = prompt
+        self.warn = warn
     }
 
     /// Asks on the terminal without echo; nil when standard input is none.

@@ -9,10 +9,12 @@ package func firstAnswer<Item: Sendable, Value: Sendable>(
     of items: [Item], alone: Duration? = nil, _ ask: @escaping @Sendable (Item) async throws -> Value
 ) async throws -> (value: Value?, failures: [any Error]) {
     try await withThrowingTaskGroup(of: AnswerNews<Value>.self) { group in
-        var (next, failures) = (0, [Int: any Error]())
+        var next = 0
+        var failures = [Int: any Error]()
         func askNext() {
             guard next < items.count else { return }
-            let (number, item) = (next, items[next])
+            let number = next
+            let item = items[next]
             next += 1
             group.addTask {
                 do { return .answer(try await ask(item)) } catch { return .failure(number, error) }

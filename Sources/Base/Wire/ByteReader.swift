@@ -24,7 +24,8 @@
     /// A reader of `range`, which a reader of the same input returned.
     @inlinable package func reader(of range: Range<Int>) -> ByteReader {
         var inner = self
-        (inner.position, inner.end) = (range.lowerBound, range.upperBound)
+        inner.position = range.lowerBound
+        inner.end = range.upperBound
         return inner
     }
 

@@ -38,7 +38,8 @@ import CYAML
         var raw = unsafe yaml_event_t()
         guard unsafe weft_yaml_parse(parser, &raw) == 1 else { throw failure }
         defer { unsafe yaml_event_delete(&raw) }
-        let (event, mark) = unsafe (Self.event(raw), YAMLMark(raw.start_mark))
+        let event = unsafe Self.event(raw)
+        let mark = unsafe YAMLMark(raw.start_mark)
         if case .collectionStart = event, unsafe weft_yaml_scanner_depth(parser) >= YAMLValue.depthMax {
             throw .tooDeep(mark)
         }

@@ -55,7 +55,8 @@ struct BuildCaches: Sendable {
                 if !isExport { endpoint.beginListing() }
             }
             var cache = NamedRemoteCache(endpoint, partition: mesh?.tenant.partition.name ?? address.buildClass ?? "")
-            (cache.hasAllSteps, cache.hasMounts) = (address.hasAllSteps, address.hasMounts)
+            cache.hasAllSteps = address.hasAllSteps
+            cache.hasMounts = address.hasMounts
             return cache
         }
         for registry in flags.caches.insecureRegistries { environment.client.allowInsecure(registry) }
@@ -127,8 +128,10 @@ struct BuildCaches: Sendable {
             let used = await usedSteps(of: outcome.images)
             let repo = environment.repos.isLocal ? nil : try? environment.repos.repository()
             for target in exports {
-                await RemoteCacheExport(to: target, imports: imports, images: environment.export(from: fetcher), repo: repo)
-                    .run(used, mounts)
+                await RemoteCacheExport(
+                    to: target, imports: imports, images: environment.export(from: fetcher), repo: repo
+                )
+                .run(used, mounts)
             }
         }
         environment.signals.call { task.cancel() }

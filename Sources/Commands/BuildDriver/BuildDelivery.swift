@@ -2,14 +2,14 @@
 import BlobStore
 import CommandSupport
 import Digests
-import Fetching
-import Publishing
-import Reports
+package import Fetching
+package import Publishing
+package import Reports
 import Solver
-import Stages
+package import Stages
 
 /// Each closure is called again if it misses a layer and the build starts over.
-enum BuildDelivery: Sendable {
+package enum BuildDelivery: Sendable {
     /// A dry run.
     case nothing
     /// The images of a werf.yaml, which are in the repo.

@@ -1,15 +1,17 @@
 // What belongs to one build: its flags, variables, registry access, repos, log and stop signal.
 package import BlobStore
+package import CommandOptions
 package import CommandSupport
 package import Fetching
-import FileTrees
+package import FileTrees
 import FoundationEssentials
 import Layers
-import Linux
+package import Linux
 package import MeshAccess
+import ProjectLoading
 package import Projects
 package import Publishing
-import Registry
+package import Registry
 package import Reports
 package import Settings
 import Solver
@@ -25,12 +27,12 @@ package struct BuildEnvironment: Sendable {
     package let signals: StopSignals
     package let report: @Sendable (BuildEvent) -> Void
     /// The variables that secrets and werf's switches are read from. A served build has none.
-    let variables: [String: String]
+    package let variables: [String: String]
     /// The variables with which git and ssh run.
-    let toolVariables: [String: String]
-    let remotes: RemoteFiles
+    package let toolVariables: [String: String]
+    package let remotes: RemoteFiles
     /// What steps get from the `proxies` of Docker's config. A server's callers send theirs as build arguments.
-    let stepProxies: [String: String]
+    package let stepProxies: [String: String]
     /// Why this build runs no step on this host; nil when it may.
     let obstacle: String?
     /// Nil where each image's own network counts.
@@ -39,9 +41,9 @@ package struct BuildEnvironment: Sendable {
     /// Nil in a command's own build.
     let siblings: BuildServer.Shared?
     /// Nil in a command's own build.
-    let attribution: BuildServer.Attribution?
+    package let attribution: BuildServer.Attribution?
     /// A server's caller over the network. Any other build has the class and scope of the mesh config.
-    let tenant: Tenant?
+    package let tenant: Tenant?
     /// The build's number in `siblings.freshSteps`.
     private let number: Int
     private let blobHashes: OnceValue<BlobHashes>
@@ -119,9 +121,9 @@ package struct BuildEnvironment: Sendable {
     }
 
     package var store: Store { host.store }
-    var threads: BlockingThreads { host.threads }
-    var flags: RepoOptions { repos.flags }
-    var client: RegistryClient { repos.client }
+    package var threads: BlockingThreads { host.threads }
+    package var flags: RepoOptions { repos.flags }
+    package var client: RegistryClient { repos.client }
 
     private static func registries(_ flags: RepoOptions, warn: @escaping @Sendable (String) -> Void)
         -> RegistryConfiguration
@@ -134,10 +136,10 @@ package struct BuildEnvironment: Sendable {
         return configuration
     }
 
-    /// Creates `BuildHost.hashesFolder`.
-    func openBlobHashes() throws -> BlobHashes {
+    /// Creates `Store.hashesDirectory`.
+    package func openBlobHashes() throws -> BlobHashes {
         try blobHashes.value {
-            let directory = BuildHost.hashesFolder(store.root)
+            let directory = Store.hashesDirectory(in: store.root)
             try FileManager.default.createDirectory(atPath: directory.string, withIntermediateDirectories: true)
             return try BlobHashes(cacheDirectory: directory)
         }
@@ -218,7 +220,8 @@ package struct BuildEnvironment: Sendable {
             store: store, registry: client, published: project.hasRepo ? try repos.ownStages(project) : nil,
             elsewhere: elsewhere,
             caches: repos.others.caches, uploads: uploads, syncsInBackground: true)
-        (fetcher.compression, fetcher.gate) = (compression, host.layerGate)
+        fetcher.compression = compression
+        fetcher.gate = host.layerGate
         return fetcher
     }
 
@@ -227,7 +230,7 @@ package struct BuildEnvironment: Sendable {
         StageExport(of: try repos.ownStages(project), through: export(from: fetcher))
     }
 
-    func export(from fetcher: LayerFetcher) -> ImageExport {
+    package func export(from fetcher: LayerFetcher) -> ImageExport {
         ImageExport(store: store, client: client, fetcher: fetcher, report: report)
     }
 

@@ -1,5 +1,6 @@
 // What all builds of one process share: the store, threads, and the means to run steps.
 package import BlobStore
+import CommandOptions
 import CommandSupport
 import Digests
 package import Executor
@@ -27,8 +28,6 @@ package struct BuildHost: Sendable {
     private let watchdog: StepWatchdog
     private let runners: NodeRunner.Shared
 
-    static let platform = OpenedProject.hostPlatform
-
     init(_ flags: RepoOptions, runtime: String?, report: @escaping @Sendable (BuildEvent) -> Void) throws {
         var logger = Logger(label: "mesh")
         logger.logLevel = .error
@@ -44,9 +43,6 @@ package struct BuildHost: Sendable {
     }
 
     package var stateRoot: String { RuntimeState.root(of: store.work.path) }
-
-    /// The directory of cached content hashes.
-    static func hashesFolder(_ store: FilePath) -> FilePath { store.appending("hashes") }
 
     func runner(_ inputs: any StageInputs, _ fetcher: LayerFetcher) -> NodeRunner {
         NodeRunner(

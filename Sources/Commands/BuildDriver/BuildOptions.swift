@@ -4,7 +4,7 @@ package import DockerFlags
 import FoundationEssentials
 import Sandbox
 import Settings
-import Solver
+package import Solver
 import Stages
 
 package struct BuildOptions: Sendable {
@@ -17,11 +17,11 @@ package struct BuildOptions: Sendable {
     package var publishTimeout: String
     let noCache: NoCache
     /// As in `BuildRequest`.
-    var mountReset: BuildRequest.MountReset?
+    package var mountReset: BuildRequest.MountReset?
     package var introspection = IntrospectionOptions()
     package var caches = RemoteCacheOptions()
     /// Whose directories those of `caches` are; nil for this host's.
-    var cacheOwner: (any BuildCaller)?
+    package var cacheOwner: (any BuildCaller)?
 
     package init(
         parallel: Bool, parallelTasksLimit: Int?, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool,

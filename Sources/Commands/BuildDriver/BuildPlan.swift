@@ -1,6 +1,7 @@
 // The sets of images that a build prints before it begins, with the images inside staged ones (Output.md#build-plan).
 import DockerfileFrontend
 import DockerfileStages
+import ProjectLoading
 import Projects
 import Reports
 import Solver

@@ -3,6 +3,7 @@ import BuildInputs
 import CommandSupport
 package import Digests
 import Images
+import ProjectLoading
 package import Projects
 package import Solver
 import Stages
@@ -95,7 +96,7 @@ extension BuildSession {
 
 extension StageResolution {
     /// A stage without a digest waits for a new tag, so no repo has it.
-    var isBuilt: Bool {
+    package var isBuilt: Bool {
         switch self {
         case .run, .same, .unnamed: true
         case .base, .reused, .remembered, .config, .unneeded: false

@@ -1,6 +1,7 @@
 // Records a build on the nodes of its mesh. Nothing here can fail the build.
 import BlobStore
 import BuildRecords
+import CommandOptions
 import CommandSupport
 import Fetching
 import MeshAccess
@@ -8,6 +9,7 @@ import MeshProtocol
 import NodeState
 import PKI
 import PeerConnections
+import ProjectLoading
 import Projects
 import RPC
 import Reports
@@ -77,7 +79,8 @@ struct BuildRecording {
             return
         }
         _ = try? await environment.withMesh { connection in
-            let (mesh, mask) = (MeshBuild(connection, environment), environment.recordTap.mask)
+            let mesh = MeshBuild(connection, environment)
+            let mask = environment.recordTap.mask
             await BuildRecording(mesh, project: Project.dockerName, revision: ("", ""), mask: mask, [])?.finish(
                 failure: text)
         }
@@ -88,7 +91,8 @@ struct BuildRecording {
         _ targets: [BuildTarget]
     ) {
         guard mesh.client.settings.records else { return nil }
-        let (environment, links) = (mesh.environment, mesh.client.links)
+        let environment = mesh.environment
+        let links = mesh.client.links
         var summary = mesh.summary
         summary.project = project
         summary.source = revision.source
@@ -96,7 +100,10 @@ struct BuildRecording {
         summary.repo = environment.flags.repo
         summary.images = targets.map(\.displayName)
         summary.startedAt = Clock.milliseconds()
-        if let job = mesh.client.own.subject.job { (summary.job, summary.branch) = (job.link, job.branch) }
+        if let job = mesh.client.own.subject.job {
+            summary.job = job.link
+            summary.branch = job.branch
+        }
         environment.attribution?.describe(&summary)
         self.mesh = mesh
         hasKeepers = !mesh.nodes.recordKeepers.isEmpty

@@ -1,14 +1,17 @@
 // The repos of one build: its own with the locks and the ledger, and the secondary, cache and meta repos.
 import BlobStore
+import CommandOptions
 import CommandSupport
 import Fetching
 import FoundationEssentials
 import Images
 import Ledgers
+import ProjectLoading
 package import Projects
 import Publishing
 import Registry
 import Reports
+import Sandbox
 import Settings
 import Stages
 import SystemPackage
@@ -37,7 +40,7 @@ package struct BuildRepos: Sendable {
 
     func markers(of project: Project) throws -> MarkerImages {
         MarkerImages(
-            client: client, repository: try repository(), project: project.name, platform: BuildHost.platform,
+            client: client, repository: try repository(), project: project.name, platform: HostPlatforms.host,
             now: Clock.milliseconds)
     }
 
@@ -87,7 +90,7 @@ package struct BuildRepos: Sendable {
         guard !isLocal else {
             return LocalRepo(
                 store: store, project: opened.project.name, locks: try lockPlace.files(), fetcher: fetcher,
-                platform: BuildHost.platform, now: Clock.milliseconds, report: report)
+                platform: HostPlatforms.host, now: Clock.milliseconds, report: report)
         }
         let repository = try repository()
         var place = RegistryRepo.Place(
@@ -99,7 +102,7 @@ package struct BuildRepos: Sendable {
         return RegistryRepo(
             place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
             ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
-            fetcher: fetcher, platform: BuildHost.platform,
+            fetcher: fetcher, platform: HostPlatforms.host,
             cleanup: try opened.cleanupTags(),
             meta: MetaRepo(others.meta, of: markers),
             now: Clock.milliseconds, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() },

@@ -1,5 +1,6 @@
 // Runs the builds of a long-lived process, and decides which of its settings they get.
 import BlobStore
+import CommandOptions
 package import CommandSupport
 import Fetching
 import Linux
@@ -16,13 +17,14 @@ package struct BuildServer: Sendable {
         package var isBuild = true
         /// As in `BuildRequest.MountReset`.
         package var commonGeneration: Int64?
-        /// As `ShippedOrder.groups`.
+        /// As `ShippedRequest.groups`.
         let slotGroups: [String]
         /// Asked when the record begins, since a remote context has been fetched by then.
         let describe: @Sendable (inout BuildSummary) -> Void
 
         package init(slotGroups: [String], describe: @escaping @Sendable (inout BuildSummary) -> Void) {
-            (self.slotGroups, self.describe) = (slotGroups, describe)
+            self.slotGroups = slotGroups
+            self.describe = describe
         }
     }
 

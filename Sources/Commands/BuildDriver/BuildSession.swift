@@ -9,26 +9,28 @@ import FoundationEssentials
 import Git
 import ImageSpecFrontend
 package import Images
+package import ProjectLoading
 import Projects
 import Publishing
 import Reports
+import Sandbox
 import Scheduling
-import Solver
+package import Solver
 import Stages
 import Tasks
 
 package struct BuildSession {
-    let opened: OpenedProject
+    package let opened: OpenedProject
     package let environment: BuildEnvironment
     package let flags: BuildOptions
-    /// Make every stage that is made a second time, and compare the files.
-    var verifies = false
-    /// Of the images' platforms, the one to build; nil for all.
+    /// Whether each built stage is built a second time, to compare the files.
+    let verifies: Bool
+    /// The one platform to build; nil for all of the images' platforms.
     private let onlyPlatform: Platform?
 
-    /// What a build was asked for, read and not yet acted on.
-    struct Reading: Sendable {
-        let images: [ImageRequest]
+    /// The selected images and their inputs, as read before anything is built.
+    package struct Reading: Sendable {
+        package let images: [ImageRequest]
         let sources: ImageSources
         let specs: ImageSpecs
         fileprivate let sets: [[PlannedImage]]
@@ -46,7 +48,7 @@ package struct BuildSession {
     }
 
     /// Builds the images that `patterns` select and everything that they need.
-    func build(_ patterns: [String], delivering deliver: BuildDelivery) async throws -> BuildOutcome {
+    package func build(_ patterns: [String], delivering deliver: BuildDelivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
         if environment.repos.isLocal { try reading.images.refuseImageDigests() }
         try reading.sources.check()
@@ -74,7 +76,7 @@ package struct BuildSession {
         try opened.reading {
             let images = try opened.requests(opened.project.select(names, finalOnly: false).needed, only: onlyPlatform)
             let sources = try ImageSources(images.map(\.image), of: opened, environment)
-            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: BuildHost.platform))
+            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: HostPlatforms.host))
             var dates: [String: Int64] = [:]
             for (number, image) in images.map(\.image).enumerated() where image.dockerfile != nil {
                 if names.contains(image.name) { dates[image.name] = try source.sourceDate(image: number) }
@@ -84,14 +86,15 @@ package struct BuildSession {
     }
 
     /// Requests to the registry of a repo that is written to are retried until --publish-timeout.
-    func waitOutOutages(of repository: RepositoryName) throws {
+    package func waitOutOutages(of repository: RepositoryName) throws {
         RegistryImages(client: environment.client, repository: repository, store: environment.store)
             .waitOutOutages(upTo: try flags.publishPatience())
     }
 
     /// A dry run of the same machine on the same repos and nodes.
-    func plan(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
-        let (reading, mode) = (try read(patterns), BuildRequest.Mode.plan(expandsAll: expandsAll))
+    package func plan(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
+        let reading = try read(patterns)
+        let mode = BuildRequest.Mode.plan(expandsAll: expandsAll)
         let outcome = try await withBackend(reading, mode) { backend in
             let plan = try coordinator(reading, mode, on: backend, durations: [], report: environment.report)
             if !opened.project.hasRepo { environment.signals.call { plan.stop(.user) } }
@@ -100,23 +103,14 @@ package struct BuildSession {
         return (reading, outcome)
     }
 
-    /// Reports nothing, and leaves the nodes' changes for the build that follows.
-    func dryRun(_ reading: Reading, on backend: BuildBackend) async throws -> BuildOutcome {
-        var backend = backend
-        backend.nodes = Coordinator.Nodes(backend.nodes.first)
-        let plan = try coordinator(reading, .plan(expandsAll: false), on: backend, durations: [], report: { _ in })
-        environment.signals.call { plan.stop(.user) }
-        return await plan.run()
-    }
-
     private func read(_ patterns: [String]) throws -> Reading {
         let reading = try opened.reading {
             let selection = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly)
             let images = try opened.requests(selection.needed, only: onlyPlatform)
             let sources = try ImageSources(images.map(\.image), of: opened, environment, noCache: flags.noCache)
-            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: BuildHost.platform))
+            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: HostPlatforms.host))
             let sets = BuildPlan(opened.project, images, source).sets(selection.needed)
-            // git needs one of the processors only: the other would be idle.
+            // While git looks for changes on one core, digests are computed on another.
             for (number, request) in images.enumerated() where request.target.configType == .dockerfile {
                 guard request.target.needs.isEmpty else { continue }
                 guard opened.git?.changes.isLooking == true else { break }
@@ -132,10 +126,7 @@ package struct BuildSession {
     private func build(
         _ reading: Reading, _ mode: BuildRequest.Mode, on backend: BuildBackend, _ deliver: BuildDelivery
     ) async throws -> BuildOutcome {
-        if mode == .build {
-            try await refuseHostPaths(of: reading, on: backend)
-            try await requireHosts(for: reading, on: backend)
-        }
+        if mode == .build { try await requireHosts(for: reading, on: backend) }
         let learned = LearnedDurations(
             root: environment.store.root, project: opened.project.name, report: environment.report)
         let terminal =
@@ -163,6 +154,31 @@ package struct BuildSession {
         return outcome
     }
 
+    /// Throws where a stage that has to be built can run on no host.
+    private func requireHosts(for reading: Reading, on backend: BuildBackend) async throws {
+        if let obstacle = environment.obstacle {
+            let settings = wiring(reading, backend).stapelSettings(.build, [])
+            try await HostPathCheck(project: opened.project, settings: settings, obstacle: obstacle)
+                .check(reading.images) { try await dryRun(reading, on: backend) }
+        }
+        try await PlatformCheck(project: opened.project, backend: backend, report: environment.report)
+            .check(reading) { try await dryRun(reading, on: backend) }
+    }
+
+    /// Reports nothing, and leaves the nodes' changes for the build that follows.
+    private func dryRun(_ reading: Reading, on backend: BuildBackend) async throws -> BuildOutcome {
+        var backend = backend
+        backend.nodes = Coordinator.Nodes(backend.nodes.first)
+        let plan = try coordinator(reading, .plan(expandsAll: false), on: backend, durations: [], report: { _ in })
+        environment.signals.call { plan.stop(.user) }
+        return await plan.run()
+    }
+
+    private func wiring(_ reading: Reading, _ backend: BuildBackend) -> FrontendWiring {
+        FrontendWiring(
+            opened: opened, environment: environment, reading: reading, backend: backend, noCache: flags.noCache)
+    }
+
     private func coordinator(
         _ reading: Reading, _ mode: BuildRequest.Mode, on backend: BuildBackend, durations: [UInt8],
         terminal: UserTerminal? = nil, report: @escaping @Sendable (BuildEvent) -> Void,
@@ -176,10 +192,11 @@ package struct BuildSession {
         backend.complete(&request)
         let start = ContinuousClock.now
         var world = Coordinator.World(
-            frontend: try frontend(reading, mode, on: backend),
+            frontend: try wiring(reading, backend).frontend(mode),
             destination: deliver.destination(on: backend, store: environment.store), nodes: backend.nodes,
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) })
-        (request.introspection, request.mountReset) = (flags.introspection.onError, flags.mountReset)
+        request.introspection = flags.introspection.onError
+        request.mountReset = flags.mountReset
         world.terminal = terminal
         backend.complete(&world)
         return Coordinator(request, world: world, isVerified: backend.isVerified)

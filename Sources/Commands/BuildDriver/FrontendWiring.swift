@@ -7,7 +7,9 @@ import Fetching
 import FoundationEssentials
 import ImageSpecFrontend
 import Images
+import ProjectLoading
 import Projects
+import RebuildCauses
 import Reports
 import SSH
 import Solver
@@ -16,8 +18,14 @@ import StapelFrontend
 import StapelStages
 import Tasks
 
-extension BuildSession {
-    func frontend(_ reading: Reading, _ mode: BuildRequest.Mode, on backend: BuildBackend) throws -> any Frontend {
+struct FrontendWiring {
+    let opened: OpenedProject
+    let environment: BuildEnvironment
+    let reading: BuildSession.Reading
+    let backend: BuildBackend
+    let noCache: NoCache
+
+    func frontend(_ mode: BuildRequest.Mode) throws -> any Frontend {
         let platforms = reading.images.platforms(builtOn: backend.buildPlatform)
         let source = try reading.sources.dockerfileFrontend(platforms: platforms, isDryRun: mode.isPlan)
         var stapel: [Int: StapelImage] = [:]
@@ -30,7 +38,7 @@ extension BuildSession {
         let both = ProjectFrontend(
             dockerfiles: source,
             stapel: try StapelSource(
-                images: stapel, settings: stapelSettings(reading, mode, backend, platforms), world: world),
+                images: stapel, settings: stapelSettings(mode, platforms), world: world),
             stapelImages: Set(stapel.keys))
         return SpecAppender(
             both, specs: reading.specs,
@@ -38,14 +46,12 @@ extension BuildSession {
                 ? .read { [fetcher = backend.fetcher] in try await fetcher.config(of: $0) } : .dryRun)
     }
 
-    func stapelSettings(
-        _ reading: Reading, _ mode: BuildRequest.Mode, _ backend: BuildBackend, _ platforms: [ImagePlatforms]
-    ) -> StapelSettings {
+    func stapelSettings(_ mode: BuildRequest.Mode, _ platforms: [ImagePlatforms]) -> StapelSettings {
         var settings = StapelSettings(
             project: opened.project.name, builder: "weft-" + Program.version,
             repo: environment.repos.name(of: opened.project),
             commit: opened.commitFacts, platforms: platforms)
-        settings.noCache = flags.noCache
+        settings.noCache = noCache
         settings.hashesImportSources = environment.hashesImportSources
         settings.buildID = UUID().uuidString.lowercased()
         settings.currentDirectory = FileManager.default.currentDirectoryPath
@@ -54,8 +60,9 @@ extension BuildSession {
         settings.cachePaths = backend.cachePaths
         settings.isDryRun = mode != .build
         settings.gitResults = reading.sources.gitResults
-        settings.lastBuildLabels = { [root = environment.store.root, project = opened.project.name] in
-            (try? LastBuildInputs(root: root, project: project))?.read(reading.images[$0].memoryName)?.commitLabels ?? [:]
+        settings.lastBuildLabels = { [root = environment.store.root, project = opened.project.name, reading] in
+            (try? LastBuildInputs(root: root, project: project))?.read(reading.images[$0].memoryName)?.commitLabels
+                ?? [:]
         }
         return settings
     }

@@ -1,22 +1,24 @@
 // Everything that reads the project for the images of one build.
 import BlobStore
 import BuildInputs
+import CommandOptions
 import CommandSupport
-import DockerfileFrontend
+package import DockerfileFrontend
 import Fetching
 import FileTrees
 import FoundationEssentials
 import Git
 import GitMappings
 import Linux
-import Projects
+package import ProjectLoading
+package import Projects
 import Reports
 import SSH
-import Stages
+package import Stages
 import StapelStages
 import SystemPackage
 
-struct ImageSources {
+package struct ImageSources {
     /// With `--backend-network`.
     let images: [ProjectImage]
     let inputs: InputTable
@@ -27,16 +29,17 @@ struct ImageSources {
     private let opened: OpenedProject
     private let environment: BuildEnvironment
 
-    init(
+    package init(
         _ images: [ProjectImage], of opened: OpenedProject, _ environment: BuildEnvironment, noCache: NoCache = .nothing
     ) throws {
-        let directory = BuildHost.hashesFolder(environment.store.root)
+        let directory = Store.hashesDirectory(in: environment.store.root)
         let hashes = try environment.openBlobHashes()
         if noCache != .nothing { environment.remotes.ignoreCache() }
         let warn: @Sendable (String) -> Void = { [report = environment.report] in report(.warning($0)) }
         let hasher = TreeHasher(
             threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: directory))
-        (self.opened, self.environment) = (opened, environment)
+        self.opened = opened
+        self.environment = environment
         self.images = images.map { environment.backendNetwork?.given(to: $0) ?? $0 }
         inputs = InputTable(
             images.map { InputTable.Image($0, opened.files) },
@@ -75,7 +78,7 @@ struct ImageSources {
         return dockerfiles.prepareSSH()
     }
 
-    func dockerfileFrontend(platforms: [ImagePlatforms], isDryRun: Bool = false) throws -> ProjectSource {
+    package func dockerfileFrontend(platforms: [ImagePlatforms], isDryRun: Bool = false) throws -> ProjectSource {
         let project = opened.project
         let publisher = PublisherInfo(
             project: project.name, builder: "weft-" + Program.version, commit: opened.commit,
@@ -83,7 +86,7 @@ struct ImageSources {
         let recordless = opened.git.map { git in
             RecordlessCheck(
                 images: project.images, history: git.history,
-                stored: StoredKeys(path: BuildHost.hashesFolder(environment.store.root).appending("current-stages")),
+                stored: StoredKeys(path: Store.hashesDirectory(in: environment.store.root).appending("current-stages")),
                 network: environment.backendNetwork?.rawValue)
         }
         return ProjectSource(

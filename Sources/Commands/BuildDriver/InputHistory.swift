@@ -1,6 +1,8 @@
 // Keeps the inputs of a build's digests on this host, for `weft explain`.
 import BlobStore
+import ProjectLoading
 import Projects
+import RebuildCauses
 import Reports
 import Solver
 import Stages

@@ -1,4 +1,5 @@
 // Whether this process can run steps. One that cannot is a thin client: nodes build for it, and its layers stay packed.
+import CommandOptions
 import CommandSupport
 import Linux
 import MeshAccess

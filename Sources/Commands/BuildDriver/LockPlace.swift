@@ -1,4 +1,5 @@
 // Where locks of publications are held: --synchronization or `locks` of a client's config, with werf's values.
+import CommandOptions
 import CommandSupport
 import FoundationEssentials
 import Images

@@ -1,4 +1,5 @@
 // Says why no node works for a build, at its start and while it runs, and decides whether the client builds instead.
+import CommandOptions
 import CommandSupport
 import MeshAccess
 import NodeState

@@ -1,4 +1,5 @@
 // Once an hour a build tells the ledger what was cleaned away from its repo (Publishing.md).
+import CommandOptions
 import CommandSupport
 import Images
 import LedgerRPC

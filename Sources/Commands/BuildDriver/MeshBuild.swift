@@ -2,6 +2,7 @@
 import BlobExchange
 import BlobStore
 import BuildInputs
+import CommandOptions
 import CommandSupport
 import Digests
 import Executor
@@ -48,7 +49,9 @@ struct MeshBuild {
     var slowdown: Int { max(nodes.buildCount / 16, 1) }
 
     init(_ connection: MeshConnection, _ environment: BuildEnvironment) {
-        let (client, nodes, logger) = (connection.client, connection.nodes, environment.host.logger)
+        let client = connection.client
+        let nodes = connection.nodes
+        let logger = environment.host.logger
         self.client = client
         self.environment = environment
         tenant = environment.tenant ?? Tenant(client.own, in: client.settings.buildClass)
@@ -61,7 +64,8 @@ struct MeshBuild {
         workers = BuildNodes(nodes, build: summary.id, groups: environment.attribution?.slotGroups ?? [])
         layers = PeerLayers(
             store: environment.store, links: client.links, threads: environment.threads, nodes: { nodes.holders },
-            beliefs: RemoteLocator(client.links) { nodes.holders }, distrust: PeerPenalties(logger: logger), logger: logger)
+            beliefs: RemoteLocator(client.links) { nodes.holders }, distrust: PeerPenalties(logger: logger),
+            logger: logger)
         uploads = MeshUploads(
             layers, buildClass: client.settings.buildClass, tokenRegistries: client.settings.tokenRegistries)
         remoteCache = MeshCacheReader(
@@ -222,7 +226,7 @@ struct MeshBuild {
     }
 
     /// Milliseconds by which this host's clock is off each node's, by node.
-    @Sendable func clockOffsets() -> [String: Int64] { client.links.clockOffsets(now: Clock.milliseconds()) }
+    @Sendable func clockOffsets() -> [String: Int64] { client.links.clockOffsets(now: Clock.milliseconds) }
 
     /// Throws where the mesh serves none, before anything is built. Voters that are silent may answer in time.
     func requireLocks() async throws {
@@ -237,9 +241,9 @@ struct MeshBuild {
 
     /// A voter that has no address yet, since the node that named it has just started, is one that does not answer.
     static func lockServers(
-        _ voters: [LedgerVoter], card: @escaping @Sendable (PeerAddress) async -> NodeCard?
+        _ voters: [LedgerVoter], card: @escaping @Sendable (PeerAddress) async -> NodeInfo?
     ) async throws -> [String] {
-        let cards = try await mapBounded(voters, atOnce: LedgerLimits.votersMax) { voter -> NodeCard? in
+        let cards = try await mapBounded(voters, atOnce: LedgerLimits.votersMax) { voter -> NodeInfo? in
             guard let place = PeerAddress(voter.address) else { return nil }
             return await card(place)
         }

@@ -4,8 +4,10 @@ import Linux
 import MeshAccess
 import MeshProtocol
 import PeerConnections
+import ProjectLoading
 import Projects
 import RPC
+import Sandbox
 import Scheduling
 import Settings
 import Solver
@@ -14,9 +16,8 @@ import Stages
 struct MeshDurations {
     private let connection: MeshConnection
     private let partition: String
-    /// The image of a Docker build. It is named after its directory, which differs between CI jobs, so nodes get `anyImage`.
+    /// The image of a Docker build, which nodes know as `DurationKey.anyImage`.
     private let dockerImage: String?
-    private static let anyImage = "*"
     /// Runs git at its first call in a Docker build.
     private let project: @Sendable () async throws -> String
 
@@ -29,23 +30,19 @@ struct MeshDurations {
         let client = connection.client.links.system.name
         project = { [opened = session.opened, threads = session.environment.threads] in
             guard let identity = opened.dockerIdentity else { return opened.project.name }
-            return try await threads.run { identity().keys(for: OpenedProject.hostPlatform, client: client)[0].hex }
+            return try await threads.run { identity().keys(for: HostPlatforms.host, client: client)[0].hex }
         }
     }
 
     /// The encoded book of each node that answers in time. They differ after a node has joined or left.
-    func read() async -> [[UInt8]] {
-        let books = await send([])
-        guard let dockerImage else { return books }
-        return books.compactMap { try? DurationBook(decoding: $0) }.map { book in
-            book.mappingKeys { DurationKey.renamed($0, from: Self.anyImage, to: dockerImage) }.encode()
-        }
-    }
+    func read() async -> MeshBooks { MeshBooks(await send([]), dockerImage: dockerImage) }
 
     func add(_ measured: [String: Int64]) async {
         guard !measured.isEmpty else { return }
         var book = DurationBook(measured)
-        if let dockerImage { book = book.mappingKeys { DurationKey.renamed($0, from: dockerImage, to: Self.anyImage) } }
+        if let dockerImage {
+            book = book.mappingKeys { DurationKey.renamed($0, from: dockerImage, to: DurationKey.anyImage) }
+        }
         _ = await send(book.encode(bytesMax: DurationQuery.bookBytesMax))
     }
 

@@ -6,8 +6,10 @@ import Digests
 import Linux
 import MeshAccess
 import MeshProtocol
+import ProjectLoading
 import Projects
 import RPC
+import RebuildCauses
 import Reports
 import Solver
 import Stages
@@ -18,7 +20,7 @@ import Tasks
 /// An image without a miss costs nothing. The fingerprints of the others are fetched while their first step runs, and
 /// sent while the build's record ends. Nothing here can fail the build.
 final class MissExplainer: Sendable {
-    private typealias Lookup = Task<(identity: ImageIdentity, earlier: [StoredFingerprint])?, Never>
+    private typealias Lookup = Task<(identity: ImageLineage, earlier: [StoredFingerprint])?, Never>
 
     private struct Explained {
         var causes: [(stage: StageIndex, text: String)] = []

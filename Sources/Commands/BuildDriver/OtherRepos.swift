@@ -1,4 +1,5 @@
 // The repos beside --repo: those whose stages are used, too, and those near this host that have layers.
+import CommandOptions
 import CommandSupport
 import Digests
 import Fetching

@@ -1,8 +1,9 @@
-// The build platform, and the check that some host runs the programs of each platform (Platforms.md).
+// The check that some host runs the programs of each platform (Platforms.md).
 import CommandSupport
 import DockerfileFrontend
 import Images
 import Linux
+import ProjectLoading
 import Projects
 import Reports
 import Sandbox
@@ -11,32 +12,21 @@ import Solver
 import Stages
 import StapelStages
 
-extension BuildBackend {
-    /// `BUILDPLATFORM`: the client's if a host that shares the work runs that natively, or else that of most such hosts.
-    var buildPlatform: Platform {
-        let own = BuildHost.platform
-        let hosts = nodes.first.filter(\.capacity.sharesWork).map(\.assumedPlatforms)
-        guard !hosts.contains(where: { $0.mode(for: own) == .native }) else { return own }
-        let counts = Dictionary(grouping: hosts, by: \.host).mapValues(\.count)
-        return counts.min { ($1.value, $0.key) < ($0.value, $1.key) }?.key ?? own
-    }
-}
-
-extension NodeArrival {
-    fileprivate var assumedPlatforms: PlatformSupport { platforms ?? PlatformSupport(host: BuildHost.platform) }
-}
-
-extension BuildSession {
+struct PlatformCheck {
     private typealias Program = (platform: Platform, place: String)
+
+    let project: Project
+    let backend: BuildBackend
+    let report: @Sendable (BuildEvent) -> Void
 
     /// Throws when a stage that has to be built runs a program that no host can. Cache hits need no emulator, so where the
     /// project has such a program a dry run decides.
-    func requireHosts(for reading: Reading, on backend: BuildBackend) async throws {
+    func check(_ reading: BuildSession.Reading, dryRun: () async throws -> BuildOutcome) async throws {
         let hosts = backend.nodes.first.filter(\.takesWork).map(\.assumedPlatforms)
         guard !hosts.isEmpty else { return }
         // A Docker build's frontend refuses the programs of other systems, with better advice.
         func lacksHost(_ platform: Platform) -> Bool {
-            (opened.project.hasRepo || platform.os == "linux") && hosts.allSatisfy { $0.mode(for: platform) == nil }
+            (project.hasRepo || platform.os == "linux") && hosts.allSatisfy { $0.mode(for: platform) == nil }
         }
         let candidates = reading.images.enumerated().filter { number, request in
             lacksHost(request.target.platform) || reading.sources.dockerfiles.namesPlatforms(image: number)
@@ -46,12 +36,12 @@ extension BuildSession {
         let source = try reading.sources.dockerfileFrontend(platforms: platforms)
         var suspects: [(number: Int, program: Program)] = []
         for (number, request) in candidates {
-            // What is wrong with a Dockerfile is for the build to report.
+            // The build reports errors in a Dockerfile.
             let programs = request.stapelPrograms ?? (try? source.runs(image: number)) ?? []
             if let program = programs.first(where: { lacksHost($0.platform) }) { suspects.append((number, program)) }
         }
         guard !suspects.isEmpty else { return }
-        let plan = try await dryRun(reading, on: backend)
+        let plan = try await dryRun()
         guard plan.failure == nil else { return }
         for (number, suspect) in suspects {
             let solved = plan.images[number]
@@ -63,13 +53,13 @@ extension BuildSession {
             else { continue }
             let problem =
                 "\(program.place): \(reading.images[number].target.subject) runs a program for "
-                + "\(program.platform), but \(Self.advice(for: program.platform, backend))"
+                + "\(program.platform), but \(advice(for: program.platform))"
             guard let wait = backend.nodes.workerWait else { throw UsageError(problem) }
-            return environment.report(.warning("\(wait): \(problem)"))
+            return report(.warning("\(wait): \(problem)"))
         }
     }
 
-    private static func advice(for platform: Platform, _ backend: BuildBackend) -> String {
+    private func advice(for platform: Platform) -> String {
         if !backend.nodes.hasOthers, let problem = HostPlatforms.problem(running: platform) {
             return problem.description
         }

@@ -2,6 +2,7 @@
 import BlobExchange
 import BlobStore
 import BuildInputs
+import CommandOptions
 import Digests
 import Executor
 import Fetching
@@ -9,6 +10,7 @@ import FileTrees
 import Images
 import MeshAccess
 import NodeState
+import ProjectLoading
 import Projects
 import Publishing
 import RemoteExecution
@@ -17,19 +19,24 @@ import Solver
 import Stages
 import SystemPackage
 
-extension BuildSession {
+struct StapelQueries {
+    let project: Project
+    let environment: BuildEnvironment
+    let mode: BuildRequest.Mode
+    let caches: BuildCaches
+
     /// - Parameter remote: asks the nodes of a mesh.
     func importChecksums(
-        _ mode: BuildRequest.Mode, _ repo: (any RejectingRepo)?, _ fetcher: LayerFetcher, _ runner: NodeRunner,
-        remote: @escaping ImportHashing.Remote = { _, _ in nil }
+        in repo: (any RejectingRepo)?, remote: @escaping ImportHashing.Remote = { _, _ in nil }
     ) throws -> any ImportChecksums {
-        let project = opened.project
-        let records = StoredTexts(path: BuildHost.hashesFolder(environment.store.root).appending("imports"))
+        let records = StoredTexts(path: Store.hashesDirectory(in: environment.store.root).appending("imports"))
         let hashing = ImportHashing(
             bases: try environment.repos.bases(of: project, isDryRun: false, check: environment.baseCheck),
             secondaries: mode == .build
-                ? [] : environment.repos.others.secondaries(of: project.name, environment.repos), fetcher: fetcher,
-            records: records, local: { try await runner.checksums(of: $1, in: $0) }, remote: remote,
+                ? [] : environment.repos.others.secondaries(of: project.name, environment.repos),
+            fetcher: caches.fetcher,
+            records: records, local: { [runner = caches.runner] in try await runner.checksums(of: $1, in: $0) },
+            remote: remote,
             report: environment.report
         )
         return RepoImportChecksums(
@@ -40,14 +47,13 @@ extension BuildSession {
 
     /// A dry run fetches no layer, and assumes no conflict where none is at hand.
     func patchChecker(
-        _ mode: BuildRequest.Mode, _ fetcher: LayerFetcher, _ runner: NodeRunner,
         remote: @escaping @Sendable (BaseImage, PatchCheck) async throws -> Int?? = { _, _ in .none }
     ) -> PatchChecker {
-        { [report = environment.report, store = environment.store] check, image in
+        { [report = environment.report, store = environment.store, mode, caches] check, image in
             if let answer = try await remote(image, check) { return answer }
             guard mode == .build || image.config.diffIDs.allSatisfy({ store.layers.contains($0) }) else { return nil }
-            let probe = { try await runner.firstConflict(of: check, in: $0) }
-            return try await fetcher.withLayers(of: image, report: report, probe)
+            let probe = { try await caches.runner.firstConflict(of: check, in: $0) }
+            return try await caches.fetcher.withLayers(of: image, report: report, probe)
         }
     }
 }
@@ -63,7 +69,9 @@ extension MeshBuild {
         let nodes = RemoteImageQueries(
             links: client.links, build: name, partition: tenant.partition.name,
             candidates: { await layers.holders(of: $0) }, report: environment.report)
-        let (build, report, isThin) = (remoteBuild(fetcher, inputs), environment.report, environment.obstacle != nil)
+        let build = remoteBuild(fetcher, inputs)
+        let report = environment.report
+        let isThin = environment.obstacle != nil
         return { image, question in
             let diffIDs = image.config.diffIDs
             if let answer = try await ask(nodes, question, diffIDs, nil) { return answer }

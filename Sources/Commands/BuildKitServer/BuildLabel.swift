@@ -17,9 +17,13 @@ final class BuildLabel: Sendable {
         in command: CommandTable.Command
     ) -> BuildServer.Attribution {
         var origin = BuildOrigin()
-        (origin.caller, origin.command, origin.commandStartedAt) = (rights.peer, command.nonce, command.startedAt)
-        (origin.target, origin.tags) = (outputs.displayName ?? Self.target(of: request.options), outputs.tags)
-        (origin.ref, origin.links) = (facts.finished.ref, Set(request.links.values).sorted())
+        origin.caller = rights.peer
+        origin.command = command.nonce
+        origin.commandStartedAt = command.startedAt
+        origin.target = outputs.displayName ?? Self.target(of: request.options)
+        origin.tags = outputs.tags
+        origin.ref = facts.finished.ref
+        origin.links = Set(request.links.values).sorted()
         fields.withLock { [origin] in $0 = ["target": origin.target, "tags": origin.tags.joined(separator: ",")] }
         // Replicas with one identity count a caller's slots together.
         let groups = (rights.peer.isEmpty ? [] : [BuildSummary.id(of: [rights.name])]) + [command.nonce]
@@ -28,7 +32,8 @@ final class BuildLabel: Sendable {
             (origin.source, summary.commit) = facts?.finished.revision ?? ("", "")
             summary.setOrigin(origin)
             if !rights.peer.isEmpty {
-                (summary.job, summary.branch) = (rights.job?.link ?? "", rights.job?.branch ?? "")
+                summary.job = rights.job?.link ?? ""
+                summary.branch = rights.job?.branch ?? ""
             }
             self.fields.withLock { [id = summary.id] in $0["record"] = id }
         }

@@ -15,7 +15,10 @@ struct CallerGate: Sendable {
     private let options: ServerOptions.Network
     private let mesh: MeshWatch
 
-    init(_ options: ServerOptions.Network, mesh: MeshWatch) { (self.options, self.mesh) = (options, mesh) }
+    init(_ options: ServerOptions.Network, mesh: MeshWatch) {
+        self.options = options
+        self.mesh = mesh
+    }
 
     /// From the files as they are now.
     func tlsSettings() throws -> TLSSettings {

@@ -29,7 +29,9 @@ struct ClientCacheLayout: RemoteCacheLayout {
         try await layouts.write(blob.digest.description, size: blob.size, in: store, read: source)
     }
 
-    func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex) async throws {
+    func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex)
+        async throws
+    {
         let index = change(known, true).document
         try await write(index.descriptor, replacing: false, source: index.source)
         updated(index.descriptor)

@@ -25,7 +25,10 @@ package struct ControlServer: Sendable {
     private let log: Logger
 
     package init(_ options: ServerOptions, _ settings: ServerSettings, environment: BuildEnvironment, log: Logger) {
-        (self.options, self.settings, self.environment, self.log) = (options, settings, environment, log)
+        self.options = options
+        self.settings = settings
+        self.environment = environment
+        self.log = log
     }
 
     /// Call it before the environment is made, which starts threads.
@@ -78,7 +81,8 @@ package struct ControlServer: Sendable {
     private func serve(_ network: ServerOptions.Network, _ mesh: MeshWatch, _ ready: (String) -> Void) async throws {
         let gate = CallerGate(network, mesh: mesh)
         let tls = try CurrentTLSContext(try gate.tlsSettings())
-        let (service, hasRevocations) = (service(mesh, admit: gate.admit), SharedAnswer<Void>())
+        let service = service(mesh, admit: gate.admit)
+        let hasRevocations = SharedAnswer<Void>()
         async let _: Void = mesh.run { hasRevocations.give(()) }
         try await hasRevocations.value()
         let listener = try await Listener.bind(

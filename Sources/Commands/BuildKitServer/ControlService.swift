@@ -33,7 +33,10 @@ final class ControlService: GRPCHandler {
         _ server: BuildServer, _ settings: ServerSettings, mesh: MeshHistory?, log: RequestLog,
         admit: @escaping @Sendable (Caller) throws -> CallerRights
     ) {
-        (self.server, self.admit, self.log, requiresEntitlements) = (server, admit, log, settings.requiresEntitlements)
+        self.server = server
+        self.admit = admit
+        self.log = log
+        requiresEntitlements = settings.requiresEntitlements
         builds = CallerTable("build", limit: settings.buildsMax)
         // buildx hides the error of a refused session, so the limit of builds must be met first.
         sessions = CallerTable("session", limit: 4 * max(settings.buildsMax, 1024))
@@ -86,7 +89,8 @@ final class ControlService: GRPCHandler {
         case Self.control + "Prune": try await usage.prune(for: rights.key, over: call.stream)
         case Self.gateway + "Ping": try await call.stream.send(Capabilities.pongResponse(worker))
         case Self.gateway + "Solve":
-            let (request, ref) = (try await call.stream.receive(GatewaySolve.self), Self.ref(of: call))
+            let request = try await call.stream.receive(GatewaySolve.self)
+            let ref = Self.ref(of: call)
             let response = try await build(ref, of: rights).answer(request) { builds[$0, of: rights.key] }
             try await call.stream.send(response)
         case Self.gateway + "Evaluate":

@@ -35,14 +35,17 @@ package struct FrontendRequest: Sendable {
         let host = CallerHost(environment: [:], workingDirectory: "/", platform: platform) { _ in false }
         var flags = RequestFlags(context: "-")
         flags.buildArguments = Self.group("build-arg", of: options).map { "\($0)=\($1)" }
-        (flags.target, flags.network) = (
-            options["target"].flatMap { $0.isEmpty ? nil : $0 }, options["force-network-mode"]
-        )
-        (flags.platforms, flags.addHost) = (Self.list(options["platform"]), Self.list(options["add-hosts"]))
-        (flags.noCache, flags.noCacheFilter) = (options["no-cache"] == "", Self.list(options["no-cache"]))
-        (flags.sharedMemory, flags.ulimits) = (options["shm-size"], Self.list(options["ulimit"]))
+        flags.target = options["target"].flatMap { $0.isEmpty ? nil : $0 }
+        flags.network = options["force-network-mode"]
+        flags.platforms = Self.list(options["platform"])
+        flags.addHost = Self.list(options["add-hosts"])
+        flags.noCache = options["no-cache"] == ""
+        flags.noCacheFilter = Self.list(options["no-cache"])
+        flags.sharedMemory = options["shm-size"]
+        flags.ulimits = Self.list(options["ulimit"])
         build = try flags.request(on: host)
-        (build.dockerfile, build.labels) = (options["filename"], Self.group("label", of: options))
+        build.dockerfile = options["filename"]
+        build.labels = Self.group("label", of: options)
         build.context = try mainContext(solve.inputs)
         for (name, value) in Self.group("context", of: options).sorted(by: { $0.key < $1.key }) {
             guard !name.isEmpty else { throw UsageError("a named build context has no name: write NAME=SOURCE") }

@@ -2,6 +2,7 @@
 import BuildDriver
 import BuildKitSession
 import CommandSupport
+import DockerBuilds
 import DockerFlags
 import DockerOutputs
 import GRPC
@@ -57,7 +58,9 @@ final class ServedBuild: Sendable {
     private let arrivedAt = Clock.milliseconds()
 
     init(_ solve: ControlSolve, for caller: Caller) {
-        (self.solve, self.caller, progress) = (solve, caller, ProgressStream(ref: solve.ref))
+        self.solve = solve
+        self.caller = caller
+        progress = ProgressStream(ref: solve.ref)
     }
 
     var ref: String { solve.ref }

@@ -4,6 +4,7 @@ import BuildInputs
 import BuildKitSession
 import CommandSupport
 import Digests
+import DockerBuilds
 import DockerFlags
 import DockerOutputs
 import DockerfileStages
@@ -59,10 +60,14 @@ final class SessionCaller: BuildCaller, OutputClient {
         progress: ProgressStream, facts: FactCollector,
         findSession: @escaping @Sendable (String) async throws -> ClientSession
     ) {
-        (self.request, self.rights, self.session, self.links) = (request, rights, session, links)
-        (self.progress, self.facts, self.findSession, self.appliesPolicies) = (
-            progress, facts, findSession, appliesPolicies
-        )
+        self.request = request
+        self.rights = rights
+        self.session = session
+        self.links = links
+        self.progress = progress
+        self.facts = facts
+        self.findSession = findSession
+        self.appliesPolicies = appliesPolicies
     }
 
     var name: String { rights.key }

@@ -1,6 +1,6 @@
 // The result of a served build, for its own client and for the builds that link to it.
-import BuildDriver
 import Digests
+import DockerBuilds
 import DockerFlags
 import DockerOutputs
 import GRPC

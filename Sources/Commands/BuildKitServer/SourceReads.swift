@@ -1,7 +1,7 @@
 // The file reads of a client's internal build, passed from its gateway calls to the task of the build.
 
-import BuildDriver
 import CommandSupport
+import DockerBuilds
 import DockerFlags
 import GRPC
 import Synchronization
@@ -47,7 +47,8 @@ final class SourceReads: Sendable {
     /// Returns after `close`, and then throws the first failure: bake takes any error of `StatFile` for a missing file, and
     /// would go on without the repository's bake file.
     func serve(with reader: RemoteSourceReader) async throws {
-        var (reader, first) = (reader, GRPCStatus?.none)
+        var reader = reader
+        var first = GRPCStatus?.none
         for await (request, answer) in reads.stream {
             do {
                 if let first { throw first }

@@ -1,5 +1,6 @@
 // Builds the target of one `Control.Solve`, writes its outputs, and serves the builds that link to it.
 import BuildDriver
+import DockerBuilds
 import DockerFlags
 import DockerOutputs
 import GRPC

@@ -8,7 +8,8 @@ import Tasks
 /// a `registrytoken`, only in `FetchToken` (buildx's dockerconfig/configprovider.go).
 final class ClientCredentials: TokenDelegate {
     private struct Reply: ProtoMessage {
-        var (user, secret) = ("", "")
+        var user = ""
+        var secret = ""
 
         mutating func take(_ field: ProtoField) throws(MalformedMessage) {
             if field.tag == 1 { user = try field.text() } else if field.tag == 2 { secret = try field.text() }

@@ -40,7 +40,9 @@ package final class ClientSession: Sendable {
         _ channel: any GRPCChannel, metadata: GRPCMetadata, storage: any PackStorage, owner: String,
         threads: BlockingThreads
     ) {
-        (self.channel, self.owner, self.threads) = (channel, owner, threads)
+        self.channel = channel
+        self.owner = owner
+        self.threads = threads
         sharedKey = metadata.values(of: "x-docker-expose-session-sharedkey").first ?? ""
         methods = Set(metadata.values(of: "x-docker-expose-session-grpc-method").map { $0.lowercased() })
         contexts = ContextTransfers(channel, storage: storage)

@@ -25,7 +25,10 @@ final class ContextTransfers: Sendable {
     private let flights = SingleFlight<[[[UInt8]]]>()
     private let answers = Mutex<[[[[UInt8]]]: Answer]>([:])
 
-    init(_ channel: any GRPCChannel, storage: any PackStorage) { (self.channel, self.storage) = (channel, storage) }
+    init(_ channel: any GRPCChannel, storage: any PackStorage) {
+        self.channel = channel
+        self.storage = storage
+    }
 
     func tree(_ request: SyncRequest, progress: (Int64) -> Void) async throws -> PackedTree {
         try await request.untilComplete { request in
@@ -61,7 +64,8 @@ final class ContextTransfers: Sendable {
         _ list: ListedTree, from receiver: FileReceiver, _ key: ReceivedFiles.DirectoryName,
         _ progress: (Int64) -> Void
     ) async throws -> PackedTree {
-        var (contents, wanted) = ([Int: PackedTree.Content](), Set<Int>())
+        var contents = [Int: PackedTree.Content]()
+        var wanted = Set<Int>()
         for node in list.nodes {
             guard case .file(let id) = node.kind else { continue }
             if receiver.list.byteCounts[id] == 0 { contents[id] = .empty } else { wanted.insert(id) }
@@ -98,7 +102,8 @@ final class ContextTransfers: Sendable {
         _ ids: [Int], from receiver: FileReceiver, into path: FilePath, _ progress: (Int) -> Void
     ) async throws -> [(id: Int, file: PackedFile)] {
         let writer = try PackWriter(creating: path)
-        var (files, reported) = ([(id: Int, file: PackedFile)](), 0)
+        var files = [(id: Int, file: PackedFile)]()
+        var reported = 0
         try await receiver.receive(ids) { id, bytes in
             guard bytes.isEmpty else {
                 try writer.append(bytes, to: id)

@@ -13,7 +13,8 @@ struct DirectorySender: Sendable {
 
     init(_ directory: FilePath) throws {
         root = try Kernel.open(FileName(directory.string), flags: O_RDONLY | O_DIRECTORY)
-        var (stats, ahead) = ([FileStat](), try Self.stats(in: [], below: root))
+        var stats = [FileStat]()
+        var ahead = try Self.stats(in: [], below: root)
         var firstNames: [FileStatus.Identity: PathBytes] = [:]
         while case (var stat, let status)? = ahead.popLast() {
             try Task.checkCancellation()
@@ -106,6 +107,7 @@ extension FileStat {
         byteCount = status.kind == .directory ? 0 : status.size
         let seconds = min(max(status.modified.seconds, -Self.secondsMax), Self.secondsMax)
         modifiedNanoseconds = seconds * 1_000_000_000 + status.modified.nanoseconds
-        (deviceMajor, deviceMinor) = (Int64(status.device.major), Int64(status.device.minor))
+        deviceMajor = Int64(status.device.major)
+        deviceMinor = Int64(status.device.minor)
     }
 }

@@ -24,7 +24,8 @@ struct FileReceiver {
             guard let stat = packet.stat else { break }
             try list.add(stat)
         }
-        (self.list, self.stream) = (list, stream)
+        self.list = list
+        self.stream = stream
     }
 
     /// - Parameters:
@@ -56,8 +57,11 @@ struct FileReceiver {
 
     private func receiveData(of ids: Set<Int>, _ fileBytesMax: Int, _ take: (Int, [UInt8]) throws -> Void) async throws
     {
-        var (awaited, open) = (ids, [Int: Int]())
-        var (total, switches, last) = (0, 0, 0)
+        var awaited = ids
+        var open = [Int: Int]()
+        var total = 0
+        var switches = 0
+        var last = 0
         while !awaited.isEmpty {
             let packet = try await stream.nextPacket()
             guard packet.kind == .data, awaited.contains(packet.id) else {
@@ -69,7 +73,8 @@ struct FileReceiver {
             } else {
                 if packet.id != last, open[packet.id] != nil { switches += 1 }
                 let byteCount = open[packet.id, default: 0] + packet.data.count
-                (open[packet.id], last) = (byteCount, packet.id)
+                open[packet.id] = byteCount
+                last = packet.id
                 try check(byteCount, of: packet.id, fileBytesMax, total: &total, adding: packet.data.count)
                 guard open.count <= Self.openFilesMax, switches <= Self.switchesMax else {
                     throw SessionError.protocolViolation("mixed the pieces of too many files")

@@ -26,7 +26,8 @@ struct FollowPaths: Sendable {
     private var round = 1
 
     init(_ sources: [String], as reading: Reading) {
-        (self.sources, self.reading) = (sources, reading)
+        self.sources = sources
+        self.reading = reading
         // Without any path the client would list everything.
         add(sources.isEmpty ? [[PathBytes(".dockerignore".utf8)]] : missing(in: nil))
     }

@@ -33,7 +33,8 @@ enum NamedFiles {
     ) async throws
         -> [String: [UInt8]]
     {
-        var (ids, needs) = ([String: Int](), SourceNeeds(list))
+        var ids = [String: Int]()
+        var needs = SourceNeeds(list)
         for name in names {
             guard let end = needs.add(path: name) else {
                 throw SessionError("\(name) leads through too many symbolic links. Check them for a loop.")

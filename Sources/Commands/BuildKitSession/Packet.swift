@@ -17,7 +17,10 @@ package struct Packet: ProtoMessage, Sendable, Equatable {
     package init() {}
 
     init(_ kind: Kind, stat: FileStat? = nil, id: Int = 0, data: [UInt8] = []) {
-        (self.kind, self.stat, self.id, self.data) = (kind, stat, id, data)
+        self.kind = kind
+        self.stat = stat
+        self.id = id
+        self.data = data
     }
 
     package mutating func take(_ field: ProtoField) throws(MalformedMessage) {

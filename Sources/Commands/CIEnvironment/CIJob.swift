@@ -28,7 +28,8 @@ package struct CIJob: Sendable {
     private let environment: [String: String]
 
     package init(_ system: CISystem, environment: [String: String]) {
-        (self.system, self.environment) = (system, environment)
+        self.system = system
+        self.environment = environment
     }
 
     private subscript(name: String) -> String { environment[name] ?? "" }
@@ -67,7 +68,8 @@ package struct CIJob: Sendable {
     }
 
     private var gitlab: [Section] {
-        let (image, chosen) = (self["CI_REGISTRY_IMAGE"], self["WERF_REPO"])
+        let image = self["CI_REGISTRY_IMAGE"]
+        let chosen = self["WERF_REPO"]
         var repo = [unlessSet("WERF_REPO", image)]
         if !image.isEmpty, chosen.isEmpty || chosen.prefix(while: { $0 != "/" }) == image.prefix(while: { $0 != "/" }) {
             repo.append(unlessSet("WERF_REPO_CONTAINER_REGISTRY", "gitlab"))
@@ -88,7 +90,8 @@ package struct CIJob: Sendable {
     }
 
     private func github(_ project: String?) -> [Section] {
-        let (repository, run) = (self["GITHUB_REPOSITORY"], self["GITHUB_RUN_ID"])
+        let repository = self["GITHUB_REPOSITORY"]
+        let run = self["GITHUB_RUN_ID"]
         let repo = project.map { "\(githubRegistry)/\(repository.lowercased())/\($0)" }
         let server = self["GITHUB_SERVER_URL"].isEmpty ? "https://github.com" : self["GITHUB_SERVER_URL"]
         let url = repository.isEmpty ? "" : "\(server)/\(repository)"

@@ -20,7 +20,9 @@ package struct JobBuilder {
 
     /// `address` and `authorityFile` replace what the mesh names.
     package init(name: String, address: String?, authorityFile: String?, environment: [String: String]) throws {
-        (self.name, self.address, self.authorityFile) = (name, address, authorityFile)
+        self.name = name
+        self.address = address
+        self.authorityFile = authorityFile
         self.environment = environment.filter { !$0.value.isEmpty }
         let programs = [["docker-buildx"], ["buildx"], ["docker", "buildx"]]
         guard let program = programs.first(where: { (try? Command(user: $0[0], [])) != nil }) else {

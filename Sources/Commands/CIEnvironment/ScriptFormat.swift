@@ -47,7 +47,8 @@ package enum ScriptFormat: Sendable {
 
     /// Goes by scalars: a quote with a combining mark behind it is another `Character`, and a quote all the same.
     private func assignment(_ variable: CIJob.Variable) throws(UsageError) -> String {
-        let (name, scalars) = (variable.name, variable.value.unicodeScalars)
+        let name = variable.name
+        let scalars = variable.value.unicodeScalars
         // What means nothing in double quotes is written as werf writes it.
         let isPlain = scalars.allSatisfy { (" "..."~").contains($0) && !"\"$`\\!".unicodeScalars.contains($0) }
         func quoted(_ escape: (Unicode.Scalar) -> String) -> String {

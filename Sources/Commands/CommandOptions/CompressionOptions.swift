@@ -1,15 +1,18 @@
 // The values of --compression and --compression-level.
 import CommandSupport
-import Layers
+package import Layers
 
 package struct CompressionOptions: Sendable {
     private let format: String?
     private let level: String?
 
-    package init(format: String? = nil, level: String? = nil) { (self.format, self.level) = (format, level) }
+    package init(format: String? = nil, level: String? = nil) {
+        self.format = format
+        self.level = level
+    }
 
     /// Nil when neither flag is given.
-    func setting() throws -> CompressionSetting? {
+    package func setting() throws -> CompressionSetting? {
         guard format != nil || level != nil else { return nil }
         let name = format ?? CompressionSetting.standard.format.rawValue
         guard let format = CompressionSetting.Format(rawValue: name) else {

@@ -3,7 +3,7 @@ import FoundationEssentials
 import Linux
 
 package enum DefaultStore {
-    static let ofRoot = "/var/lib/weft"
+    package static let ofRoot = "/var/lib/weft"
 
     package static let path = path(user: UserAccount.effectiveID, ProcessInfo.processInfo.environment)
 

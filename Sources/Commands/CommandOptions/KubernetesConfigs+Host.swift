@@ -5,7 +5,7 @@ import Linux
 import SystemPackage
 
 extension KubernetesConfigs {
-    init(_ flags: RepoOptions, _ environment: [String: String]) {
+    package init(_ flags: RepoOptions, _ environment: [String: String]) {
         self.init(
             base64: flags.kubeConfigBase64, paths: flags.kubeConfig, context: flags.kubeContext,
             usual: (environment["HOME"] ?? "/root") + "/.kube/config", environment: environment, read: Self.read,

@@ -3,7 +3,7 @@ import CommandSupport
 package import Images
 
 extension RepoOptions {
-    func repository() throws -> RepositoryName {
+    package func repository() throws -> RepositoryName {
         do { return try RepositoryName(repo) } catch { throw UsageError("--repo=\(repo): \(error)") }
     }
 

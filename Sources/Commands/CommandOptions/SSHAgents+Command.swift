@@ -4,12 +4,13 @@ import MeshAccess
 import PKI
 import SSH
 import Settings
-import SystemPackage
+package import SystemPackage
 
 extension SSHAgents {
     /// - Parameter keys: the values of `--ssh-key`.
-    convenience init(ofCommand keys: [String], in directory: FilePath, store: RepoOptions?, variables: [String: String])
-    {
+    package convenience init(
+        ofCommand keys: [String], in directory: FilePath, store: RepoOptions?, variables: [String: String]
+    ) {
         let host = SSHHost(environment: variables, prompt: SSHHost.terminalPrompt) { Failure.note("Warning: \($0)") }
         let file = store.map { FilePath($0.backendStoragePath).appending("ssh-id") }
         self.init(keys: keys, host: host, projectDirectory: directory, secretFile: file) { [mesh = store?.mesh] in

@@ -88,7 +88,9 @@ package struct DigestReport {
 
     /// `line` holds a digest. As sha256sum of GNU coreutils does, a backslash in front says that the path is escaped.
     private static func finish(_ line: inout [UInt8], with path: PathBytes) {
-        let (end, carriageReturn, backslash) = (UInt8(ascii: "\n"), UInt8(ascii: "\r"), UInt8(ascii: "\\"))
+        let end = UInt8(ascii: "\n")
+        let carriageReturn = UInt8(ascii: "\r")
+        let backslash = UInt8(ascii: "\\")
         line.append(UInt8(ascii: " "))
         line.append(UInt8(ascii: " "))
         if path.contains(where: { $0 == end || $0 == carriageReturn || $0 == backslash }) {

@@ -1,5 +1,6 @@
 // Answers the frontend of one Docker build: fetches named contexts at their first use, and passes warnings on.
 
+import BuildDriver
 import BuildInputs
 import DockerFlags
 import DockerOutputs
@@ -28,8 +29,12 @@ final class BuildContexts: DockerBuildInputs {
         _ request: DockerBuildRequest, main: DirectorySpec?, fetcher: ContextFetcher, images: ContextImages,
         report: @escaping @Sendable (BuildEvent) -> Void, onChange: @escaping @Sendable (String) -> Void
     ) {
-        (self.request, self.main, self.fetcher, self.images) = (request, main, fetcher, images)
-        (log, self.onChange) = (report, onChange)
+        self.request = request
+        self.main = main
+        self.fetcher = fetcher
+        self.images = images
+        log = report
+        self.onChange = onChange
     }
 
     func image(ofContext name: String, for platform: Platform, target: Platform) async throws -> BaseImage {
@@ -64,7 +69,7 @@ final class BuildContexts: DockerBuildInputs {
 
     func note(_ material: BuildMaterial, target: Platform) { images.facts.note([material], target: target) }
 
-    func note(_ steps: LoweredImage, target: Platform, parameters: TargetParameters) {
+    func note(_ steps: LoweredImage, target: Platform, parameters: @escaping @Sendable () throws -> TargetParameters) {
         images.facts.note(BuildFacts.Definition(steps, parameters: parameters), target: target)
     }
 

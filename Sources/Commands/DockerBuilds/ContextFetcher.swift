@@ -1,4 +1,5 @@
 // Brings the contexts of `weft docker build` to this host: from git, the web or standard input.
+import BuildDriver
 import BuildInputs
 import CommandSupport
 import DockerFlags
@@ -47,7 +48,10 @@ struct ContextFetcher: Sendable {
         _ request: DockerBuildRequest, remotes: CloneStore, caller: (any BuildCaller)?, facts: FactCollector,
         _ environment: BuildEnvironment
     ) {
-        (self.request, self.caller, downloads, threads) = (request, caller, environment.remotes, environment.threads)
+        self.request = request
+        self.caller = caller
+        downloads = environment.remotes
+        threads = environment.threads
         self.facts = facts
         if request.noCache { downloads.ignoreCache() }
         openHashes = environment.openBlobHashes
@@ -79,7 +83,8 @@ struct ContextFetcher: Sendable {
         case .caller: return nil
         case .git(let address): return try await repository(address, isMain: false, keepsGitDirectory: nil, place: flag)
         case .url(let address):
-            let (file, directory) = (try await download(address, isMain: false), try downloads.makeDirectory())
+            let file = try await download(address, isMain: false)
+            let directory = try downloads.makeDirectory()
             // ADD may need the same download under its own name.
             try FileManager.default.linkItem(
                 atPath: file.string, toPath: directory.appending("context").string)
@@ -137,7 +142,8 @@ struct ContextFetcher: Sendable {
 
     /// Saves it in a file: an archive is told by its first bytes, which a pipe gives only once.
     func standardInput() async throws -> FilePath {
-        let (directory, name) = (try downloads.makeDirectory(), "input")
+        let directory = try downloads.makeDirectory()
+        let name = "input"
         if let caller {
             try await caller.saveInput(to: directory.appending(name))
             return directory.appending(name)
@@ -161,7 +167,8 @@ struct ContextFetcher: Sendable {
     private func unpacked(_ path: FilePath) async throws -> Main {
         let directory = try downloads.makeDirectory()
         let isArchive = try await threads.run {
-            let (file, root) = (try Handle.open(path: path.string), try Handle.open(path: directory.string))
+            let file = try Handle.open(path: path.string)
+            let root = try Handle.open(path: directory.string)
             defer { withExtendedLifetime((file, root)) {} }
             let unpacker = ArchiveUnpacker { try Task.checkCancellation() }
             guard try unpacker.isArchive(file.descriptor) else { return false }

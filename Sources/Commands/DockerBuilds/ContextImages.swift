@@ -1,5 +1,6 @@
 // Gives the images of named contexts that are in no registry: linked targets and OCI layouts.
 import BlobStore
+import BuildDriver
 import BuildInputs
 import CommandSupport
 import Digests

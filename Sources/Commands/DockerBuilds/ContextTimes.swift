@@ -7,6 +7,7 @@ import Layers
 import Linux
 import Mirroring
 import Projects
+import Sandbox
 import Stages
 import Synchronization
 import SystemPackage
@@ -57,7 +58,7 @@ final class ContextTimes: Sendable {
         guard source.bytes.contains(Array(argument.utf8)), let target = image.platforms.first,
             let dockerfile = try? Dockerfile.parse(source.bytes, name: source.name)
         else { return nil }
-        let platforms = ImagePlatforms(target: target, build: BuildHost.platform, isExplicit: false)
+        let platforms = ImagePlatforms(target: target, build: HostPlatforms.host, isExplicit: false)
         let recipe = ImageRecipe(image: image, dockerfile: dockerfile, platforms: platforms)
         return try? GlobalArguments(recipe).values[argument]
     }

@@ -1,5 +1,6 @@
 // One build with Docker's rules: one image for each platform, and its outputs (DockerBuild.md).
 import BlobStore
+package import BuildDriver
 import BuildInputs
 import CommandSupport
 package import DockerFlags
@@ -8,10 +9,12 @@ import Dockerfiles
 import Git
 import GoCompat
 package import Images
+import ProjectLoading
 import Projects
 package import Publishing
 import Registry
 import Reports
+import Sandbox
 import Solver
 package import Stages
 import Synchronization
@@ -49,7 +52,7 @@ package struct DockerBuild {
     }
 
     package static func platforms(of request: DockerBuildRequest) -> [Platform] {
-        request.platforms.isEmpty ? [BuildHost.platform] : request.platforms
+        request.platforms.isEmpty ? [HostPlatforms.host] : request.platforms
     }
 
     /// For `weft docker build`.
@@ -117,7 +120,8 @@ package struct DockerBuild {
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
         flags.mountReset = .init(commonGeneration: environment.attribution?.commonGeneration)
-        (flags.caches, flags.cacheOwner) = (request.caches, caller)
+        flags.caches = request.caches
+        flags.cacheOwner = caller
         return BuildSession(opened: opened, environment: environment, flags: flags)
     }
 
@@ -174,10 +178,10 @@ package struct DockerBuild {
             image, dockerfile: sources.dockerfile.bytes,
             directories: main.map { [ContentSource.mainDirectory: $0] } ?? [:], sshAgents: git.agents,
             clones: git.clones, caller: caller, docker: contexts)
-        let identity = OnceValue<ImageIdentity>()
+        let identity = OnceValue<ImageLineage>()
         project.dockerIdentity = { [request, facts, repository, text = sources.dockerfile.bytes, name = caller?.name] in
             identity.value {
-                ImageIdentity(
+                ImageLineage(
                     request, options: facts.finished.options, repository: repository, dockerfile: text,
                     caller: name ?? "",
                     commit: facts.finished.revision.commit)
@@ -208,8 +212,10 @@ package struct DockerBuild {
     private func image(named dockerfile: String) -> DockerfileImage {
         var image = DockerfileImage(
             name: name, dockerfile: dockerfile, location: ConfigLocation(file: dockerfile, line: 0))
-        (image.platforms, image.target) = (Self.platforms(of: request), request.target)
-        (image.addHost, image.network) = (request.addHost, request.network)
+        image.platforms = Self.platforms(of: request)
+        image.target = request.target
+        image.addHost = request.addHost
+        image.network = request.network
         // As in buildx, a variable that is not set is an empty secret.
         image.secrets = request.secrets.map { secret in
             guard case .environment(let name) = secret.source, environment.variables[name] == nil else {

@@ -1,4 +1,5 @@
 // Finds the Dockerfile, the contexts and their ignore files for `weft docker build`.
+import BuildDriver
 import BuildInputs
 import CommandSupport
 import DockerFlags
@@ -31,7 +32,8 @@ struct DockerSources: Sendable {
         switch try await fetcher.main() {
         case .withCaller:
             guard let piped else { throw UsageError("the caller sent no Dockerfile") }
-            (dockerfile, main) = (piped, nil)
+            dockerfile = piped
+            main = nil
         case .local(let root):
             (dockerfile, main) = try Self.local(root, dockerfile: request.dockerfile, piped: piped, fetcher.warn)
         case .fetched(let root):
@@ -50,7 +52,8 @@ struct DockerSources: Sendable {
                 throw UsageError(
                     "the build context is a Dockerfile and no archive, so --file can't name another: remove it")
             }
-            (dockerfile, main) = (try piped ?? Self.unnamed(at: path), DirectorySpec(empty))
+            dockerfile = try piped ?? Self.unnamed(at: path)
+            main = DirectorySpec(empty)
         }
         try caller?.check(dockerfile)
         let syntax = request.argument("BUILDKIT_SYNTAX") ?? Directives(atTopOf: dockerfile.bytes).syntax ?? ""
@@ -96,7 +99,8 @@ struct DockerSources: Sendable {
         let root = FetchedContext.directory(directory)
         let (dockerfile, ownIgnore): (File, File?)
         if let piped {
-            (dockerfile, ownIgnore) = (piped, nil)
+            dockerfile = piped
+            ownIgnore = nil
         } else if let path {
             dockerfile = try named(path)
             ownIgnore = try namedIfPresent(dockerfile.name + ignoreName) ?? absent(dockerfile.name + ignoreName, warn)

@@ -5,6 +5,7 @@ import DockerOutputs
 import DockerfileStages
 import FoundationEssentials
 import Projects
+import Sandbox
 import Stages
 import SystemPackage
 
@@ -50,7 +51,7 @@ extension FactCollector {
         for (name, value) in labels { options["label:" + name] = value }
         self.init(
             ref: UUID().uuidString.lowercased(), options: options, platforms: DockerBuild.platforms(of: request),
-            builder: BuildHost.platform)
+            builder: HostPlatforms.host)
         for directory in directories { note(directory: directory) }
     }
 }

@@ -1,5 +1,6 @@
 // Gives a server's build a second attempt when it wrote faster than eviction freed space.
 import BlobStore
+import BuildDriver
 import CommandSupport
 import Reports
 

@@ -1,5 +1,7 @@
 // The SSH agents and the clones with which a Dockerfile's build fetches repositories.
 import BlobStore
+import BuildDriver
+import CommandOptions
 import CommandSupport
 import FoundationEssentials
 import Git

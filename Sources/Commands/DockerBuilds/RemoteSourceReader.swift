@@ -1,5 +1,6 @@
 // Reads single files of git repositories and downloads: bake files, and the Dockerfile of `--file URL`.
 
+package import BuildDriver
 import BuildInputs
 import CommandSupport
 package import DockerFlags
@@ -35,7 +36,8 @@ package struct RemoteSourceReader {
 
     /// The whole file, or more than `bytesMax` of it.
     private mutating func beginning(of path: String, in address: ContextAddress) async throws -> [UInt8]? {
-        let (fetcher, threads) = (fetcher, environment.threads)
+        let fetcher = fetcher
+        let threads = environment.threads
         if case .url(let url) = address {
             let saved = try await environment.signals.cancelling { try await fetcher.download(url, isMain: false) }
             return try await threads.run {

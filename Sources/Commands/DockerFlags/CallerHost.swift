@@ -13,8 +13,10 @@ package struct CallerHost: Sendable {
         environment: [String: String], workingDirectory: String, platform: Platform,
         isDirectory: @escaping @Sendable (String) -> Bool
     ) {
-        (self.environment, self.workingDirectory) = (environment, workingDirectory)
-        (self.platform, self.isDirectory) = (platform, isDirectory)
+        self.environment = environment
+        self.workingDirectory = workingDirectory
+        self.platform = platform
+        self.isDirectory = isDirectory
     }
 
     /// Nil when the variable is unset or empty.

@@ -32,7 +32,10 @@ package struct DockerFlag: Sendable {
         _ name: String, _ short: Character? = nil, _ kind: Kind, _ treatment: Treatment = .supported,
         unless isNeutral: (@Sendable (String) -> Bool)? = nil
     ) {
-        (self.name, self.short, self.kind, self.treatment) = (name, short, kind, treatment)
+        self.name = name
+        self.short = short
+        self.kind = kind
+        self.treatment = treatment
         self.isNeutral = isNeutral ?? { kind == .boolean && $0 == "false" }
     }
 }

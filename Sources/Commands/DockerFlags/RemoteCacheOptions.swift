@@ -56,7 +56,8 @@ package struct RemoteCacheAddress: Sendable, Equatable {
         guard let mounts = goBool(attributes["mounts"] ?? "true") else {
             throw UsageError("mounts is neither true nor false")
         }
-        (hasAllSteps, hasMounts) = (mode == "max", mounts && (mode == "max" || !isExport))
+        hasAllSteps = mode == "max"
+        hasMounts = mounts && (mode == "max" || !isExport)
         buildClass = isExport ? nil : attributes["class"]
     }
 }

@@ -34,7 +34,9 @@ package struct RequestFlags: Sendable {
             throw UsageError("--no-cache already includes the stages of --no-cache-filter: remove one of the flags")
         }
         var request = DockerBuildRequest(context: try ContextAddress(context, role: "the context", on: host))
-        (request.dockerfile, request.target, request.noCache) = (file, target, noCache)
+        request.dockerfile = file
+        request.target = target
+        request.noCache = noCache
         request.arguments = try arguments(on: host)
         request.platforms = try platforms(on: host)
         request.secrets = try CredentialFlags.secrets(secrets, on: host)

@@ -21,14 +21,14 @@ struct AttestationRequest: Sendable {
             }
         }
         for (type, text) in texts.sorted(by: { $0.key < $1.key }) {
-            var attributes = try AttestationAttributes(text, of: type)
-            if try attributes.takeFlag("disabled") { continue }
+            var attributes = try FlagAttributes(text, ofAttestation: type)
+            if try attributes.takeBool("disabled") == true { continue }
             switch type {
             case "provenance": provenance = try ProvenanceRequest(attributes)
             case "sbom":
                 let image = attributes.take("generator") ?? SBOMScanner.defaultImage
                 do { _ = try ImageReference(image) } catch {
-                    throw UsageError("\(attributes.place): generator: \(error)")
+                    throw attributes.error("generator: \(error)")
                 }
                 scanner = SBOMScanner(image: image, parameters: attributes.rest)
             default: throw UsageError("\(attributes.place) is not supported: use provenance or sbom")
@@ -49,35 +49,5 @@ struct AttestationRequest: Sendable {
             options["attest:" + type] = text
         }
         try self.init(options: options)
-    }
-}
-
-/// Attributes are taken out as they are understood, in any case. The rest keep their case, which matters to a scanner.
-struct AttestationAttributes {
-    let place: String
-    private var fields: [(before: String, after: String?)]
-
-    fileprivate init(_ text: String, of type: String) throws(UsageError) {
-        place = "--attest type=\(type)"
-        guard let record = text.isEmpty ? [] : DockerValues.record(text) else {
-            throw UsageError("\(place): its attributes are not valid CSV: write KEY=VALUE,KEY=VALUE")
-        }
-        fields = record.map { goCut($0, at: "=") }
-        _ = take("type")
-    }
-
-    var rest: [String: String] { Dictionary(fields.map { ($0.before, $0.after ?? "") }) { $1 } }
-
-    mutating func take(_ key: String) -> String? {
-        defer { fields.removeAll { $0.before.lowercased() == key } }
-        return fields.last { $0.before.lowercased() == key }.map { $0.after ?? "" }
-    }
-
-    mutating func takeFlag(_ key: String) throws(UsageError) -> Bool {
-        guard let text = take(key) else { return false }
-        guard let value = goBool(text) else {
-            throw UsageError("\(place): \(key)=\(text) is not a boolean: write true or false")
-        }
-        return value
     }
 }

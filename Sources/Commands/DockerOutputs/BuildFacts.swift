@@ -9,10 +9,11 @@ package struct BuildFacts: Sendable {
     /// What `mode=max` adds for one platform.
     package struct Definition: Sendable {
         let steps: LoweredImage
-        let parameters: TargetParameters
+        let parameters: @Sendable () throws -> TargetParameters
 
-        package init(_ steps: LoweredImage, parameters: TargetParameters) {
-            (self.steps, self.parameters) = (steps, parameters)
+        package init(_ steps: LoweredImage, parameters: @escaping @Sendable () throws -> TargetParameters) {
+            self.steps = steps
+            self.parameters = parameters
         }
     }
 

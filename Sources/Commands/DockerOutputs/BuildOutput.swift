@@ -75,7 +75,7 @@ struct BuildOutput: Equatable, Sendable {
     /// Looks at no file. As in BuildKit, an unknown attribute is no error.
     ///
     /// - Parameter exporter: the place in a remote client's request; nil for an output on this host.
-    init(_ fields: OutputFields, exporter: Int? = nil, warnings: inout [String]) throws(UsageError) {
+    init(_ fields: FlagAttributes, exporter: Int? = nil, warnings: inout [String]) throws(UsageError) {
         var fields = fields
         let type = fields.take("type") ?? ""
         guard let kind = type == "registry" ? .image : Kind(rawValue: type) else {
@@ -144,7 +144,7 @@ struct BuildOutput: Equatable, Sendable {
         try image.checkAnnotations(platforms: build.platforms, hasIndex: hasIndex)
     }
 
-    private func readDestination(_ fields: inout OutputFields, pushes: Bool, exporter: Int?) throws(UsageError)
+    private func readDestination(_ fields: inout FlagAttributes, pushes: Bool, exporter: Int?) throws(UsageError)
         -> Destination
     {
         if exporter != nil { _ = fields.take { $0 == "dest" || $0 == "context" } }
@@ -170,7 +170,7 @@ struct BuildOutput: Equatable, Sendable {
         return kind == .docker && path.isEmpty ? .daemon : .stream(.standardOutput)
     }
 
-    private mutating func readSourceDate(_ fields: inout OutputFields) throws(UsageError) {
+    private mutating func readSourceDate(_ fields: inout FlagAttributes) throws(UsageError) {
         guard let text = fields.take("source-date-epoch") else { return }
         guard text.isEmpty || Int64(text).map((0...Self.sourceDateMax).contains) == true else {
             throw fields.error(
@@ -179,7 +179,7 @@ struct BuildOutput: Equatable, Sendable {
         sourceDate = Int64(text)
     }
 
-    private mutating func readImage(_ fields: inout OutputFields, _ warnings: inout [String]) throws(UsageError) {
+    private mutating func readImage(_ fields: inout FlagAttributes, _ warnings: inout [String]) throws(UsageError) {
         image = try ImageOptions(taking: &fields, warnings: &warnings)
         if kind == .oci { image.usesOCITypes = image.usesOCITypes ?? true }
         image.pushesByDigest = try fields.takeBool("push-by-digest") ?? false
@@ -187,7 +187,7 @@ struct BuildOutput: Equatable, Sendable {
         takesInlineProvenance = try fields.takeBool("attestation-inline") ?? (kind == .image)
     }
 
-    private mutating func readFiles(_ fields: inout OutputFields) throws(UsageError) {
+    private mutating func readFiles(_ fields: inout FlagAttributes) throws(UsageError) {
         splitsPlatforms = try fields.takeBool("platform-split")
         guard kind == .local, let mode = fields.take("mode"), !["", "copy"].contains(mode.lowercased()) else { return }
         throw fields.error("mode=\(mode) is not supported by this builder: remove it, and empty the directory first")

@@ -25,7 +25,7 @@ struct DockerLoader: Sendable {
     @discardableResult
     func load(_ body: (@escaping ByteSink) async throws -> Void) async throws -> String {
         // A file, since nothing reads a pipe while the archive is written.
-        let log = try Kernel.memoryFile(holding: [])
+        let log = try ChildIO.memoryFile(holding: [])
         var input: Handle?
         let child = try start(log: log, input: &input)
         defer { child.end() }
@@ -46,7 +46,7 @@ struct DockerLoader: Sendable {
 
     /// Only the child keeps the reading end, so a write fails once it is gone.
     private func start(log: Handle, input: inout Handle?) throws -> ChildProcess {
-        let pipe = try Kernel.pipe()
+        let pipe = try ChildIO.pipe()
         input = pipe.write
         return try ChildProcess(command, input: pipe.read, output: .handle(log), errors: nil)
     }

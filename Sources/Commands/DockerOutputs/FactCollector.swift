@@ -11,7 +11,9 @@ package final class FactCollector: Sendable {
 
     package init(ref: String, options: [String: String], platforms: [Platform], builder: Platform) {
         var first = BuildFacts(builderPlatform: builder)
-        (first.ref, first.options, first.startedAt) = (ref, options, Clock.milliseconds())
+        first.ref = ref
+        first.options = options
+        first.startedAt = Clock.milliseconds()
         facts = Mutex(first)
         self.platforms = platforms
     }

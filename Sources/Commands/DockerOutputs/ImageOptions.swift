@@ -17,7 +17,7 @@ struct ImageOptions: Equatable, Sendable {
 
     init() {}
 
-    init(taking fields: inout OutputFields, warnings: inout [String]) throws(UsageError) {
+    init(taking fields: inout FlagAttributes, warnings: inout [String]) throws(UsageError) {
         names = try Self.names(fields.take("name")?.split(separator: ",").map(String.init) ?? [], of: "--output name")
         usesOCITypes = try fields.takeBool("oci-mediatypes")
         rewritesTimestamps = try fields.takeBool("rewrite-timestamp") ?? false
@@ -53,9 +53,10 @@ struct ImageOptions: Equatable, Sendable {
     }
 
     private static func compression(
-        taking fields: inout OutputFields, isForced: Bool, warnings: inout [String]
+        taking fields: inout FlagAttributes, isForced: Bool, warnings: inout [String]
     ) throws(UsageError) -> CompressionSetting? {
-        let (name, level) = (fields.take("compression"), fields.take("compression-level"))
+        let name = fields.take("compression")
+        let level = fields.take("compression-level")
         guard name != nil || level != nil || isForced else { return nil }
         guard let format = CompressionSetting.Format(rawValue: name ?? "gzip") else {
             guard let name, ["uncompressed", "estargz"].contains(name) else {

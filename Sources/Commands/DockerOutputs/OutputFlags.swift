@@ -22,7 +22,11 @@ package struct OutputFlags: Sendable {
     /// For `--call`, which writes nothing.
     package var withoutDestinations: OutputFlags {
         var flags = self
-        (flags.outputs, flags.push, flags.load, flags.imageIDFile, flags.metadataFile) = ([], false, false, nil, nil)
+        flags.outputs = []
+        flags.push = false
+        flags.load = false
+        flags.imageIDFile = nil
+        flags.metadataFile = nil
         return flags
     }
 }

@@ -37,7 +37,7 @@ package struct OutputPlan: Sendable {
         platforms: [Platform],
         expand: (String) throws -> String
     ) throws {
-        var fields = try OutputFields(text)
+        var fields = try FlagAttributes(text)
         try fields.replace(["name", "dest"], with: expand)
         try self.init(
             OutputRequest(exporting: fields, defaultName: defaultName, labels: labels, platforms: platforms),
@@ -90,7 +90,7 @@ package struct OutputPlan: Sendable {
 
     /// The archive, or the parts of the layout, that one `--output` names.
     package static func files(of text: String) -> [String] {
-        guard var fields = try? OutputFields(text) else { return [] }
+        guard var fields = try? FlagAttributes(text) else { return [] }
         // Names may have placeholders.
         _ = fields.take("name")
         var warnings: [String] = []

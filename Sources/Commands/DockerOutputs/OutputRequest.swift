@@ -57,7 +57,7 @@ struct OutputRequest: Sendable {
             platforms: platforms, isMultiPlatform: isForced || platforms.count > 1,
             attestations: try AttestationRequest(options: options))
         for (place, exporter) in exporters.enumerated() {
-            var output = try BuildOutput(OutputFields(exporter), exporter: place, warnings: &warnings)
+            var output = try BuildOutput(FlagAttributes(exporter), exporter: place, warnings: &warnings)
             try output.resolve(for: build)
             outputs.append(output)
         }
@@ -65,7 +65,8 @@ struct OutputRequest: Sendable {
 
     /// One `--output` of `weft export`. In a directory, which images may share, the default tag tells them apart.
     init(
-        exporting fields: OutputFields, defaultName: (repository: String, layoutTag: String), labels: [String: String],
+        exporting fields: FlagAttributes, defaultName: (repository: String, layoutTag: String),
+        labels: [String: String],
         platforms: [Platform]
     )
         throws(UsageError)
@@ -93,12 +94,12 @@ struct OutputRequest: Sendable {
     private static func outputs(of flags: OutputFlags, warnings: inout [String]) throws(UsageError) -> [BuildOutput] {
         var outputs: [BuildOutput] = []
         for text in flags.outputs where !text.isEmpty {
-            var output = try BuildOutput(OutputFields(text), warnings: &warnings)
+            var output = try BuildOutput(FlagAttributes(text), warnings: &warnings)
             if flags.push, output.kind == .image { output.destination = .registry }
             outputs.append(output)
         }
         for (isAsked, text) in [(flags.push, "type=registry"), (flags.load, "type=docker")] where isAsked {
-            let output = try BuildOutput(OutputFields(text), warnings: &warnings)
+            let output = try BuildOutput(FlagAttributes(text), warnings: &warnings)
             if !outputs.contains(where: { $0.destination == output.destination }) { outputs.append(output) }
         }
         return outputs

@@ -57,7 +57,8 @@ struct OutputWriter: Sendable {
     // MARK: Images
 
     private func writeImage(_ output: BuildOutput) async throws -> (ImageIdentity?, String) {
-        let (options, names) = (output.image, output.image.names)
+        let options = output.image
+        let names = output.image.names
         let export = export.compressing(as: options.compression)
         let content = try await content(for: output, export)
         let style = ImageStyle(
@@ -102,7 +103,8 @@ struct OutputWriter: Sendable {
             }
             return (archive.identity, "sent the image to the client as \(format)")
         case .clientDirectory:
-            let (archive, client) = (try await archive(), try sender().client)
+            let archive = try await archive()
+            let client = try sender().client
             try await archive.forEachBlob { try await client.send(blob: $0, read: $1) }
             return (archive.identity, "sent the image to the client as an OCI layout")
         }
@@ -129,7 +131,8 @@ struct OutputWriter: Sendable {
 
     /// As in BuildKit, the source date is the time of every file.
     private func writeFiles(_ output: BuildOutput) async throws -> String {
-        let (files, date) = (try await files(for: output), output.sourceDate(otherwise: source.sourceDate))
+        let files = try await files(for: output)
+        let date = output.sourceDate(otherwise: source.sourceDate)
         func write(into directory: FilePath) throws -> String {
             let deviceCount = try files.write(into: directory, dated: date)
             return deviceCount == 0 ? "" : " (device files left out: \(deviceCount))"

@@ -27,7 +27,9 @@ struct Provenance: Sendable {
     private static let omittedPrefixes = ["attest:", "vcs:", "local-sessionid:", "sharedkey:", "input:"]
 
     init(_ request: ProvenanceRequest, facts: BuildFacts, images: [FinishedImage] = []) {
-        (self.request, self.facts, self.images) = (request, facts, images)
+        self.request = request
+        self.facts = facts
+        self.images = images
     }
 
     /// What both versions of the predicate hold, under different keys.
@@ -42,13 +44,15 @@ struct Provenance: Sendable {
     /// - Parameter layers: the blobs of the image; empty for an output of files.
     func statement(for platform: Platform, layers: [Descriptor]) -> Statement {
         let steps = request.isMaximal ? facts.definitions[platform].map(ProvenanceSteps.init) : nil
-        let (parameters, isComplete) = parameters(adding: steps?.credentials ?? [:])
+        let credentials = steps == nil ? [:] : steps?.credentials
+        let (parameters, isComplete) = parameters(adding: credentials ?? [:])
         var extra: [String: CanonicalJSON] = [:]
         extra["source"] = facts.dockerfile.flatMap { steps?.source($0, named: fileName) }
         extra["layers"] = images.first { $0.platform == platform }.flatMap { steps?.layers(layers, of: $0.config) }
         if !vcs.isEmpty { extra["vcs"] = .object(vcs.mapValues(CanonicalJSON.text)) }
         let parts = Parts(
-            parameters: parameters, isRequestComplete: isComplete, materials: dependencies(of: platform),
+            parameters: parameters, isRequestComplete: isComplete && credentials != nil,
+            materials: dependencies(of: platform),
             buildConfig: steps?.buildConfig, buildKitMetadata: .object(extra))
         return Statement(
             fileName: "provenance.json", predicateType: "https://slsa.dev/provenance/" + request.version.rawValue,
@@ -127,7 +131,8 @@ struct Provenance: Sendable {
     }
 
     private func parameters(adding credentials: [String: CanonicalJSON]) -> (json: CanonicalJSON, isComplete: Bool) {
-        var (arguments, isComplete) = ([String: CanonicalJSON](), true)
+        var arguments = [String: CanonicalJSON]()
+        var isComplete = true
         for (key, value) in facts.options
         where !Self.omittedOptions.contains(key) && !Self.omittedPrefixes.contains(where: key.hasPrefix) {
             let kept = published(key, value)

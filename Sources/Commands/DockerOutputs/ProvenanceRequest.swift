@@ -20,11 +20,11 @@ struct ProvenanceRequest: Equatable, Sendable {
 
     init() {}
 
-    init(_ attributes: AttestationAttributes) throws(UsageError) {
+    init(_ attributes: FlagAttributes) throws(UsageError) {
         var attributes = attributes
         let place = attributes.place
-        isInlineOnly = try attributes.takeFlag("inline-only")
-        isReproducible = try attributes.takeFlag("reproducible")
+        isInlineOnly = try attributes.takeBool("inline-only") == true
+        isReproducible = try attributes.takeBool("reproducible") == true
         builderID = attributes.take("builder-id") ?? ""
         if let text = attributes.take("version") {
             guard let known = Version(rawValue: text) else {
@@ -32,7 +32,7 @@ struct ProvenanceRequest: Equatable, Sendable {
             }
             version = known
         }
-        if try attributes.takeFlag("complete-materials") {
+        if try attributes.takeBool("complete-materials") == true {
             throw UsageError(
                 "\(place): complete-materials is not supported, since weft does not record RUN's downloads: remove it")
         }

@@ -26,9 +26,9 @@ struct ProvenanceSteps {
         }
     }
 
-    /// The ids of secrets and SSH agents.
-    var credentials: [String: CanonicalJSON] {
-        let parameters = definition.parameters
+    /// The ids of secrets and SSH agents, or nil if they cannot be listed. The lowering reports errors in the Dockerfile.
+    var credentials: [String: CanonicalJSON]? {
+        guard let parameters = try? definition.parameters() else { return nil }
         return ["secrets": parameters.secrets, "ssh": parameters.agents].filter { !$1.isEmpty }.mapValues { list in
             .array(list.map { .sparse(["id": .text($0.name), "optional": .flag(!$0.isRequired)]) })
         }
@@ -62,7 +62,9 @@ struct ProvenanceSteps {
     /// For each step of the final stage, the blobs up to its own. The history tells which steps have made one.
     func layers(_ blobs: [Descriptor], of config: ImageConfig) -> CanonicalJSON? {
         guard !blobs.isEmpty, blobs.count == config.diffIDs.count else { return nil }
-        var (history, blobs, found) = (config.history[...], blobs[...], [String: CanonicalJSON]())
+        var history = config.history[...]
+        var blobs = blobs[...]
+        var found = [String: CanonicalJSON]()
         for number in sequence(first: definition.steps.last.number, next: { stages[$0].parent?.number }) {
             if let place = nearest[number] { found["step\(place):0"] = .array([.array(blobs.map(\.json))]) }
             if stages[number].history != nil, history.popLast()?.isEmptyLayer == false { blobs = blobs.dropLast() }

@@ -41,7 +41,9 @@ enum ScanResult {
     /// The text of the member `predicate` of a valid JSON object. Decoding and encoding it would change its numbers, and take
     /// many times its size in memory.
     private static func predicate(in bytes: [UInt8]) -> ArraySlice<UInt8>? {
-        var (depth, index, start) = (0, 0, 0)
+        var depth = 0
+        var index = 0
+        var start = 0
         // The last string at the top level, which is the key when an object begins.
         var key: ArraySlice<UInt8> = []
         while index < bytes.count {

@@ -35,7 +35,8 @@ struct WrittenTree {
     /// - Parameter bytesMax: of all together.
     func files(in directory: String, bytesMax: Int) throws -> [(name: String, bytes: [UInt8])] {
         let prefix = Array((directory + "/").utf8.dropFirst())
-        var (files, left) = ([(name: String, bytes: [UInt8])](), bytesMax)
+        var files = [(name: String, bytes: [UInt8])]()
+        var left = bytesMax
         _ = try walk { path in
             let name = path.dropFirst(prefix.count)
             guard path.starts(with: prefix), !name.contains(UInt8(ascii: "/")) else { return }
@@ -50,7 +51,8 @@ struct WrittenTree {
     }
 
     private func walk(_ visitFile: ([UInt8]) throws -> Void) throws -> Int {
-        var (waiting, changedCount) = (try Directory(duplicating: root.descriptor).names(), 0)
+        var waiting = try Directory(duplicating: root.descriptor).names()
+        var changedCount = 0
         while let path = waiting.popLast() {
             try Task.checkCancellation()
             let name = try FileName(bytes: path)

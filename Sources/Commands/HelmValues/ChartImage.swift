@@ -33,8 +33,12 @@ package struct ChartImage: Equatable, Sendable {
         guard let parsed = try? ImageReference(reference), let tag = parsed.tag, parsed.digest == nil else {
             throw UsageError("the image \(shown) is named \(PrintableText.quoted(reference)), which is not REPO:TAG")
         }
-        (self.name, self.isFinal, self.tag, self.digest) = (name, isFinal, tag, digest)
-        (repo, repository) = (String(reference.dropLast(tag.count + 1)), parsed.repository)
+        self.name = name
+        self.isFinal = isFinal
+        self.tag = tag
+        self.digest = digest
+        repo = String(reference.dropLast(tag.count + 1))
+        repository = parsed.repository
     }
 
     /// The final images of a build.

@@ -27,7 +27,10 @@ package struct ServiceValues: Sendable {
     private static let stubTag = "TAG"
 
     package init(project: String, environment: String, namespace: String, commit: CommitFacts) {
-        (self.project, self.environment, self.namespace, self.commit) = (project, environment, namespace, commit)
+        self.project = project
+        self.environment = environment
+        self.namespace = namespace
+        self.commit = commit
     }
 
     package func yaml(_ images: ImageSet) throws(UsageError) -> String {
@@ -43,25 +46,32 @@ package struct ServiceValues: Sendable {
             let stub = Self.fields(
                 registry: "REGISTRY", path: "NAMESPACE/NAME", image: Self.stubRepo, repo: Self.stubRepo,
                 tag: Self.stubTag, digest: "DIGEST")
-            (werf["repo"], werf["is_stub"], werf["stub_image"]) = (.string(Self.stubRepo), .bool(true), stub["ref_tag"])
+            werf["repo"] = .string(Self.stubRepo)
+            werf["is_stub"] = .bool(true)
+            werf["stub_image"] = stub["ref_tag"]
             for name in names { named[name] = stub }
         case .built(let built, let repo):
             werf["repo"] = .string(repo ?? (built.first(where: \.isFinal) ?? built.first)?.repo ?? "")
             for image in built { named[image.name] = Self.fields(of: image) }
             if let nameless = named.removeValue(forKey: "") {
-                (werf["is_nameless_image"], werf["nameless_image"]) = (.bool(true), nameless["ref_tag"])
+                werf["is_nameless_image"] = .bool(true)
+                werf["nameless_image"] = nameless["ref_tag"]
             }
         }
         let env: TemplateValue? = environment.isEmpty ? nil : .string(environment)
         let config = dockerConfig.map { TemplateValue.string(Base64.encode($0)) }
         werf["env"] = env
         var shared = werf
-        (shared["images"], shared["dockerconfigjson"]) = (.map(of: named.mapValues { .map(of: $0) }), config)
+        shared["images"] = .map(of: named.mapValues { .map(of: $0) })
+        shared["dockerconfigjson"] = config
         werf["image"] = .map(of: named.compactMapValues { $0["ref_tag"] })
         werf["tag"] = .map(of: named.compactMapValues { $0["tag"] })
-        var (values, global): ([String: TemplateValue], [String: TemplateValue]) = ([:], [:])
-        (global["werf"], global["env"]) = (.map(of: shared), env)
-        (values["werf"], values["dockerconfigjson"]) = (.map(of: werf), config)
+        var values: [String: TemplateValue] = [:]
+        var global: [String: TemplateValue] = [:]
+        global["werf"] = .map(of: shared)
+        global["env"] = env
+        values["werf"] = .map(of: werf)
+        values["dockerconfigjson"] = config
         if hasGlobal { values["global"] = .map(of: global) }
         do { return try YAMLWriter.write(.map(of: values), TemplateBudget(TemplateLimits())) + "\n" } catch {
             throw UsageError("can't write the values: \(error.problem)")
@@ -69,7 +79,8 @@ package struct ServiceValues: Sendable {
     }
 
     private static func fields(of image: ChartImage) -> [String: TemplateValue] {
-        let (host, path) = (image.repository.registry, image.repository.path)
+        let host = image.repository.registry
+        let path = image.repository.path
         // go-containerregistry's name for it.
         let registry = host == RepositoryName.dockerHub ? "index.docker.io" : host
         return fields(

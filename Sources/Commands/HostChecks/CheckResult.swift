@@ -60,6 +60,7 @@ package struct HostReport: Encodable, Sendable {
     init(build: [CheckResult], node: [CheckResult], registries: [RegistryPath] = []) {
         ok = !(build + node + registries.flatMap(\.checks)).contains { $0.status == .failed }
         self.registries = registries
-        (self.build, self.node) = (build, node)
+        self.build = build
+        self.node = node
     }
 }

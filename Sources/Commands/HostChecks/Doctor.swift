@@ -17,7 +17,9 @@ package struct Doctor: Sendable {
     ) {
         self.registries = registries
         self.store = settings?.store ?? store
-        (self.settings, self.repo, self.environment) = (settings, repo, environment)
+        self.settings = settings
+        self.repo = repo
+        self.environment = environment
     }
 
     package func run() async -> HostReport {

@@ -8,7 +8,8 @@ package struct RepoCheck: Sendable {
     private let configuration: RegistryConfiguration
 
     package init(repo: String, configuration: RegistryConfiguration) {
-        (name, self.configuration) = (repo, configuration)
+        name = repo
+        self.configuration = configuration
     }
 
     func run() async -> [CheckResult] {

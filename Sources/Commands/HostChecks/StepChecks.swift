@@ -25,7 +25,8 @@ enum StepChecks {
                 fix: "start the container with --privileged")
         }
         guard let namespace = UserNamespace.current else { return .ok("privileges", "root, with a mount namespace") }
-        let (users, groups) = (max(namespace.users.count, 1) - 1, max(namespace.groups.count, 1) - 1)
+        let users = max(namespace.users.count, 1) - 1
+        let groups = max(namespace.groups.count, 1) - 1
         let kind = namespace.isInherited ? "root of a user namespace" : "rootless"
         let detail = "\(kind), with \(users) subordinate UIDs and \(groups) GIDs"
         guard min(users, groups) < nobody else { return .ok("privileges", detail) }

@@ -1,6 +1,5 @@
 // A trial step in a temporary store beside the real one.
 import BlobStore
-import BuildDriver
 import Executor
 import FoundationEssentials
 import Linux

@@ -1,20 +1,20 @@
-// What tells the builds of one image from those of others, on any host (MeshInternals.md#fingerprints).
+// The keys under which the builds of one image are found again, on any host (MeshInternals.md#fingerprints).
 
-import Digests
-import DockerFlags
+package import Digests
+package import DockerFlags
 import DockerfileStages
 import Git
-import Images
+package import Images
 import Stages
 import SystemPackage
 
-struct ImageIdentity: Equatable, Sendable {
+package struct ImageLineage: Equatable, Sendable {
     /// A build is compared with those under the first name, and is kept under all.
     private let names: [[String]]
     /// Without a git remote, names such as `app` are common, and tell images apart only for one client.
     private var isOfOneClient = false
     /// Empty where it is not known.
-    let commit: String
+    package let commit: String
     /// The git remote of a Docker build, without credentials. Empty where it is not known.
     private(set) var source = ""
 
@@ -28,7 +28,7 @@ struct ImageIdentity: Equatable, Sendable {
     /// - Parameters:
     ///   - options: those of the frontend, as buildx sends them.
     ///   - repository: that of its first tag. The tag itself changes with each commit.
-    init(
+    package init(
         _ request: DockerBuildRequest, options: [String: String], repository: String?, dockerfile: [UInt8],
         caller: String, commit: String
     ) {
@@ -65,7 +65,7 @@ struct ImageIdentity: Equatable, Sendable {
 
     private static let commitLengthMax = 64
 
-    func keys(for platform: Platform, client: String) -> [BlobDigest] {
+    package func keys(for platform: Platform, client: String) -> [BlobDigest] {
         let scope = [platform.description, isOfOneClient ? client : ""]
         return names.map { BlobDigest(of: Array(($0 + scope).joined(separator: "\0").utf8)) }
     }

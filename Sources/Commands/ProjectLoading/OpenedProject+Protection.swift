@@ -1,15 +1,17 @@
 // Ties images to the project's commit, so that a cleanup keeps them.
+package import CommandOptions
 import CommandSupport
 import FoundationEssentials
 import Images
 import Projects
 package import Publishing
 package import Registry
+import Sandbox
 import Stages
 
 extension OpenedProject {
     /// Nil with `cleanup.disable`.
-    func cleanupTags() throws -> CleanupTags? {
+    package func cleanupTags() throws -> CleanupTags? {
         let commits = [commit, try git?.mappingCommit().merge?.from].compactMap { $0 }
         let keepsCommits = git?.isDevelopment == false && !project.meta.gitHistoryBasedCleanupDisabled
         return project.meta.cleanupDisabled ? nil : CleanupTags(commits: keepsCommits ? commits : [])
@@ -31,7 +33,7 @@ extension OpenedProject {
                 flags.repo = name
                 let markers = MarkerImages(
                     client: client, repository: try flags.repository(), project: project.name,
-                    platform: Self.hostPlatform, now: Clock.milliseconds)
+                    platform: HostPlatforms.host, now: Clock.milliseconds)
                 let meta = MetaRepo(try flags.metaRepository(warn: warn), of: markers)
                 for repository in [markers.repository, meta.repository] { client.expectPush(to: repository) }
                 try await ReportProtection(

@@ -1,30 +1,31 @@
 // The images of a build in the order of their dependencies, each once for every platform.
 import CommandSupport
-import Images
-import Projects
+package import Images
+package import Projects
 import Reports
-import Solver
-import Stages
+import Sandbox
+package import Solver
+package import Stages
 
 /// An image of werf.yaml for one platform, and what the solver is told of it.
-struct ImageRequest: Sendable {
-    let image: ProjectImage
-    let target: BuildTarget
+package struct ImageRequest: Sendable {
+    package let image: ProjectImage
+    package let target: BuildTarget
 
     /// Its name in `LastBuildInputs`, whatever other platforms are built with it.
-    var memoryName: String {
-        target.platform == BuildHost.platform
+    package var memoryName: String {
+        target.platform == HostPlatforms.host
             ? image.name : ImageRecord.label(image.name, platform: target.platform.description)
     }
 }
 
 extension [ImageRequest] {
-    func platforms(builtOn build: Platform) -> [ImagePlatforms] {
+    package func platforms(builtOn build: Platform) -> [ImagePlatforms] {
         map { ImagePlatforms(target: $0.target.platform, build: build, isExplicit: $0.target.isPlatformExplicit) }
     }
 
     /// For a local repo: a manifest digest exists in a registry only.
-    func refuseImageDigests() throws {
+    package func refuseImageDigests() throws {
         for image in map(\.image) {
             let arguments = image.dockerfile?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetBuildArg) }
             let variables = image.stapel?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetEnv) }
@@ -41,7 +42,7 @@ extension OpenedProject {
     /// Dependencies before those that need them; the platforms of an image follow each other.
     ///
     /// - Parameter only: the one platform to build; its stages are those of a build of all platforms.
-    func requests(_ names: [String], only: Platform?) throws -> [ImageRequest] {
+    package func requests(_ names: [String], only: Platform?) throws -> [ImageRequest] {
         let images = try project.sets(of: names).joined().map { name in
             guard let image = project.image(named: name) else {
                 throw UsageError("no image \"\(name)\" in \(project.configPath)")
@@ -63,7 +64,7 @@ extension OpenedProject {
                 isFinal: image.final,
                 configType: image.stapel != nil ? .stapel : image.isStaged ? .staged : .dockerfile,
                 hasEarlySteps: image.stapel == nil && !image.isStaged && image.dockerfile?.docker == nil)
-            target.isPlatformExplicit = image.platforms != [BuildHost.platform]
+            target.isPlatformExplicit = image.platforms != [HostPlatforms.host]
             target.isPublished = project.hasRepo
             target.showsPlatform = places.count > 1
             return ImageRequest(image: image, target: target)

@@ -1,39 +1,37 @@
 // A project as a command finds it: its images, the files that count, and its git part if it has one.
-import BuildInputs
+package import BuildInputs
+package import CommandOptions
 import CommandSupport
-import DockerfileFrontend
+package import DockerfileFrontend
 import FileTrees
-import Git
+package import Git
 import Images
 package import Projects
-import SSH
-import Sandbox
+package import SSH
 import SystemPackage
 
 package struct OpenedProject {
     package let project: Project
     /// Configuration, Dockerfiles and ignore files.
-    let files: ProjectFileSet
+    package let files: ProjectFileSet
     /// The build contexts of `weft docker build`, by the names of `ContentSource.directory`.
-    let directories: [String: DirectorySpec]
+    package let directories: [String: DirectorySpec]
     /// Has the other build contexts, and the secrets.
-    private(set) var caller: (any RemoteInputs)?
-    private(set) var docker: (any DockerBuildInputs)?
+    package private(set) var caller: (any RemoteInputs)?
+    package private(set) var docker: (any DockerBuildInputs)?
     /// The clones of remote repositories: in the project's repository, or else in the store.
-    let remotes: CloneStore
-    let sshAgents: SSHAgents?
+    package let remotes: CloneStore
+    package let sshAgents: SSHAgents?
     /// Nil for `weft docker build`.
-    let git: ProjectRepository?
+    package let git: ProjectRepository?
     /// Set in a Docker build.
-    var dockerIdentity: (@Sendable () -> ImageIdentity)?
-
-    static let hostPlatform = HostPlatforms.host
+    package var dockerIdentity: (@Sendable () -> ImageLineage)?
 
     /// The commit that contexts come from; empty without git.
-    var commit: String { git?.committed.commit.id.hex ?? "" }
+    package var commit: String { git?.committed.commit.id.hex ?? "" }
 
     /// The git remote without credentials, and the commit. Runs git. Each is empty where it is not known.
-    var revision: (source: String, commit: String) {
+    package var revision: (source: String, commit: String) {
         if let identity = dockerIdentity?() { return (identity.source, identity.commit) }
         return (git.flatMap { CheckoutOrigin(of: $0.repository).url }?.publicText ?? "", commit)
     }
@@ -43,20 +41,27 @@ package struct OpenedProject {
     }
 
     /// One image, without git and without werf.yaml.
-    init(
+    package init(
         _ image: DockerfileImage, dockerfile: [UInt8], directories: [String: DirectorySpec], sshAgents: SSHAgents,
         clones: CloneStore, caller: (any RemoteInputs)?, docker: any DockerBuildInputs
     ) {
         self.docker = docker
         project = Project(name: Project.dockerName, images: [.dockerfile(image)])
         files = ProjectFileSet(all: OneFile(path: image.dockerfilePath, bytes: dockerfile))
-        (self.directories, self.sshAgents, git) = (directories, sshAgents, nil)
-        (remotes, self.caller) = (clones, caller)
+        self.directories = directories
+        self.sshAgents = sshAgents
+        git = nil
+        remotes = clones
+        self.caller = caller
     }
 
     private init(_ project: Project, _ files: ProjectFileSet, _ git: ProjectRepository) {
-        (self.project, self.files, self.git, remotes) = (project, files, git, git.repository.remotes)
-        (directories, sshAgents) = ([:], git.repository.sshAgents)
+        self.project = project
+        self.files = files
+        self.git = git
+        remotes = git.repository.remotes
+        directories = [:]
+        sshAgents = git.repository.sshAgents
     }
 
     /// The werf.yaml of a repository.
@@ -77,15 +82,15 @@ package struct OpenedProject {
     }
 
     /// May run git.
-    func identity(of image: ProjectImage) -> ImageIdentity {
-        dockerIdentity?() ?? ImageIdentity(project: project.name, image: image.name, commit: commit)
+    package func identity(of image: ProjectImage) -> ImageLineage {
+        dockerIdentity?() ?? ImageLineage(project: project.name, image: image.name, commit: commit)
     }
 
     /// After the command has written its files, so that later commands know them as weft's own.
     package func recordOutputs() { git?.outputs.record() }
 
     /// Runs `body` as `SeenChanges.reading` does.
-    func reading<Value>(_ body: () throws -> Value) throws -> Value {
+    package func reading<Value>(_ body: () throws -> Value) throws -> Value {
         guard let git else { return try body() }
         return try git.changes.reading(body)
     }
@@ -93,10 +98,10 @@ package struct OpenedProject {
 
 extension Project {
     /// What build records and learned durations call all builds by Docker's rules. No werf.yaml can have this name.
-    static let dockerName = "docker_build"
+    package static let dockerName = "docker_build"
 
     /// False for a build by Docker's rules, which returns its images.
-    var hasRepo: Bool { name != Self.dockerName }
+    package var hasRepo: Bool { name != Self.dockerName }
 }
 
 private struct OneFile: ProjectFiles {

@@ -1,11 +1,11 @@
 // The project's repository as git mappings see it.
-import BuildInputs
+package import BuildInputs
 import CommandSupport
-import FileTrees
+package import FileTrees
 import Git
-import GitMappings
-import Linux
-import Projects
+package import GitMappings
+package import Linux
+package import Projects
 import Stages
 
 extension ProjectRepository {
@@ -22,7 +22,7 @@ extension ProjectRepository {
         return MappingCommit(id: commit.id.hex, merge: merge)
     }
 
-    func mappingSources(
+    package func mappingSources(
         _ meta: ProjectMeta, contexts: GitContexts, on threads: BlockingThreads, environment: [String: String],
         results: StoredTexts,
         warn: @escaping @Sendable (String) -> Void

@@ -1,33 +1,35 @@
 // The git part of a project: the commit that is built, its history, and what the work tree has beside it.
 import BlobStore
-import BuildInputs
+package import BuildInputs
+import CommandOptions
 import CommandSupport
 import Digests
-import DockerfileFrontend
+package import DockerfileFrontend
 import FileTrees
 import FoundationEssentials
-import Git
+package import Git
 import Includes
 import Projects
 import Reports
 import SSH
+import Sandbox
 import SystemPackage
 import Tasks
 import TemplateRuntime
 
-struct ProjectRepository {
-    let repository: Repository
+package struct ProjectRepository {
+    package let repository: Repository
     let committed: CommitFiles
     /// What is not in the commit.
-    let changes: SeenChanges
-    let history: ProjectHistory
+    package let changes: SeenChanges
+    package let history: ProjectHistory
     let outputs: OutputFiles
     let isVirtualMerge: Bool
     let isDevelopment: Bool
     /// `changes`, where those in what images take are errors.
     let forbiddenChanges: SeenChanges?
 
-    var tree: ProjectTree { .commit(committed, in: repository, changes: forbiddenChanges) }
+    package var tree: ProjectTree { .commit(committed, in: repository, changes: forbiddenChanges) }
 
     /// Reads werf.yaml, while git may still be looking for what is not committed.
     static func read(
@@ -49,7 +51,7 @@ struct ProjectRepository {
             try flags.dev
             ? repository.devCommit(ignore: flags.devIgnore, outputs: outputs, branch: flags.devBranch)
             : repository.commit(repository.head)
-        let cache = store.map { TreeCache(folder: BuildHost.hashesFolder(FilePath($0.backendStoragePath))) }
+        let cache = store.map { TreeCache(folder: Store.hashesDirectory(in: FilePath($0.backendStoragePath))) }
         let committed = try repository.files(of: commit.id, cache: cache) { Failure.note("Warning: \($0)") }
         let options = try options(flags, repository, environment)
         let facts = CommitFacts(commit)
@@ -78,7 +80,7 @@ struct ProjectRepository {
     static func options(
         _ flags: ProjectOpening, _ repository: Repository, _ environment: [String: String]
     ) throws -> ProjectOptions {
-        var options = ProjectOptions(hostPlatform: OpenedProject.hostPlatform)
+        var options = ProjectOptions(hostPlatform: HostPlatforms.host)
         let path = ProjectPath(
             currentDirectory: FileManager.default.currentDirectoryPath, workTree: repository.workTree.string,
             project: repository.projectPath)

@@ -1,8 +1,8 @@
 // Finds the causes of an image's cache misses by comparing its steps with those of an earlier build.
 
-import MeshProtocol
+package import MeshProtocol
 
-struct BuildComparison {
+package struct BuildComparison {
     private typealias Value = ImageFingerprint.Value
 
     private static let idLength = 8
@@ -14,7 +14,9 @@ struct BuildComparison {
 
     /// The causes by stage number. Branches and bake targets build one image in several variants, so the comparison is with
     /// the build that differs least in anything but files, and of those with the newest.
-    static func causes(of steps: [CurrentStep], files: [FileHashes], commit: String, among earlier: [ImageFingerprint])
+    package static func causes(
+        of steps: [CurrentStep], files: [FileHashes], commit: String, among earlier: [ImageFingerprint]
+    )
         -> [Int: String]
     {
         let comparisons = earlier.sorted { $0.time > $1.time }.map { BuildComparison(steps, $0) }

@@ -1,9 +1,9 @@
 // A step of the running build: its fingerprint, and what only the comparison needs of it.
 
-import MeshProtocol
+package import MeshProtocol
 
-struct CurrentStep: Sendable {
-    var stored: ImageFingerprint.Step
+package struct CurrentStep: Sendable {
+    package var stored: ImageFingerprint.Step
     /// Its number among the image's stages.
     var stage = 0
     var isMiss = false

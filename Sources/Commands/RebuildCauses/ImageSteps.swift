@@ -3,21 +3,22 @@
 import Digests
 import Images
 import MeshProtocol
-import Projects
-import Solver
-import Stages
+package import ProjectLoading
+package import Projects
+package import Solver
+package import Stages
 import StapelStages
 
-struct ImageSteps: Sendable {
-    enum FileSource: Sendable {
+package struct ImageSteps: Sendable {
+    package enum FileSource: Sendable {
         case context(ContextKey)
         /// Nil patterns take all files.
         case mapping(GitMapping, patterns: [String]?)
     }
 
-    private(set) var steps: [CurrentStep] = []
+    package private(set) var steps: [CurrentStep] = []
     /// By `FileHashes.id`.
-    private(set) var sources: [UInt64: FileSource] = [:]
+    package private(set) var sources: [UInt64: FileSource] = [:]
     private let stages: [Stage]
     /// By stage number, the nearest stage at or below it that is a step or a base.
     private var nearest: [Int?] = []
@@ -25,7 +26,7 @@ struct ImageSteps: Sendable {
     private var indexes: [Int: Int] = [:]
 
     /// - Parameter misses: stage numbers.
-    init(_ solved: SolvedImage, of request: ImageRequest, misses: Set<Int>) throws {
+    package init(_ solved: SolvedImage, of request: ImageRequest, misses: Set<Int>) throws {
         stages = solved.stages
         var values = StepValues(stages, of: request.image)
         for (number, stage) in stages.enumerated() {
@@ -113,7 +114,7 @@ struct ImageSteps: Sendable {
 
 extension ImageRequest {
     /// Whether the stage is looked up in a cache.
-    func isCompared(_ stage: Stage) -> Bool {
+    package func isCompared(_ stage: Stage) -> Bool {
         stage.work.changesFiles || stage.publicity == .published && target.isPublished
     }
 }

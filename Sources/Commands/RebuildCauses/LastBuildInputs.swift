@@ -41,7 +41,7 @@ package struct ImageInputs: Codable, Equatable {
         self.stages = stages
     }
 
-    init(image: String, commit: String, solved: SolvedImage) {
+    package init(image: String, commit: String, solved: SolvedImage) {
         var stages: [Stage] = []
         for (number, title) in solved.titles.enumerated() {
             guard let inputs = solved.inputs(number) else { continue }

@@ -8,7 +8,10 @@ package struct CleanupError: Error, CustomStringConvertible {
 
     package init(_ description: String) { self.description = description }
 
-    init(unanswered description: String) { (self.description, isUnanswered) = (description, true) }
+    init(unanswered description: String) {
+        self.description = description
+        isUnanswered = true
+    }
 
     init(unreadable tag: String, of repository: RepositoryName, _ reason: String) {
         description =

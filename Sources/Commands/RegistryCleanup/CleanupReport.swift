@@ -29,7 +29,9 @@ package struct CleanupReport: Sendable {
             [("command", Self.quoted(command)), ("dryRun", "\(isDryRun)"), ("repo", Self.quoted(repo))]
             + (finalRepo.map { [("finalRepo", Self.quoted($0))] } ?? [])
         let inventory = outcome.plan.inventory
-        let (repos, rejected, customTags) = (inventory.repos, inventory.rejectedStages, inventory.customTags)
+        let repos = inventory.repos
+        let rejected = inventory.rejectedStages
+        let customTags = inventory.customTags
         let names = Dictionary(
             inventory.managedImages.union(outcome.plan.imageNames).map { (ServiceTags.metadataID($0), $0) },
             uniquingKeysWith: min)

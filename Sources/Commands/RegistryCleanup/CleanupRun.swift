@@ -30,7 +30,8 @@ package struct CleanupRun: Sendable {
     ///   - markers: of the primary repo.
     ///   - home: werf's home directory.
     package init(_ reader: InventoryReader, markers: MarkerImages, home: FilePath) {
-        (self.reader, self.home) = (reader, home)
+        self.reader = reader
+        self.home = home
         meta = MetaRepo(reader.repos.service, of: markers)
         deleter = DistributionDeleter(reader.client)
     }
@@ -53,7 +54,8 @@ package struct CleanupRun: Sendable {
         if !names.isEmpty { try await deleter.prepare(reader.repos.primary) }
         let id = CleanupID(start: meta.primary.now(), nonce: String(UInt64.random(in: 1 << 63 ... .max), radix: 16))
         let marks = CleanupMarks(id, in: meta.primary, now: meta.primary.now)
-        let (deletionGuard, lockFile) = (DeletionGuard(marks), CleanupLockFile(id, home: home))
+        let deletionGuard = DeletionGuard(marks)
+        let lockFile = CleanupLockFile(id, home: home)
         // No build reads a run tag there: it shows whether the listing is cut short (InventoryReader.requireGone).
         let metaMarks = meta.isSeparate ? CleanupMarks(id, in: meta.markers, now: meta.primary.now) : nil
         let plan: CleanupPlan

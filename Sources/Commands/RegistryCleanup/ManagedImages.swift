@@ -12,7 +12,8 @@ package struct ManagedImages: Sendable {
 
     /// Lists the repos.
     package init(_ meta: MetaRepo, deleter: VendorDeleters) async throws {
-        (self.meta, self.deleter) = (meta, deleter)
+        self.meta = meta
+        self.deleter = deleter
         listings = [(meta.primary, try await meta.primary.tags())]
         try await meta.verify(among: listings[0].tags)
         if meta.isSeparate { listings.append((meta.markers, try await meta.markers.tags())) }
@@ -32,7 +33,8 @@ package struct ManagedImages: Sendable {
     package func remove(_ name: String) async throws {
         let tag = ServiceTags.managedImage(name)
         for (markers, tags) in listings where tags.contains(tag) {
-            let (client, repository) = (markers.client, markers.repository)
+            let client = markers.client
+            let repository = markers.repository
             try await deleter.authenticate()
             // Markers of werf or an earlier weft may share a manifest, and deleting it would take the others too.
             guard try await markers.put(tag, labels: [MarkerImages.tagKey: tag]) else {

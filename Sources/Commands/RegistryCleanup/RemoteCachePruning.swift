@@ -14,7 +14,8 @@ package struct RemoteCachePruning: Sendable {
     private let client: RegistryClient
 
     package init(_ repository: RepositoryName, client: RegistryClient) {
-        (self.repository, self.client) = (repository, client)
+        self.repository = repository
+        self.client = client
     }
 
     /// - Parameter deleter: nil for a dry run.
@@ -25,7 +26,9 @@ package struct RemoteCachePruning: Sendable {
         let plan = inventory.plan(limits)
         guard let deleter, !plan.deleted.isEmpty else { return plan }
         try await deleter.prepare(repository)
-        var (open, kept, refusals) = (Array(plan.deleted.reversed()), Set(plan.kept), [String]())
+        var open = Array(plan.deleted.reversed())
+        var kept = Set(plan.kept)
+        var refusals = [String]()
         while case let next = inventory.guards.nextDeletions(among: open, keeping: kept), !next.isEmpty {
             let answers = try await mapBounded(next, atOnce: Self.requestsAtOnce) { digest -> String? in
                 let id = Deletion.ID(repository: repository, digest: digest)

@@ -209,7 +209,10 @@ enum WerfFlagTable {
     ) -> [WerfFlag] {
         flags.map { flag in
             var row = flag
-            (row.treatment, row.commands, row.advice, row.isGlobal) = (treatment, commands, advice, isGlobal)
+            row.treatment = treatment
+            row.commands = commands
+            row.advice = advice
+            row.isGlobal = isGlobal
             return row
         }
     }

@@ -19,7 +19,8 @@ struct WrittenFlags {
     /// - Parameter lookUp: the flag with this name or alias.
     init(_ arguments: [String], lookUp: @escaping (String) -> WerfFlag?) throws {
         let flags = arguments.prefix { $0 != "--" }
-        (rest, self.lookUp) = (flags, lookUp)
+        rest = flags
+        self.lookUp = lookUp
         while let word = rest.popFirst() { try read(word) }
         items.append(Item(words: Array(arguments[flags.endIndex...])))
     }

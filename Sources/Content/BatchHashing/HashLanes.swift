@@ -30,7 +30,8 @@ package struct HashLanes: Sendable, Equatable {
         let order = byteCounts.indices.sorted { byteCounts[$0] > byteCounts[$1] }
         // A lane of a vector has a third of libcrypto's speed; one with SHA instructions has nearly all of it.
         let busyLanesMin = hasInstructions ? 1.125 : 3
-        var (aloneCount, total) = (0, byteCounts.reduce(0) { $0 + Double($1) })
+        var aloneCount = 0
+        var total = byteCounts.reduce(0) { $0 + Double($1) }
         for index in order {
             guard features == 0 || Double(byteCounts[index]) * busyLanesMin > total else { break }
             total -= Double(byteCounts[index])

@@ -1,4 +1,4 @@
-// Blobs by digest: whatever lies here was verified when it was written.
+// Stores blobs by digest, each of which was verified when it was written.
 package import Digests
 import Glibc
 import Layers
@@ -7,8 +7,9 @@ package import SystemPackage
 
 // Safety: buffers live for one call.
 
-/// Blobs are not synced, so a crash of the host can leave one with its size and without its bytes. `contains` and `size` cost
-/// one system call and do not see that. Whoever decides not to fetch or make a blob because it is here asks for `verifiedSize`.
+/// This is the store's directory of blobs. Blobs are not synced, so a crash of the host can leave one with its size and
+/// without its bytes. `contains` and `size` cost one system call and do not detect that. A caller that skips a fetch or
+/// a build because the blob is here must ask for `verifiedSize`.
 package struct BlobDirectory: Sendable {
     let path: FilePath
     let partials: FilePath
@@ -22,7 +23,7 @@ package struct BlobDirectory: Sendable {
 
     package func contains(_ digest: BlobDigest) -> Bool { Disk.status(of: digest.hex, in: path) != nil }
 
-    /// Those that are absent, of a great many: looked for without a path value each.
+    /// Returns the digests whose blobs are absent. It avoids a `FilePath` for each, because there may be very many.
     package func missing(of digests: [BlobDigest]) -> [BlobDigest] {
         let prefix = path.string + "/"
         return digests.filter { unsafe access(prefix + $0.hex, F_OK) != 0 }
@@ -31,10 +32,11 @@ package struct BlobDirectory: Sendable {
     /// Bytes of the blob; nil when it is absent.
     package func size(_ digest: BlobDigest) -> Int64? { Disk.size(path(of: digest)) }
 
-    /// Unix seconds at which the blob was read last, or came; nil when it is absent.
+    /// Returns when the blob was last read or stored, in Unix seconds, or nil if it is absent.
     package func lastUse(of digest: BlobDigest) -> Int64? { Disk.modified(path(of: digest)) }
 
-    /// Sets that time to now. This changes the ctime too, which must not cost a verified blob another hash.
+    /// Sets the blob's last use to now. That changes its ctime too, which must not make a verified blob need another
+    /// hash.
     func noteUse(_ digest: BlobDigest) {
         let name = digest.hex
         // Cleaners compare whole seconds, and the requests of one job name the same files many times.
@@ -55,7 +57,7 @@ package struct BlobDirectory: Sendable {
         try read(digest, atMost: bytesMax, noting: UseInterval.usual)
     }
 
-    /// The same for those who clean: it is not used.
+    /// Reads the blob like `read`, but does not count as a use. Cleaners call this.
     package func look(at digest: BlobDigest, atMost bytesMax: Int) throws -> [UInt8] {
         try read(digest, atMost: bytesMax, noting: nil)
     }
@@ -81,7 +83,7 @@ package struct BlobDirectory: Sendable {
         } catch { throw StoreError(error, "open", path(of: digest)) }
     }
 
-    /// The same after hashing all of it; the position is at the beginning. The caller closes it.
+    /// Opens the blob after hashing all of it. The descriptor is at offset 0, and the caller closes it.
     package func openVerified(_ digest: BlobDigest) throws -> FileDescriptor {
         let file = try open(digest)
         do {
@@ -98,7 +100,7 @@ package struct BlobDirectory: Sendable {
     /// Hashes the blob on the disk; a damaged one is removed and reported as `corrupt`.
     package func verify(_ digest: BlobDigest) throws { try openVerified(digest).close() }
 
-    /// The same, unless the blob was verified and has not changed since. Gives its size.
+    /// Hashes the blob unless it was verified and has not changed since, and returns its size.
     private func verifyOnce(_ digest: BlobDigest, inProcess: Bool) throws -> Int64 {
         guard let status = Disk.status(of: digest.hex, in: path) else { throw StoreError.absentBlob(digest) }
         let isVerified = inProcess ? verified.isHashedHere(digest, status) : verified.contains(digest, status)
@@ -145,7 +147,8 @@ package struct BlobDirectory: Sendable {
     /// Hashes these blobs, and removes those that are damaged.
     func removeDamaged(among digests: [BlobDigest]) { for digest in digests { try? verify(digest) } }
 
-    /// `inode`: of the file that was read. Somebody may have put a good one in its place meanwhile.
+    /// Removes the blob and throws `corrupt` if the digests differ. `inode` is that of the file that was read: a file
+    /// that has replaced it meanwhile is left alone.
     private func require(_ digest: BlobDigest, is actual: BlobDigest, in inode: ino_t?) throws {
         guard digest != actual else { return }
         if Disk.status(path(of: digest))?.st_ino == inode { try Disk.remove(path(of: digest)) }
@@ -204,8 +207,8 @@ package struct BlobDirectory: Sendable {
         return try writer.finish()
     }
 
-    /// A download that may go on where an earlier one stopped. Nil while another process or thread writes it, and when one
-    /// has just finished it.
+    /// Opens a download that resumes where an earlier one stopped. Returns nil while another process or thread writes
+    /// the blob, and if one has just finished it.
     package func partial(_ digest: BlobDigest, size: Int64? = nil) throws -> PartialBlob? {
         guard let partial = try PartialBlob.open(digest, size: size, in: self) else { return nil }
         guard let size, self.size(digest) == size else { return partial }
@@ -213,8 +216,8 @@ package struct BlobDirectory: Sendable {
         return nil
     }
 
-    /// The same for one who waits for it. When another has the download and no byte comes any more, that is left to the
-    /// other, and one that begins anew is given.
+    /// Opens a download for a caller that polls for it. If another writer holds the download and has stalled, this
+    /// returns a separate one that starts at the first byte.
     package func partial(
         _ digest: BlobDigest, size: Int64, after patience: inout PartialBlobTimeout
     ) throws -> PartialBlob? {
@@ -223,17 +226,17 @@ package struct BlobDirectory: Sendable {
         return try PartialBlob.beginBeside(digest, size: size, in: self)
     }
 
-    /// Whether no byte comes any more of a download that another has.
+    /// Returns whether another writer's download of the blob has stalled.
     package func isStill(_ digest: BlobDigest, after patience: inout PartialBlobTimeout) -> Bool {
         patience.isOver(lastWrite: Disk.lastWrite(partials.appending(digest.hex)))
     }
 
-    /// Whether parts of it came in any order before: an in-order download would begin anew.
+    /// Returns whether an earlier download received parts out of order. A sequential download would discard those.
     package func isScattered(_ digest: BlobDigest, _ parts: BlobParts) -> Bool {
         Disk.size(partials.appending(digest.hex)) == parts.size
     }
 
-    /// The same for parts that come in any order.
+    /// Opens a download whose parts arrive in any order. Returns nil while another process or thread writes the blob.
     package func scattered(_ digest: BlobDigest, _ parts: BlobParts) throws -> ScatteredBlob? {
         try ScatteredBlob.open(digest, parts, in: self)
     }
@@ -248,7 +251,7 @@ package struct BlobDirectory: Sendable {
             guard path.extension == nil, Self.isOld(path, now),
                 let lock = try FileLock.take(PartialBlob.lockPath(path))
             else { continue }
-            // Somebody may have gone on with it until now.
+            // Another writer may have resumed the download before the lock was taken.
             if Self.isOld(path, now) { try Disk.remove(path) }
             lock.removeFile()
         }
@@ -258,7 +261,7 @@ package struct BlobDirectory: Sendable {
         Disk.modified(path).map { now - $0 > partialSecondsMax } ?? false
     }
 
-    /// Makes the blobs outlive a crash of the machine: one call for all that a publication names.
+    /// Makes the blobs survive a crash of the host. Pass all blobs of a publication in one call.
     package func sync(_ digests: [BlobDigest]) throws {
         for digest in digests {
             try verifyInProcess(digest)
@@ -267,6 +270,6 @@ package struct BlobDirectory: Sendable {
         try Disk.sync(path)
     }
 
-    /// Nothing there is no error.
+    /// Removes the blob. It is not an error if it is absent.
     package func remove(_ digest: BlobDigest) throws { try Disk.remove(path(of: digest)) }
 }

@@ -1,7 +1,7 @@
-// A blob in parts, all of one size but the last, and which of them are there.
+// Divides a blob into parts, and records which of them are present.
 import Digests
 
-/// How a blob falls into parts.
+/// This is the division of one blob into parts. All parts but the last have the same size, on every node.
 package struct BlobParts: Hashable, Sendable {
     /// Bytes of a part: long enough that asking for it costs nothing beside it. All nodes of a mesh use the same.
     package static let byteCount: Int64 = 4 << 20
@@ -30,7 +30,7 @@ package struct BlobParts: Hashable, Sendable {
     }
 }
 
-/// Some parts of a blob: a bit for each, the first in the lowest bit of the first byte.
+/// A part set is a bitmap of a blob's parts. The first part is the lowest bit of the first byte.
 package struct PartSet: Hashable, Sendable {
     /// Parts of the blob.
     package let count: Int
@@ -49,7 +49,7 @@ package struct PartSet: Hashable, Sendable {
         for part in 0..<count { insert(part) }
     }
 
-    /// Nil unless `hex` is what `hex` of a set of so many parts is.
+    /// Parses the `hex` form of a set of `count` parts. Returns nil for any other text.
     package init?(hex: some StringProtocol, count: Int) {
         self.init(count: count)
         guard let given = Hexadecimal.bytes(hex), given.count == bytes.count else { return nil }

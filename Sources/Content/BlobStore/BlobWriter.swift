@@ -1,15 +1,17 @@
-// A blob being written: hashed on the way, moved to its name when it is whole.
+// Writes a new blob into the store.
 package import Digests
 import SystemPackage
 
 // Safety: bytes are written and hashed within one call.
 
+/// The writer hashes the bytes as it writes them to the work area, and moves the file to its digest when it is
+/// finished. It removes an unfinished file, so readers never see a partial blob.
 package final class BlobWriter {
     private let folder: BlobDirectory
     private let expected: BlobDigest?
     private let expectedSize: Int64?
     private let path: FilePath
-    /// For code that writes by itself; then `finish(as:)` ends it.
+    /// A caller that writes to this descriptor directly must end with `finish(as:)`.
     let file: FileDescriptor
     private var hasher: Digests.Hasher? = Digests.Hasher(.sha256)
     private var isPlaced = false
@@ -18,7 +20,8 @@ package final class BlobWriter {
 
     init(_ folder: BlobDirectory, expecting digest: BlobDigest?, size: Int64?) throws {
         self.folder = folder
-        (expected, expectedSize) = (digest, size)
+        expected = digest
+        expectedSize = size
         path = folder.work.temporaryPath("blob")
         file = try Disk.create(path)
     }
@@ -41,7 +44,7 @@ package final class BlobWriter {
         try unsafe bytes.withUnsafeBytes { try unsafe append($0) }
     }
 
-    /// Checks size and digest and gives the blob its name; not yet synced to the disk. Call once.
+    /// Checks the size and the digest, and moves the blob into the store without syncing it. Call it once.
     package func finish() throws -> (digest: BlobDigest, size: Int64) {
         guard let hasher = hasher.take() else { preconditionFailure("a blob is finished once") }
         let digest = BlobDigest(finishing: hasher)
@@ -53,7 +56,8 @@ package final class BlobWriter {
         return (digest, size)
     }
 
-    /// The same where the digest became known with the last byte; bytes of another name are dropped, and never were a blob.
+    /// Finishes a blob whose expected digest became known only with the last byte. Bytes with another digest never
+    /// enter the store.
     package func finish(expecting digest: BlobDigest) throws -> Int64 {
         guard let hasher = hasher.take() else { preconditionFailure("a blob is finished once") }
         let actual = BlobDigest(finishing: hasher)
@@ -62,7 +66,7 @@ package final class BlobWriter {
         return size
     }
 
-    /// For bytes that were hashed elsewhere.
+    /// Moves the blob into the store without a check. The caller has hashed the bytes.
     func finish(as digest: BlobDigest) throws {
         try folder.place(path, as: digest)
         isPlaced = true

@@ -1,7 +1,7 @@
-// A table of what can be looked up again, whose size does not depend on how long the process runs.
+// Caches values in memory, with a size that does not depend on how long the process runs.
 
-/// Two generations: when the newer one is full the older one is dropped. At least the last `capacity / 2` keys that were set
-/// are kept.
+/// The cache has two generations, and drops the older one when the newer one is full. It keeps at least the last
+/// `capacity / 2` keys that were set.
 package struct BoundedCache<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private let generationMax: Int
     private var newer: [Key: Value] = [:]
@@ -22,7 +22,10 @@ package struct BoundedCache<Key: Hashable & Sendable, Value: Sendable>: Sendable
         get { newer[key] ?? older[key] }
         set {
             older[key] = nil
-            if newValue != nil, newer.count >= generationMax, newer[key] == nil { (older, newer) = (newer, [:]) }
+            if newValue != nil, newer.count >= generationMax, newer[key] == nil {
+                older = newer
+                newer = [:]
+            }
             newer[key] = newValue
         }
     }

@@ -1,11 +1,11 @@
-// Small records by digest in a directory that limits its own size.
+// Stores small records by digest in a directory that limits its own size.
 package import Digests
 import Layers
 import Linux
 import SystemPackage
 
-/// It holds records that no cleanup ties to a layer. Each of 256 subdirectories keeps
-/// the records that were used last. Nothing is synced, and a damaged record counts as absent.
+/// The directory holds records that no cleanup ties to a layer. Each of its 256 subdirectories keeps the most recently
+/// used records. Nothing is synced, and a damaged record counts as absent.
 package struct BoundedRecords: Sendable {
     static let recordsPerDirectoryMax = 64
     private static let bytesMax = 4_096

@@ -1,20 +1,21 @@
-// The files beside the copies of cache mounts: a record for each cache, and what is known of the files of each copy.
+// Manages the files beside the copies of cache mounts: a record for each cache, and notes on the files of each copy.
 package import Digests
 import Layers
 package import SystemPackage
 
-/// A copy is the directory `DIGEST` or `DIGEST-NUMBER`. What a record says is its writer's business, except for the first
-/// line, which names the copies: a record whose copies were all evicted is removed.
+/// This is the store's directory of cache mounts, in which a copy is the directory `DIGEST` or `DIGEST-NUMBER`. The
+/// store reads only the first line of a record, which names the copies: a record whose copies were all evicted is
+/// removed.
 package struct CacheMountDirectory: Sendable {
-    /// A file that goes with a copy, and that is on the disk whenever the copy's files are.
+    /// A note is a file that belongs to a copy. It is on the disk whenever the copy's files are.
     package enum Note: String, CaseIterable, Sendable {
         case inventory = ".inventory"
         case inputs = ".inputs"
     }
 
-    /// Of one cache.
+    /// The most copies that one cache may have.
     package static let copiesMax = 64
-    /// Of the files that go with a copy.
+    /// The suffixes of the files that belong to a copy.
     private static let suffixes = [".index"] + Note.allCases.map(\.rawValue) + CopyMarks.suffixes
 
     package let path: FilePath
@@ -24,7 +25,8 @@ package struct CacheMountDirectory: Sendable {
     let syncs = BackgroundSyncs()
 
     init(path: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
-        (self.path, self.work) = (path, work)
+        self.path = path
+        self.work = work
         record = SealedRecord(kind: "cache-copies", version: 1, bytesMax: 32 << 20, log: log)
         notes = SealedRecord(kind: "cache-note", version: 1, bytesMax: 1 << 30, log: log)
     }
@@ -71,12 +73,12 @@ package struct CacheMountDirectory: Sendable {
 
     // MARK: Records
 
-    /// Of all records.
+    /// The keys of all records.
     package var keys: [BlobDigest] { names(ending: ".copies").compactMap { BlobDigest(hex: $0) } }
 
     package func hasRecord(_ key: BlobDigest) -> Bool { Disk.modified(file(key)) != nil }
 
-    /// Excludes other threads and processes from the record. The folder must exist.
+    /// Locks the record against other threads and processes. The directory must exist.
     package func withLock<Value>(_ key: BlobDigest, _ body: () throws -> Value) throws -> Value {
         let lock = try FileLock.wait(path.appending(".\(key.hex).lock")) {}
         defer { lock.removeFile() }
@@ -109,7 +111,7 @@ package struct CacheMountDirectory: Sendable {
         )
     }
 
-    /// Without the suffix.
+    /// Returns the file names that end in `suffix`, with the suffix removed.
     private func names(ending suffix: String) -> [String] {
         ((try? Directory(path).names()) ?? []).map { String(decoding: $0, as: UTF8.self) }
             .filter { $0.hasSuffix(suffix) }.map { String($0.dropLast(suffix.count)) }

@@ -1,10 +1,11 @@
-// Which steps used each cache mount of the store, when, and how long they took.
+// Records which steps used each cache mount of the store, when, and how long they took.
 package import Digests
 import Layers
 import SystemPackage
 
+/// A history lists the steps that used one cache mount. It keeps the `stepsMax` most recently used ones.
 package struct CacheMountHistory: Hashable, Sendable {
-    /// Times are milliseconds.
+    /// This is one step's use of the cache. Times are in milliseconds.
     package struct Step: Hashable, Sendable {
         package let name: BlobDigest
         /// Unix time.
@@ -14,9 +15,9 @@ package struct CacheMountHistory: Hashable, Sendable {
         package var laterRuns: Int64?
     }
 
-    /// Of one cache; the least recently used is dropped.
+    /// The most steps that are kept for one cache. The least recently used one is dropped.
     package static let stepsMax = 256
-    /// Weight of the newest run: 1 in so many.
+    /// The newest run has the weight 1/`decay` in the moving average.
     private static let decay: Int64 = 4
 
     /// The name of the cache's directory.
@@ -68,7 +69,8 @@ package struct CacheMountHistory: Hashable, Sendable {
     }
 }
 
-/// The files lie beside the caches. Of two steps that end at once one may be missing from a history: it is an estimate.
+/// The histories are stored as files beside the caches. They are estimates: if two steps end at the same time, one may
+/// be missing from a history.
 package struct CacheMountHistories: Sendable {
     private let path: FilePath
     private let work: WorkArea
@@ -77,14 +79,16 @@ package struct CacheMountHistories: Sendable {
     private static let lineBytesMax = 128
 
     init(path: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
-        (self.path, self.work) = (path, work)
+        self.path = path
+        self.work = work
         record = SealedRecord(
             kind: "cache-history", version: 1, bytesMax: (CacheMountHistory.stepsMax + 1) * Self.lineBytesMax, log: log)
     }
 
     /// Nil when there is none, and when garbage collection has removed the cache.
     package func read(_ key: BlobDigest) -> CacheMountHistory? {
-        guard let history = record.read(file(key)).flatMap(CacheMountHistory.init(encoded:)), hasCache(history.directory)
+        guard let history = record.read(file(key)).flatMap(CacheMountHistory.init(encoded:)),
+            hasCache(history.directory)
         else { return nil }
         return history
     }

@@ -1,11 +1,12 @@
-// A layer that an earlier release stored as its difference from another one (Upgrading.md#upgrading-from-030).
+// Reads a layer that an earlier release stored as its difference from another one (Upgrading.md#upgrading-from-030).
 
 import Digests
 import Layers
 import SystemPackage
 
-/// Its folder has `delta` and `base` in place of `fs`. The base has `fs`: there are no chains. It gets its own `fs` when it is
-/// first mounted, and is no delta from then on. `delta` stays, since that release may have it mounted.
+/// A delta layer's directory has `delta` and `base` in place of `fs`. Its base always has `fs`, so there are no chains.
+/// The layer gets its own `fs` when it is first mounted, and is no delta from then on. `delta` stays, since the earlier
+/// release may have it mounted.
 struct DeltaLayer {
     static let filesName = "delta"
     private static let record = SealedRecord(kind: "delta", version: 1, bytesMax: 256 << 20) { _ in }

@@ -1,18 +1,19 @@
-// The few file calls that the store is made of: whole small files, rename, link, sync.
+// Wraps the few file operations that the store needs: reading and writing small files, rename, link and sync.
 import Glibc
 import Linux
 import SystemPackage
 
 // Safety: C strings and buffers live for one call.
 
+/// These are the store's system calls. They all block, and their errors name the action and the path.
 enum Disk {
     static func makeDirectory(_ path: FilePath) throws(StoreError) {
         let code = unsafe path.withPlatformString { unsafe mkdir($0, 0o700) }
         guard code == 0 || errno == EEXIST else { throw failure("create directory", path) }
     }
 
-    /// Nil when there is no file; an error when it has more than `bytesMax` bytes. `interval`: the time of the file
-    /// says when it was last used, give or take so many seconds; nil: its use says nothing.
+    /// Returns nil if the file is absent, and throws if it has more than `bytesMax` bytes. With an `interval`, the read
+    /// counts as a use: it updates the file's time if that is more than `interval` seconds old.
     static func read(_ path: FilePath, atMost bytesMax: Int, noting interval: Int64? = nil) throws -> [UInt8]? {
         do {
             let file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .noFollow])
@@ -80,7 +81,7 @@ enum Disk {
         } catch { throw .init(error, "write", path) }
     }
 
-    /// Adds to the end of a file that nobody else writes; it is made where there is none. All of it or nothing.
+    /// Appends all of the bytes or none, and creates the file if it is missing. The file must have no other writer.
     static func append(_ bytes: [UInt8], to path: FilePath) throws(StoreError) {
         do {
             let file = try FileDescriptor.open(
@@ -113,7 +114,7 @@ enum Disk {
         return true
     }
 
-    /// Nothing there is no error.
+    /// Removes a file. It is not an error if it is absent.
     static func remove(_ path: FilePath) throws(StoreError) {
         let code = unsafe path.withPlatformString { unsafe unlink($0) }
         guard code == 0 || errno == ENOENT else { throw failure("remove", path) }
@@ -126,7 +127,8 @@ enum Disk {
         return code == 0 ? status : nil
     }
 
-    /// The same of a relative path below `folder`. Appending to a `FilePath` costs a third as much as the system call.
+    /// Returns the status of a relative path below `folder`. It avoids appending to a `FilePath`, which costs a third
+    /// as much as the system call.
     static func status(of name: String, in folder: FilePath) -> stat? {
         var status = stat()
         var path = unsafe folder.withPlatformString { unsafe Array(UnsafeBufferPointer(start: $0, count: strlen($0))) }
@@ -150,7 +152,7 @@ enum Disk {
 
     static func modified(_ status: stat) -> Int64 { Int64(status.st_mtim.tv_sec) }
 
-    /// Unix nanoseconds of the same; nil when there is nothing.
+    /// Returns the modification time in Unix nanoseconds, or nil if the file is absent.
     static func lastWrite(_ path: FilePath) -> Int64? {
         status(path).map { Int64($0.st_mtim.tv_sec) * 1_000_000_000 + Int64($0.st_mtim.tv_nsec) }
     }
@@ -174,7 +176,7 @@ enum Disk {
         guard fsync(file.rawValue) == 0 else { throw failure("sync", path) }
     }
 
-    /// A file, or a directory and with it the names in it.
+    /// Syncs a file, or a directory with its entries.
     static func sync(_ path: FilePath) throws(StoreError) {
         do {
             let file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec])
@@ -182,14 +184,14 @@ enum Disk {
         } catch { throw .init(error, "sync", path) }
     }
 
-    /// Sets the time of the file to now, unless it is newer than `interval` seconds. A store that can't be written to
-    /// is read all the same.
+    /// Sets the file's time to now if it is more than `interval` seconds old. Errors are ignored, so that a read-only
+    /// store can be read.
     static func noteUse(_ file: FileDescriptor, _ status: stat, _ interval: Int64) {
         guard UnixTime.seconds - modified(status) > interval else { return }
         _ = futimens(file.rawValue, nil)
     }
 
-    /// The same by name; false when there is nothing.
+    /// Sets the time of the file at `path` to now. Returns false if that fails, as for an absent file.
     @discardableResult
     static func noteUse(_ path: FilePath) -> Bool {
         unsafe path.withPlatformString { unsafe utimensat(AT_FDCWD, $0, nil, AT_SYMLINK_NOFOLLOW) } == 0
@@ -220,7 +222,7 @@ enum Disk {
 }
 
 extension StoreError {
-    /// Any error of a file call, with what was tried.
+    /// Wraps the error of a file operation with the action and the path.
     init(_ error: any Error, _ action: String, _ path: FilePath) {
         switch error {
         case let known as StoreError: self = known

@@ -1,9 +1,9 @@
-// A lock of the store, whose holder may remove its file.
+// Locks a file of the store against other threads and processes.
 import Glibc
 import Linux
 import SystemPackage
 
-/// Held as long as this value lives.
+/// The lock is held as long as this value lives. Its holder may remove the lock's file.
 final class FileLock: Sendable {
     private let flock: Flock
     private let path: FilePath
@@ -35,7 +35,7 @@ final class FileLock: Sendable {
                 lock = FileLock(try Flock(path), path)
                 guard try lock.flock.take(kind) else { return nil }
             } catch { throw .init(error, "lock", path) }
-            // The holder before may have removed the file: then this lock is on a name that is gone.
+            // The previous holder may have removed the file, in which case this lock excludes nobody.
             if try lock.isCurrent() { return lock }
         }
     }

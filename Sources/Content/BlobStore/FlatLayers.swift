@@ -1,18 +1,20 @@
-// The lower end of a chain of layers, merged into one directory whose files are hard links to theirs.
+// Merges the lower end of a chain of layers into one cached directory.
 import Digests
 import Glibc
 import Layers
 import Linux
 import SystemPackage
 
+/// The merged files are hard links to those of the layers. The directory is not synced, so it is merged again after a
+/// reboot, and also after a repair of one of its layers.
 struct FlatLayers {
     static let prefix = "flat-"
     static let bootName = "boot"
-    /// Names the layers, so that a cleaner knows what it is made of.
+    /// This file lists the merged layers, so that a cleaner knows what the directory needs.
     static let partsName = "layers"
-    /// Bytes of that file: as many layers as a chain may have.
+    /// The size limit of that file, which suffices for the longest chain.
     static let partsBytesMax = 1 << 20
-    /// Has `sources`, and the time at which the merge ended.
+    /// This file holds `sources`, and its time is the end of the merge.
     private static let sourcesName = "sources"
     private static let bootBytesMax = 64
 
@@ -23,7 +25,8 @@ struct FlatLayers {
 
     /// - Parameter diffIDs: bottom first.
     init(_ diffIDs: [BlobDigest], in layers: LayerDirectory) {
-        (self.layers, self.diffIDs) = (layers, diffIDs)
+        self.layers = layers
+        self.diffIDs = diffIDs
         digest = BlobDigest(of: Array((BlobDigest.chain(diffIDs)?.hex ?? "").utf8))
     }
 
@@ -36,15 +39,16 @@ struct FlatLayers {
         Array(diffIDs.map { "\(Disk.status(layers.files(of: $0))?.st_ino ?? 0)" }.joined(separator: "\n").utf8)
     }
 
-    /// It is not synced, so it is made again after a restart of the host.
+    /// The directory is not synced, so it is merged again after a reboot.
     private var isOfThisBoot: Bool {
         (try? Disk.read(folder.appending(Self.bootName), atMost: Self.bootBytesMax)) == Array(Boot.current.utf8)
     }
 
-    /// Writes to its files are found by the check of the layers, which share them.
+    /// Files are not checked here. They are shared with the layers, whose own check finds writes to them.
     private var isSound: Bool {
         guard isOfThisBoot else { return false }
-        let (record, files) = (folder.appending(Self.sourcesName), folder.appending(LayerDirectory.filesName))
+        let record = folder.appending(Self.sourcesName)
+        let files = folder.appending(LayerDirectory.filesName)
         return layers.checks.due(among: [digest]).isEmpty
             || layers.checks.run(digest) {
                 (try? Disk.read(record, atMost: Self.partsBytesMax)) == sources
@@ -80,7 +84,7 @@ struct FlatLayers {
             // A new link changes a file's ctime. A check that sees that waits for the lock, and then finds the mark renewed.
             let lock = try layers.lock(diffID, checkpoint)
             defer { lock.removeFile() }
-            try merger.add(source, implied: layers.implied(diffID))
+            try merger.add(source, implied: ImpliedDirectories(in: layers.folder(of: diffID)).read())
             let mark = LayerMark(in: layers.folder(of: diffID))
             if mark.exists { try mark.renew(in: layers.work) }
         }

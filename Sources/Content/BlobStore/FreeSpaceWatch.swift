@@ -1,8 +1,8 @@
 // Finds out whether the store's disk was full at some time while a step ran.
 import Synchronization
 
-/// A program can ignore ENOSPC and exit with 0, as busybox's awk does, so an exit code does not show that a step's files
-/// are complete. The kernel keeps no count of such errors: free space is sampled instead.
+/// The watch samples the free space, because the kernel keeps no count of ENOSPC errors. A program can ignore that
+/// error and exit with 0, as busybox's awk does, so an exit code does not show that a step's files are complete.
 package final class FreeSpaceWatch: Sendable {
     /// With less the disk counts as full: file systems refuse writes before they report 0.
     package static let bytesMin: Int64 = 1 << 20

@@ -1,15 +1,16 @@
-// The copies of Docker builds' inputs in a store: files that callers sent, mirrors, file lists, downloads and git clones.
+// Locates the copies of Docker builds' inputs in a store.
 import Digests
 import Layers
 package import SystemPackage
 
-/// An item's name is its path below the store's root.
+/// The copies are files that callers sent, mirrors, file lists, downloads and git clones. The item name of each is its
+/// path below the store's root.
 package struct InputCopies: Sendable {
     private let layers: LayerDirectory
     private var root: FilePath { layers.storeRoot }
 
     private static let contextPrefix = "sent-files"
-    /// Their entries are named by digests.
+    /// The entries of these directories are named by digests.
     private static let byDigest = [TreeMirrors.directoryName, ListSegments.directoryName, StoredDownload.directoryName]
     private static let callers = "callers"
     /// Where `CloneStore` keeps clones, below the root or a caller's home.
@@ -19,7 +20,7 @@ package struct InputCopies: Sendable {
 
     init(of layers: LayerDirectory) { self.layers = layers }
 
-    /// In the work area, since only this process knows what the file holds.
+    /// Returns a path in the work area, since only this process knows what the file holds.
     package func newContextPath() -> FilePath { layers.work.temporaryPath(Self.contextPrefix) }
 
     /// The directory for the clones that only `caller` may read.

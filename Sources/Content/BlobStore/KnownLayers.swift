@@ -1,12 +1,14 @@
-// Layers that this process has looked at: a chain of stages asks for the same ones again with every stage.
+// Caches in memory what this process has found out about layers.
 import Digests
 import Synchronization
 import SystemPackage
 
+/// A chain of stages asks for the same layers again with every stage. The cache is bounded, and an entry does not prove
+/// that its layer is still in the store.
 final class KnownLayers: Sendable {
     struct Layer: Sendable {
         let path: FilePath
-        /// What lies below it is not seen.
+        /// An opaque layer hides all layers below it.
         let isOpaque: Bool
         /// It has directories whose owners and modes only the layers below know.
         let hasImplied: Bool

@@ -1,8 +1,10 @@
-// Digests and listings of unpacked layers. Each is a file in a layer's directory, and is evicted with it.
+// Caches digests and listings that were computed from unpacked layers.
 package import Digests
 import Glibc
 package import SystemPackage
 
+/// Each result is a file in a layer's directory, so it is evicted with the layer. A result that is missing or damaged
+/// is computed again.
 package struct LayerDigests: Sendable {
     private let folders: LayerDirectory
     private let digests: SealedRecord
@@ -14,15 +16,15 @@ package struct LayerDigests: Sendable {
         listings = SealedRecord(kind: "listing", version: 1, bytesMax: 1 << 30, log: layers.log)
     }
 
-    /// The stored result of `compute`, which may depend only on `name` and on the files of `layers`.
+    /// Returns the cached result of `compute`, which may depend only on `name` and on the files of `layers`.
     ///
-    /// - Parameter layers: as `MountedLayers` gives them. The first one keeps the result.
+    /// - Parameter layers: are the paths from `MountedLayers`. The result is stored with the first.
     package func digest(_ name: String, of layers: [FilePath], compute: () throws -> BlobDigest) rethrows -> BlobDigest
     {
         try digest(at: path(of: name, layers, in: digests), compute)
     }
 
-    /// The same for a listed layer, which needs no directory.
+    /// Caches a digest of a listed layer, without needing its files in a directory.
     package func digest(_ name: String, ofListed diffID: BlobDigest, compute: () throws -> BlobDigest) rethrows
         -> BlobDigest
     {
@@ -37,7 +39,7 @@ package struct LayerDigests: Sendable {
         return digest
     }
 
-    /// The same for a longer result.
+    /// Caches a listing in the way that `digest` caches a digest.
     package func listing(_ name: String, of layer: FilePath, compute: () throws -> [UInt8]) rethrows -> [UInt8] {
         let path = path(of: name, [layer], in: listings)
         if let known = path.flatMap(listings.read) { return known }
@@ -52,8 +54,9 @@ package struct LayerDigests: Sendable {
     }
 
     private func path(of name: String, _ layers: [FilePath], in record: SealedRecord) -> FilePath? {
-        // With the inode and its ctime: a damaged layer is replaced at the same path, and inodes are reused. A damaged mirror
-        // is not, and a sound one may have held other layers in between.
+        // The key includes the inode and its ctime, because a damaged layer is replaced at the same path and inodes are
+        // reused. A mirror is identified by its layer instead: a damaged one is never replaced at its path, and a sound
+        // one may have held other layers in between.
         let mirrored = layers.map(TreeMirrors(of: folders).layer(at:))
         let identities = zip(layers, mirrored).compactMap { files, layer -> String? in
             if let layer { return "\(layer) \(files)" }

@@ -1,8 +1,8 @@
-// Layers that are kept as blobs only, by a process that may not create their owners, devices and whiteouts.
+// Keeps layers as blobs only, for a process that may not create their owners, devices and whiteouts.
 package import Digests
 package import Layers
 
-/// How a process keeps the layers that it receives.
+/// The form says how a process keeps the layers that it receives.
 package enum LayerForm: Sendable {
     /// As directories that can be mounted.
     case unpacked
@@ -18,21 +18,11 @@ extension LayerDirectory {
             return
         }
         try pins.leaseBlobs([blob])
-        if !contains(diffID) { try addRecord(blob, diffID, checkpoint) }
+        if !contains(diffID) {
+            try FetchedLayer(blob: blob, diffID: diffID, layers: self, checkpoint: checkpoint).addRecord()
+        }
         // Another process may have placed the layer with another blob.
         try verify(blob, unpacksTo: diffID, checkpoint: checkpoint)
-    }
-
-    private func addRecord(_ blob: BlobDigest, _ diffID: BlobDigest, _ checkpoint: @escaping Checkpoint) throws {
-        let layer = try reading(blob) { try LayerReader(checkpoint: checkpoint).measure($0) }
-        guard layer.diffID == diffID else { throw LayerError.wrongDiffID(expected: diffID, actual: layer.diffID) }
-        // A blob is checked against its digest whenever it is used, so a crash of the host needs no mark here.
-        let known = LayerRecord(
-            origin: .base, times: .kept, byteCount: layer.byteCount,
-            blobs: blobs.size(blob).map { [CompressedBlob(digest: blob, byteCount: $0)] } ?? [], unsyncedIn: nil)
-        let temporary = work.temporaryPath("layer")
-        try Disk.makeDirectory(temporary)
-        _ = try place(temporary, known, as: diffID)
     }
 
     /// The forms of a layer that are in the store.

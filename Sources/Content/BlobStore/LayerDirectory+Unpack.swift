@@ -1,7 +1,6 @@
-// Layers and the blobs that they came in: a blob is believed to hold a layer only after it was seen to.
+// Unpacks layers from blobs, and trusts a blob to hold a layer only after its tar was hashed.
 package import Digests
 package import Layers
-import Linux
 package import SystemPackage
 
 extension LayerDirectory {
@@ -22,40 +21,14 @@ extension LayerDirectory {
         _ blob: BlobDigest, expecting diffID: BlobDigest, limits: LayerLimits = .standard,
         checkpoint: @escaping Checkpoint = {}
     ) throws -> FilePath {
-        if let path = try unpackFirst(blob, diffID, limits, checkpoint) { return path }
+        let fetched = FetchedLayer(blob: blob, diffID: diffID, layers: self, checkpoint: checkpoint)
+        if let path = try fetched.unpack(limits) { return path }
         try verify(blob, unpacksTo: diffID, limits: limits, checkpoint: checkpoint)
         return files(of: diffID)
     }
 
-    /// Nil when the layer is here.
-    private func unpackFirst(
-        _ blob: BlobDigest, _ diffID: BlobDigest, _ limits: LayerLimits, _ checkpoint: @escaping Checkpoint
-    ) throws -> FilePath? {
-        if contains(diffID) { return nil }
-        if let problem = Kernel.openat2Problem { throw problem }
-        let lock = try lock(diffID, checkpoint)
-        defer { lock.removeFile() }
-        if contains(diffID) { return nil }
-        let temporary = work.temporaryPath("layer")
-        try Disk.makeDirectory(temporary)
-        do {
-            let reader = LayerReader(limits: limits, checkpoint: checkpoint)
-            let layer = try reading(blob) {
-                try reader.extract(from: $0, into: temporary.appending(Self.filesName), expecting: diffID)
-            }
-            try writeImplied(layer.impliedDirectories, in: temporary)
-            let known = LayerRecord(
-                origin: .base, times: .kept, byteCount: layer.byteCount,
-                blobs: blobs.size(blob).map { [CompressedBlob(digest: blob, byteCount: $0)] } ?? [],
-                unsyncedIn: Boot.current)
-            return try place(temporary, known, as: diffID)
-        } catch {
-            try? TreeRemoval.remove(temporary)
-            throw error
-        }
-    }
-
-    /// Reads a blob of the store once to see that it unpacks to `diffID`, and remembers it where the layer is here.
+    /// Checks that a stored blob unpacks to `diffID`. If the store has the layer, the result is recorded and the blob
+    /// is not read again.
     package func verify(
         _ blob: BlobDigest, unpacksTo diffID: BlobDigest, limits: LayerLimits = .standard,
         checkpoint: @escaping Checkpoint = {}
@@ -75,7 +48,8 @@ extension LayerDirectory {
         do {
             return try body(ByteSource(file))
         } catch let error as LayerError {
-            // A bad layer, or a good one that rotted on this disk? The second is worth another fetch.
+            // The layer may be invalid, or its blob may have been damaged on this disk. Only the latter is worth
+            // another fetch.
             switch error {
             case .damaged, .wrongDiffID, .refused, .exceeded: try blobs.verify(blob)
             case .system, .rootless, .unfit: break
@@ -84,7 +58,7 @@ extension LayerDirectory {
         }
     }
 
-    /// Adds a compressed form that is known to be one to the record, if it is new, or its compressor is.
+    /// Adds a blob that is known to hold the layer to its record, if the blob or its compressor is new.
     func remember(_ blob: CompressedBlob, of diffID: BlobDigest) throws {
         guard let known = record(of: diffID)?.blobs,
             !known.contains(where: { $0 == blob || $0.digest == blob.digest && blob.setting == nil })

@@ -1,10 +1,12 @@
-// Unpacked layers by diff id, ready to be mounted.
+// Stores layers by diff ID, ready to be mounted.
 package import Digests
 import Glibc
 package import Layers
 import Linux
 package import SystemPackage
 
+/// Each layer is a directory with a record and, once it is unpacked, its files. A layer appears and disappears by one
+/// rename, so processes that share the store never see half of one.
 package struct LayerDirectory: Sendable {
     let path: FilePath
     let storeRoot: FilePath
@@ -23,18 +25,19 @@ package struct LayerDirectory: Sendable {
     /// Bytes of a layer's record.
     private static let recordBytesMax = 64 << 10
     static let recordName = "layer"
-    /// What a layer's folder calls the directory with its files.
+    /// The subdirectory of a layer that holds its files.
     package static let filesName = "fs"
-    static let impliedName = "implied"
-    /// Bytes of all names of directories that a layer does not describe.
-    private static let impliedBytesMax = 64 << 20
 
     init(
         path: FilePath, form: LayerForm, blobs: BlobDirectory, work: WorkArea, pins: Pins,
         log: @escaping @Sendable (String) -> Void
     ) {
         self.form = form
-        (self.path, self.blobs, self.work, self.pins, self.log) = (path, blobs, work, pins, log)
+        self.path = path
+        self.blobs = blobs
+        self.work = work
+        self.pins = pins
+        self.log = log
         record = SealedRecord(kind: "layer", version: 2, bytesMax: Self.recordBytesMax, log: log)
         storeRoot = path.removingLastComponent()
         similar = BoundedRecords(path: storeRoot.appending("similar-trees"), kind: "similar", work: work, log: log)
@@ -61,49 +64,51 @@ package struct LayerDirectory: Sendable {
         return found
     }
 
-    /// Asked for every layer of every stage: of a layer whose record was read only the directory is looked for.
+    /// This is called for every layer of every stage. For a layer in `seen`, it only checks that the directory exists.
     package func contains(_ diffID: BlobDigest) -> Bool {
         if let layer = seen[diffID] {
             if Disk.isDirectory(layer.path) { return true }
             // It was evicted, and may be back as a list.
             seen[diffID] = nil
         }
-        // One look for both questions: another process may place the layer at any moment.
+        // The record is read once for both existence and safety, because another process may place the layer at any
+        // moment.
         guard let record = record(of: diffID) else { return false }
         if let delta = DeltaLayer(diffID, in: self), !contains(delta.base) { return false }
-        return record.isSafe || survived(diffID, record)
+        return record.isSafe || LayerCheck(of: self, checkpoint: {}).survivedReboot(diffID, record)
     }
 
-    /// Whether it is here without doubt: not one whose files a crash of the host may have lost.
+    /// Returns whether the layer is present and no crash of the host can have lost its files.
     func isWhole(_ diffID: BlobDigest) -> Bool { record(of: diffID)?.isSafe ?? false }
 
-    /// As `contains`, of a layer that was contained during the boot `boot` of the host: within a boot it can only have
-    /// been taken away.
+    /// A cheaper `contains` for a layer that was present during the boot `boot`. Within one boot it can only have been
+    /// removed.
     package func contains(_ diffID: BlobDigest, seenIn boot: String?) -> Bool {
         guard boot == Boot.current, form == .unpacked else { return contains(diffID) }
         return hasFiles(diffID)
     }
 
-    /// Names the boot of the host for `contains`; two are never named alike.
+    /// The unique ID of the host's current boot, for `contains`.
     package var boot: String { Boot.current }
 
-    /// The directory in the form of an overlay's upper one. Nobody writes into it. A listed or delta layer is unpacked for it.
+    /// Returns the layer's files in the form of an overlay's upper directory, which must not be written to. A listed or
+    /// delta layer is unpacked first.
     package func path(_ diffID: BlobDigest) throws -> FilePath {
         guard contains(diffID), form == .unpacked || hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
         try LayerRepair(of: diffID, in: self).unpackInPlace { try Task.checkCancellation() }
         return files(of: diffID)
     }
 
-    /// The same after `LayerCheck`.
+    /// Returns the layer's files like `path`, after a `LayerCheck`.
     package func checkedPath(_ diffID: BlobDigest) throws -> FilePath {
         try pins.leaseLayers([diffID])
         try LayerCheck(of: self).run(on: [diffID])
         return try known(diffID).path
     }
 
-    /// Takes over `folder` by renaming it. It holds nothing but a list, or the upper directory that `summary` was made of
-    /// under `filesName`; it must lie on the store's file system, and nothing may have the directory mounted. Where the layer
-    /// exists already, the folder is removed.
+    /// Moves `folder` into the store as a layer, or removes it if the layer exists. It must hold only a list, or under
+    /// `filesName` the upper directory that `summary` describes. It must be on the store's file system and must not be
+    /// mounted.
     @discardableResult
     package func adopt(
         _ folder: FilePath, _ summary: LayerSummary, blob: CompressedBlob? = nil
@@ -119,7 +124,7 @@ package struct LayerDirectory: Sendable {
         }
     }
 
-    /// Gives a finished folder its name; the loser of a race removes its own.
+    /// Renames a finished directory into place. The loser of a race removes its own.
     func place(_ temporary: FilePath, _ known: LayerRecord, as diffID: BlobDigest) throws -> FilePath {
         let sealed = try record.sealed(Array(known.text.utf8))
         try Disk.write(sealed, to: temporary.appending(Self.recordName))
@@ -132,22 +137,14 @@ package struct LayerDirectory: Sendable {
                 try TreeRemoval.remove(temporary)
                 break
             }
-            // Only a damaged one stands there.
-            keepFilesAside(of: diffID, in: temporary)
+            // The directory in the way holds a damaged layer.
+            LayerRepair(of: diffID, in: self).moveAsideFiles(to: temporary)
             try remove(diffID, ifStill: standing)
         }
         return target.appending(Self.filesName)
     }
 
-    /// A running step may have them mounted.
-    private func keepFilesAside(of diffID: BlobDigest, in temporary: FilePath) {
-        let names = ((try? Directory(folder(of: diffID)).names()) ?? []).map { String(decoding: $0, as: UTF8.self) }
-        for name in names where name.hasPrefix(LayerRepair.asidePrefix) {
-            try? Disk.rename(folder(of: diffID).appending(name), to: temporary.appending(name))
-        }
-    }
-
-    /// Two that change a record at the same time without the layer's lock: one of the changes is lost.
+    /// Callers that change a record concurrently without the layer's lock may lose one of the changes.
     func change(_ diffID: BlobDigest, _ body: (inout LayerRecord) -> Void) throws {
         guard var known = record(of: diffID) else { return }
         body(&known)
@@ -156,13 +153,13 @@ package struct LayerDirectory: Sendable {
             draft: work.temporaryPath("record"))
     }
 
-    /// Moves the layer away and removes it; nothing there is no error. Nobody may have it mounted.
+    /// Removes the layer, which must not be mounted. It is not an error if it is absent.
     package func remove(_ diffID: BlobDigest) throws { try remove(diffID, ifStill: identity(of: diffID)) }
 
-    /// The inode of the layer's folder: it is another one after somebody has replaced the layer.
+    /// Returns the inode of the layer's directory, which changes when the layer is replaced.
     func identity(of diffID: BlobDigest) -> UInt64? { Disk.status(folder(of: diffID)).map { UInt64($0.st_ino) } }
 
-    /// Leaves alone what somebody put there since it was found to be damaged.
+    /// Removes the layer only if its `identity` is still `found`, so that a replacement of a damaged layer survives.
     func remove(_ diffID: BlobDigest, ifStill found: UInt64?) throws {
         guard let found, identity(of: diffID) == found else { return }
         let temporary = work.temporaryPath("removed")
@@ -184,22 +181,10 @@ package struct LayerDirectory: Sendable {
         try LayerRepair(of: diffID, in: self).run { try Task.checkCancellation() }
         let path = try path(diffID)
         let layer = KnownLayers.Layer(
-            path: path, isOpaque: try Directory(path).file().isOpaque, hasImplied: try !implied(diffID).isEmpty)
+            path: path, isOpaque: try Directory(path).file().isOpaque,
+            hasImplied: try !ImpliedDirectories(in: folder(of: diffID)).read().isEmpty)
         seen[diffID] = layer
         return layer
-    }
-
-    /// Directories that the layer does not describe: paths with a zero byte after each. Most layers have none, and no file.
-    func implied(_ diffID: BlobDigest) throws -> Set<[UInt8]> {
-        let path = folder(of: diffID).appending(Self.impliedName)
-        guard let bytes = try Disk.read(path, atMost: Self.impliedBytesMax) else { return [] }
-        return Set(bytes.split(separator: 0).map { Array($0) })
-    }
-
-    func writeImplied(_ paths: Set<[UInt8]>, in folder: FilePath) throws {
-        guard !paths.isEmpty else { return }
-        let sorted = paths.sorted { $0.lexicographicallyPrecedes($1) }
-        try Disk.write(sorted.flatMap { $0 + [0] }, to: folder.appending(Self.impliedName))
     }
 
     func lock(_ diffID: BlobDigest, _ checkpoint: Checkpoint) throws -> FileLock {
@@ -208,6 +193,6 @@ package struct LayerDirectory: Sendable {
 
     func folder(of diffID: BlobDigest) -> FilePath { path.appending(diffID.hex) }
 
-    /// A listed or delta layer has it only after `path`.
+    /// For a listed or delta layer, this directory exists only after a call of `path`.
     func files(of diffID: BlobDigest) -> FilePath { folder(of: diffID).appending(Self.filesName) }
 }

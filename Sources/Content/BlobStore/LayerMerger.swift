@@ -5,7 +5,8 @@ import SystemPackage
 
 // Safety: the copy buffer lives for one call.
 
-/// Files are hard links to the layers' own, which nobody writes; directories are made anew.
+/// The merger creates new directories, and hard-links the files to those of the layers. That is safe because nobody
+/// writes to a layer's files.
 final class LayerMerger {
     private let target: Directory
     private let checkpoint: Checkpoint
@@ -15,15 +16,17 @@ final class LayerMerger {
         self.checkpoint = checkpoint
     }
 
-    /// A directory that is being filled: names below it that are yet to come, and the time that it gets afterwards.
+    /// A level is a directory that is being filled. It has the names that are still to be merged, and the time that the
+    /// directory gets afterwards.
     private struct Level {
         var names: [[UInt8]]
         let modified: FileTime
     }
 
-    /// Puts `layer` on top of what is there. Directories in `implied` stay as they are, where they are.
+    /// Merges `layer` on top of the target. Directories in `implied` that exist already keep their metadata.
     func add(_ layer: Directory, implied: Set<[UInt8]> = []) throws {
-        let (from, into) = (TreeCursor(at: layer), TreeCursor(at: target))
+        let from = TreeCursor(at: layer)
+        let into = TreeCursor(at: target)
         var place: [[UInt8]] = []
         var levels = [try begin(from.current, into.current)]
         while var level = levels.popLast() {
@@ -52,10 +55,11 @@ final class LayerMerger {
 
     private static func path(_ names: [[UInt8]]) -> [UInt8] { Array(names.joined(separator: [UInt8(ascii: "/")])) }
 
-    /// Does all of one directory but its subdirectories.
+    /// Merges the metadata and the entries of one directory, except for its subdirectories.
     private func begin(_ from: Directory, _ into: Directory, isImplied: Bool = false) throws -> Level {
         try checkpoint()
-        let (source, status) = (try from.file(), try from.status())
+        let source = try from.file()
+        let status = try from.status()
         let modified = try isImplied ? into.status().modified : status.modified
         if try source.isOpaque { for name in try into.names() { try into.removeTree(name) } }
         if !isImplied { try copyMetadata(source, status, to: into.file()) }
@@ -74,7 +78,7 @@ final class LayerMerger {
 
     private func link(_ name: [UInt8], _ status: FileStatus, _ from: Directory, _ into: Directory) throws {
         do { try into.makeHardLink(name, to: name, in: from) } catch LayerError.system(_, _, .tooManyLinks) {
-            // The file system counts links in few bits; a copy is the same to the overlay.
+            // The file has reached the file system's limit of hard links. A copy looks the same in the overlay.
             guard status.kind == .regular else {
                 throw LayerError.system(
                     action: "link", path: PathText.printable(name), code: .tooManyLinks)
@@ -84,7 +88,8 @@ final class LayerMerger {
     }
 
     private func copy(_ name: [UInt8], _ status: FileStatus, _ from: Directory, _ into: Directory) throws {
-        let (source, copy) = (try from.openFile(name), try into.makeFile(name))
+        let source = try from.openFile(name)
+        let copy = try into.makeFile(name)
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: BlobDirectory.chunkBytes, alignment: 16)
         defer { unsafe buffer.deallocate() }
         var offset: Int64 = 0

@@ -1,8 +1,9 @@
-// Makes the blob of a stored layer from its files, and checks that they still give its diff ID.
+// Builds the blob of a stored layer from its files.
 
 import Digests
 import Layers
 
+/// The packer returns a blob only if the files still give the layer's diff ID. Otherwise it throws.
 struct LayerPacker {
     private let diffID: BlobDigest
     private let record: LayerRecord
@@ -18,7 +19,7 @@ struct LayerPacker {
 
     func blob(as setting: CompressionSetting, cores: Int) throws -> CompressedBlob {
         let writer = LayerWriter(times: record.times, checkpoint: checkpoint)
-        func compress(_ files: LayerFiles) throws -> ChunkCache.Made {
+        func compress(_ files: LayerFiles) throws -> ChunkCache.Built {
             try ChunkCache(for: files, in: layers).compress(with: writer, as: setting, cores: cores, expecting: diffID)
         }
         if let listed = ListedLayer(diffID, in: layers) {
@@ -40,7 +41,8 @@ struct LayerPacker {
         guard layers.contains(diffID), layers.hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
         let made = try compress(delta?.source ?? .directory(layers.files(of: diffID)))
         guard made.summary.diffID != diffID else { return made.blob }
-        // Damaged, or an earlier release changed a name as it packed it: its step runs again.
+        // The files are damaged, or an earlier release changed a name as it packed them. A built layer's step must run
+        // again.
         if record.origin == .built {
             try? repair.setFilesAside()
         } else {

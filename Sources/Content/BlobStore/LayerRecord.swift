@@ -1,7 +1,8 @@
-// What the store knows of a layer beside its files.
+// Defines what the store records about a layer besides its files.
 package import Digests
 package import Layers
 
+/// The origin says whether a layer was fetched or built here. The files of a fetched layer seldom give its tar again.
 package enum LayerOrigin: String, Sendable {
     /// Came with a base image or from a peer: unpacked from a blob.
     case base
@@ -9,11 +10,11 @@ package enum LayerOrigin: String, Sendable {
     case built
 }
 
-/// A compressed form of a layer.
+/// This describes a blob that holds a layer's tar, and names the compressor that produced it.
 package struct CompressedBlob: Hashable, Sendable {
     package let digest: BlobDigest
     package let byteCount: Int64
-    /// What made it, with its version; `unknown` for a stranger's.
+    /// The compressor and its version, or `unknown` for a blob from elsewhere.
     package let compressor: String
 
     package init(digest: BlobDigest, byteCount: Int64, compressor: String = Self.unknownCompressor) {
@@ -28,9 +29,11 @@ package struct CompressedBlob: Hashable, Sendable {
     package var setting: CompressionSetting? { CompressionSetting(compressor: compressor) }
 }
 
+/// A record says where a layer came from, how to reproduce its tar, which blobs hold it, and whether its files are
+/// synced.
 package struct LayerRecord: Hashable, Sendable {
     package let origin: LayerOrigin
-    /// What times its tar bears: by them the same bytes can be made again.
+    /// The times in the layer's tar, which are needed to reproduce its bytes.
     package let times: LayerTimes
     /// Bytes of the uncompressed tar.
     package let byteCount: Int64
@@ -39,7 +42,7 @@ package struct LayerRecord: Hashable, Sendable {
     /// known to be on the disk.
     package internal(set) var unsyncedIn: String?
 
-    /// Compressed forms of one layer that are remembered, the latest.
+    /// The most blobs that a record lists. The latest are kept.
     static let blobsMax = 32
 
     mutating func add(_ blob: CompressedBlob) {
@@ -65,7 +68,7 @@ package struct LayerRecord: Hashable, Sendable {
 
     /// Nil when `text` is not what `text` of a record gives.
     init?(text: String) {
-        // By bytes: it is read for every layer of every stage that is reused.
+        // The text is parsed as bytes for speed: a record is read for every layer of every reused stage.
         var lines = text.utf8.split(separator: UInt8(ascii: "\n")).makeIterator()
         func value(_ name: String) -> Substring? {
             guard let line = lines.next(), line.starts(with: name.utf8) else { return nil }
@@ -82,7 +85,9 @@ package struct LayerRecord: Hashable, Sendable {
         } else {
             return nil
         }
-        (self.origin, self.byteCount, blobs) = (origin, byteCount, [])
+        self.origin = origin
+        self.byteCount = byteCount
+        blobs = []
         unsyncedIn = boot == "synced" ? nil : String(boot)
         while let line = lines.next() {
             let words = Substring(line).split(separator: " ")
@@ -96,7 +101,10 @@ package struct LayerRecord: Hashable, Sendable {
     init(
         origin: LayerOrigin, times: LayerTimes, byteCount: Int64, blobs: [CompressedBlob], unsyncedIn: String?
     ) {
-        (self.origin, self.times, self.byteCount, self.blobs) = (origin, times, byteCount, blobs)
+        self.origin = origin
+        self.times = times
+        self.byteCount = byteCount
+        self.blobs = blobs
         self.unsyncedIn = unsyncedIn
     }
 }

@@ -1,11 +1,13 @@
-// The lower directories of an overlay for a chain of layers, flattened where the chain is too long for the kernel.
+// Chooses the lower directories of an overlay for a chain of layers.
 
 import Digests
 import Layers
 import SystemPackage
 
+/// The stack flattens the lower end of the chain if the chain is too long for the kernel, or if a layer leaves the
+/// owners and modes of directories to the layers below it.
 struct LayerStack: Sendable {
-    /// Layers of one mount. The kernel takes 500 directories.
+    /// The most layers of one mount. The kernel accepts 500 directories.
     private static let layersMax = 400
     /// Layers are flattened in blocks of this many, so that a chain that grows by one does not flatten anew each time.
     private static let flattenedBlock = 200
@@ -13,8 +15,8 @@ struct LayerStack: Sendable {
     private let layers: LayerDirectory
     private let diffIDs: [BlobDigest]
     private let listed: Set<BlobDigest>
-    /// The lower layers that are mounted as one: those that are too many, and those up to the last that leaves directories to
-    /// the layers below. An overlay shows the uppermost one's owner and mode, whatever it knows of them.
+    /// The lower layers that are mounted as one directory: those beyond the limit, and all up to the last layer with
+    /// implied directories. An overlay would show that layer's owner and mode for them, although its tar gives none.
     private let flattened: [BlobDigest]
     /// `lowerPaths` opens these for the listed layers, and they stay unchanged while this value lives.
     private(set) var mirrors: [BlobDigest: TreeMirror] = [:]
@@ -33,7 +35,7 @@ struct LayerStack: Sendable {
         self.listed = listed
     }
 
-    /// Of one listed layer, whose files `mirror` has.
+    /// Creates the stack of one listed layer whose files are in `mirror`.
     init(_ diffID: BlobDigest, as mirror: TreeMirror, in layers: LayerDirectory) {
         self.layers = layers
         diffIDs = [diffID]
@@ -52,7 +54,9 @@ struct LayerStack: Sendable {
     mutating func lowerPaths(_ checkpoint: @escaping Checkpoint) throws -> [FilePath] {
         try LayerCheck(of: layers, checkpoint: checkpoint).run(on: diffIDs)
         try layers.pins.leaseLayers(diffIDs)
-        var (mounted, used, isOpaque) = ([BlobDigest](), Set<BlobDigest>(), false)
+        var mounted = [BlobDigest]()
+        var used = Set<BlobDigest>()
+        var isOpaque = false
         for diffID in diffIDs.dropFirst(flattened.count).reversed() where !isOpaque && used.insert(diffID).inserted {
             mounted.append(diffID)
             isOpaque = try !listed.contains(diffID) && layers.known(diffID).isOpaque

@@ -1,9 +1,10 @@
-// A sample of a set by which similar sets are found (Broder 1997).
+// Samples a set so that similar sets can be found (Broder 1997).
 
 import Digests
 
+/// A sample consists of the lowest hashes of a set, so similar sets share most of their samples.
 enum MinHash {
-    /// The `count` lowest of the spread hashes, ascending. Similar sets share most of them.
+    /// Returns the `count` lowest of the spread hashes, in ascending order.
     static func sample(_ count: Int, of hashes: some Sequence<UInt64>) -> [UInt64] {
         var lowest: [UInt64] = []
         for hash in hashes {

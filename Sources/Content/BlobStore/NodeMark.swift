@@ -2,8 +2,8 @@
 import Linux
 import SystemPackage
 
-/// A build there leaves out a base's device files in silence. A node must not take such a layer for a whole one, so in a marked
-/// store builds unpack as nodes do.
+/// The mark makes builds unpack layers as nodes do. Without it, a build in such a namespace silently omits a base's
+/// device files, and a node must not treat such a layer as complete.
 enum NodeMark {
     private static let fileName = "of-node"
 

@@ -1,6 +1,7 @@
-// An open blob that can be read from any offset, closed with its last reference.
+// Keeps a blob open for its readers.
 package import SystemPackage
 
+/// The blob can be read from any offset. Its file is closed with the last reference to this object.
 package final class OwnedBlob: Sendable {
     private let file: FileDescriptor
 

@@ -1,11 +1,12 @@
-// A download in parts: what was received stays on the disk and is hashed again before the rest is added.
+// Stores a download that can be resumed.
 package import Digests
 package import SystemPackage
 
 // Safety: bytes are written and hashed within one call.
 
-/// `partial/<hex>`; its lock is a file beside it, held while the object lives. Dropping it keeps what was received. One that
-/// is begun beside it lies in the process's work area, has no lock, and is gone when it is dropped.
+/// The received bytes stay in `partial/<hex>` when this object is dropped, and are hashed again before the rest is
+/// added. Its lock is a file beside it, which is held while the object lives. A second download of the same blob lies
+/// in the process's work area, has no lock, and is removed when it is dropped.
 package final class PartialBlob {
     package let digest: BlobDigest
     /// Bytes on the disk: where the next `append` goes, and where a request should start.
@@ -20,8 +21,12 @@ package final class PartialBlob {
     private init(
         _ digest: BlobDigest, size: Int64?, folder: BlobDirectory, path: FilePath, file: FileDescriptor, lock: FileLock?
     ) throws {
-        (self.digest, self.size, self.folder) = (digest, size, folder)
-        (self.path, self.file, self.lock) = (path, file, lock)
+        self.digest = digest
+        self.size = size
+        self.folder = folder
+        self.path = path
+        self.file = file
+        self.lock = lock
         offset = try Disk.size(file, path)
         if let size, try offset > size || offset == size && !Self.isWhole(digest, file, path) {
             try Self.cut(file, path)
@@ -46,13 +51,13 @@ package final class PartialBlob {
         return try PartialBlob(digest, size: size, folder: folder, path: path, file: file, lock: lock)
     }
 
-    /// Another download of the blob, from its first byte.
+    /// Starts a second download of the blob from its first byte, in the work area.
     static func beginBeside(_ digest: BlobDigest, size: Int64?, in folder: BlobDirectory) throws -> PartialBlob {
         let path = folder.work.temporaryPath("partial")
         return try PartialBlob(digest, size: size, folder: folder, path: path, file: Disk.create(path), lock: nil)
     }
 
-    /// What was received of a blob, open and locked; nil while another process or thread has it.
+    /// Opens and locks the file of a download. Returns nil while another process or thread holds it.
     static func file(_ digest: BlobDigest, in folder: BlobDirectory) throws -> (FileDescriptor, FileLock)? {
         let path = folder.partials.appending(digest.hex)
         guard let lock = try FileLock.take(lockPath(path)) else { return nil }
@@ -70,17 +75,12 @@ package final class PartialBlob {
         do { try file.resize(to: 0) } catch { throw StoreError(error, "cut", path) }
     }
 
-    /// A second descriptor of what is received, which stays readable after `finish`; the caller closes it. Bytes before
-    /// `offset` are there, and nothing is verified until `finish` came back.
+    /// Returns a second descriptor, which stays readable after `finish` and which the caller closes. The bytes before
+    /// `offset` are present, but unverified until `finish` has returned.
     package func reader() throws -> FileDescriptor {
         do {
             return try file.duplicate()
         } catch { throw StoreError(error, "open", path) }
-    }
-
-    package func append(_ bytes: UnsafeRawBufferPointer) throws {
-        try unsafe write(bytes)
-        unsafe hasher?.update(bytes)
     }
 
     package func append(_ bytes: [UInt8]) throws {
@@ -99,14 +99,14 @@ package final class PartialBlob {
         offset += Int64(bytes.count)
     }
 
-    /// Forgets what was received, because its source is not to be believed; the next `append` is the first.
+    /// Discards the received bytes because their source is not trusted. The next `append` starts at offset 0.
     package func restart() throws {
         try Self.cut(file, path)
         offset = 0
         hasher = PipelinedHasher()
     }
 
-    /// Verifies all of it and gives the blob its name. Wrong bytes are removed and reported as `corrupt`. Call once.
+    /// Verifies the blob and moves it into the store. Wrong bytes are removed and reported as `corrupt`. Call it once.
     package func finish() throws {
         guard let hasher = hasher.take() else { preconditionFailure("a blob is finished once") }
         if let size, offset != size {

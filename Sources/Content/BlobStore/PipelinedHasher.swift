@@ -1,4 +1,4 @@
-// SHA-256 of a download on a thread of its own, while the caller receives and writes the next pieces.
+// Computes the SHA-256 of a download while the caller receives and writes the next pieces.
 import Digests
 import Glibc
 import Linux
@@ -6,7 +6,8 @@ import Synchronization
 
 // Safety: the pieces are behind `signal`; a buffer is hashed or copied within one call.
 
-/// Small blobs are hashed by the caller, and so is a blob for which no core is left. One caller at a time.
+/// The hasher uses a thread of its own, unless the blob is small or no core is free. Only one caller may use it at a
+/// time.
 final class PipelinedHasher {
     /// Bytes that the caller hashes before a thread is started.
     static let inlineBytes = 1 << 20

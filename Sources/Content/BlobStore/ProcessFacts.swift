@@ -1,10 +1,12 @@
-// The process ID, random names and the time.
+// Provides the process ID, random names and the time.
 import Glibc
 
+/// This gives the ID of the current process.
 enum ProcessNumber {
     static var current: Int32 { getpid() }
 }
 
+/// This generates names for temporary files from 64 random bits.
 enum Random {
     /// 16 hexadecimal digits.
     static func name() -> String {
@@ -13,6 +15,7 @@ enum Random {
     }
 }
 
+/// This reads the wall clock, which may jump, in whole seconds.
 enum UnixTime {
     static var seconds: Int64 { Int64(time(nil)) }
 }

@@ -1,15 +1,15 @@
-// A download whose parts come in any order: each is checked before it is written, and is known again by its bytes.
+// Stores a download whose parts arrive in any order, and verifies each part before it is written.
 package import Digests
 import Synchronization
 package import SystemPackage
 
 // Safety: buffers live for one call.
 
-/// `partial/<hex>` and its lock, as those of a `PartialBlob`, which begins anew on such a file. The file is as long as the
-/// blob from the beginning, and has holes. No record says which parts are there, so none can be wrong: after a stop or a
-/// crash a part is there when its bytes have its digest.
+/// The download uses `partial/<hex>` and its lock like a `PartialBlob`, which starts over on such a file. The file has
+/// the blob's full length from the start, with holes. No record says which parts are present, so none can be wrong:
+/// after a stop or a crash, a part is present if its bytes have its digest.
 package final class ScatteredBlob: Sendable {
-    /// What was hashed of the blob from its beginning on, part by part.
+    /// This is the hash of the blob's leading parts, which grows part by part.
     private struct Hashed: ~Copyable {
         var hasher = Digests.Hasher(.sha256)
         var count = 0
@@ -17,7 +17,7 @@ package final class ScatteredBlob: Sendable {
 
     package let digest: BlobDigest
     package let parts: BlobParts
-    /// Parts from the first on that may have been received before, and are to be checked.
+    /// The number of leading parts that an earlier download may have written, and that must be checked.
     package let foundCount: Int
     private let folder: BlobDirectory
     private let path: FilePath
@@ -29,7 +29,11 @@ package final class ScatteredBlob: Sendable {
     private init(
         _ digest: BlobDigest, _ parts: BlobParts, _ folder: BlobDirectory, _ file: FileDescriptor, _ lock: FileLock
     ) throws {
-        (self.digest, self.parts, self.folder, self.file, self.lock) = (digest, parts, folder, file, lock)
+        self.digest = digest
+        self.parts = parts
+        self.folder = folder
+        self.file = file
+        self.lock = lock
         path = folder.partials.appending(digest.hex)
         there = Mutex(PartSet(count: parts.count))
         let found = try Disk.size(file, path)
@@ -47,14 +51,14 @@ package final class ScatteredBlob: Sendable {
     /// Parts whose bytes are there and were checked.
     package var present: PartSet { there.withLock { $0 } }
 
-    /// Looks whether what was received before is the part that has this digest.
+    /// Marks the part as present if the bytes from an earlier download have the expected digest.
     package func check(_ part: Int, is expected: BlobDigest) throws {
         guard try BlobDirectory.digest(of: parts.bytes(of: part), in: file, path) == expected else { return }
         there.withLock { $0.insert(part) }
     }
 
-    /// Writes a part; false for bytes that have another digest, which are not written. From any thread, and for the same
-    /// part twice at once.
+    /// Writes a part, or returns false without writing if its digest is wrong. Any thread may call it, even
+    /// concurrently for the same part.
     package func put(_ bytes: [UInt8], as part: Int, expecting expected: BlobDigest) throws -> Bool {
         let place = parts.bytes(of: part)
         guard bytes.count == place.count, BlobDigest(of: bytes) == expected else { return false }
@@ -62,7 +66,7 @@ package final class ScatteredBlob: Sendable {
             _ = try unsafe bytes.withUnsafeBytes { try unsafe file.writeAll(toAbsoluteOffset: place.lowerBound, $0) }
         } catch { throw StoreError(error, "write", path) }
         there.withLock { $0.insert(part) }
-        // Who finds another at it leaves it to that one, or to `finish`.
+        // If another thread is hashing, this part is left to that thread or to `finish`.
         _ = try hashed.withLockIfAvailable { hashed in
             if hashed.count == part {
                 hashed.hasher.update(bytes)
@@ -73,7 +77,7 @@ package final class ScatteredBlob: Sendable {
         return true
     }
 
-    /// Hashes what is there from the beginning on and was not hashed yet.
+    /// Extends the hash over the leading parts that are present.
     private func hash(_ hashed: inout Hashed) throws {
         while hashed.count < parts.count, there.withLock({ $0.contains(hashed.count) }) {
             try BlobDirectory.hash(parts.bytes(of: hashed.count), of: file, path, into: &hashed.hasher)
@@ -87,8 +91,8 @@ package final class ScatteredBlob: Sendable {
         do { return try file.duplicate() } catch { throw StoreError(error, "open", path) }
     }
 
-    /// Verifies all of it and gives the blob its name. Wrong bytes are removed and reported as `corrupt`. Call once, when
-    /// nobody writes any more.
+    /// Verifies the blob and moves it into the store. Wrong bytes are removed and reported as `corrupt`. Call it once,
+    /// after all writes have ended.
     package func finish() throws {
         let here = there.withLock { there in
             (0..<parts.count).reduce(Int64(0)) { $0 + (there.contains($1) ? Int64(parts.bytes(of: $1).count) : 0) }

@@ -1,8 +1,9 @@
-// The form of the store's small records: a line that names kind, version, length and checksum, then the contents.
+// Defines the format of the store's small records.
 import Digests
 import SystemPackage
 
-/// What cannot be read back whole counts as absent, with the reason told to `log`.
+/// A record begins with a line that gives its kind, version, length and checksum, and the contents follow. A record
+/// that cannot be read back intact counts as absent, and `log` gets the reason.
 struct SealedRecord: Sendable {
     let kind: String
     let version: Int
@@ -26,21 +27,21 @@ struct SealedRecord: Sendable {
         Array("weft-\(kind) \(version) \(body.count) \(BlobDigest(of: body))\n".utf8)
     }
 
-    /// The same record, looked at without being used.
+    /// A copy whose reads do not count as uses.
     var unnoted: SealedRecord {
         var copy = self
         copy.useInterval = nil
         return copy
     }
 
-    /// Nil when there is none, or none that is whole.
+    /// Returns nil if the record is absent, damaged or unreadable.
     func read(_ path: FilePath) -> [UInt8]? {
         do {
             return try readUnlessFailing(path)
         } catch { return reject(path, "\(error)") }
     }
 
-    /// The same, where a file that can't be read is an error: only what is not whole counts as absent.
+    /// Reads like `read`, but throws if the file is unreadable. Only a missing or damaged record counts as absent.
     func readUnlessFailing(_ path: FilePath) throws -> [UInt8]? {
         guard let bytes = try Disk.read(path, atMost: bytesMax + Self.headBytesMax, noting: useInterval) else {
             return nil

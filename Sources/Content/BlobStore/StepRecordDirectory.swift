@@ -1,7 +1,8 @@
-// Results of steps by their digest: bytes of the caller's, checksummed.
+// Stores the results of steps by their digests.
 package import Digests
 import SystemPackage
 
+/// A result is opaque bytes with a checksum. It is replaced atomically, and a damaged one counts as absent.
 package struct StepRecordDirectory: Sendable {
     let path: FilePath
     private let work: WorkArea
@@ -32,7 +33,7 @@ package struct StepRecordDirectory: Sendable {
         return try body()
     }
 
-    /// Nothing there is no error.
+    /// Removes the result. It is not an error if it is absent.
     package func remove(_ digest: StageDigest) throws { try Disk.remove(path(of: digest)) }
 
     private func path(of digest: StageDigest) -> FilePath { path.appending(digest.hex) }

@@ -1,4 +1,4 @@
-// The directory of a store: created where it is missing, and named by its real path.
+// Creates the root directory of a store if it is missing, and resolves its real path.
 import Linux
 package import SystemPackage
 

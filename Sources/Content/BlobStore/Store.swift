@@ -1,12 +1,12 @@
-// The node's disk: blobs, layers, results of steps, the tags of local repos, and work areas, under one folder.
+// Opens the directory that holds a node's blobs, layers, step results, tags of local repos and work areas.
 import Layers
 import Linux
 import Synchronization
 package import SystemPackage
 
-/// Opening it makes the folders and a work area of this process. Any number of processes and threads use one folder at
-/// the same time. Everything is written to the work area first and then renamed, so a process that is killed leaves
-/// nothing half done elsewhere. All calls block; callers put them on threads of their own.
+/// Opening a store creates its directories and a work area for this process. Any number of processes and threads may
+/// use one store at the same time. Everything is written to the work area first and then renamed, so a process that is
+/// killed leaves nothing half done elsewhere. All calls block, so callers run them on threads of their own.
 package final class Store: Sendable {
     /// Absolute, without links.
     package let root: FilePath
@@ -26,7 +26,7 @@ package final class Store: Sendable {
     let treeUsages = TreeUsages()
     private let attached = Mutex<StoreEvictor?>(nil)
 
-    /// `log` hears of damaged records, which count as absent.
+    /// - Parameter log: is told of damaged records, which count as absent.
     package init(
         root: FilePath, layers form: LayerForm = .unpacked, log: @escaping @Sendable (String) -> Void = { _ in }
     ) throws {
@@ -47,7 +47,8 @@ package final class Store: Sendable {
             path: root.appending("blobs/sha256"), partials: root.appending("partial"), work: work,
             verified: VerifiedBlobs(records: verified))
         pins = Pins(root: root, work: work, blobs: blobs)
-        layers = LayerDirectory(path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins, log: log)
+        layers = LayerDirectory(
+            path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins, log: log)
         steps = StepRecordDirectory(path: root.appending("steps"), work: work, log: log)
         cacheHistories = CacheMountHistories(path: root.appending("caches"), work: work, log: log)
         cacheFolder = CacheMountDirectory(path: root.appending("caches"), work: work, log: log)
@@ -82,12 +83,12 @@ package final class Store: Sendable {
     package func close() throws {
         layers.syncs.wait()
         cacheFolder.syncs.wait()
-        // The evictor holds the store.
+        // The evictor refers to the store, so this breaks a reference cycle.
         attached.withLock { $0 = nil }
         try work.close()
     }
 
-    /// Bytes that its file system has left; as many as can be where it doesn't say.
+    /// The free bytes of the store's file system, or `Int64.max` if they are unknown.
     package var freeBytes: Int64 { (try? Disk.availableBytes(root)) ?? .max }
 
     /// The size of its file system.

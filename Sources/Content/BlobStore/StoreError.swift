@@ -1,7 +1,8 @@
-// What can go wrong with the node's disk, in sentences for the person who builds.
+// Defines the errors of the store.
 package import Digests
 package import SystemPackage
 
+/// Each error describes itself in words that are meant for the person who runs the build.
 package enum StoreError: Error, Equatable, CustomStringConvertible {
     case system(action: String, path: String, code: Errno)
     case absentBlob(BlobDigest)
@@ -40,7 +41,7 @@ package enum StoreError: Error, Equatable, CustomStringConvertible {
         }
     }
 
-    /// The blob is not here, or no more, since it was damaged: worth another fetch.
+    /// The blob is absent, or was damaged and removed, so another fetch may help.
     package var isMissingBlob: Bool {
         switch self {
         case .absentBlob, .corrupt: true

@@ -1,10 +1,11 @@
-// The record of the subordinate IDs that own the files of a rootless store.
+// Records the subordinate IDs that own the files of a rootless store.
 import Glibc
 import Linux
 import SystemPackage
 
-/// Under another map the same files have other owners, and for root its opaque directories hide nothing: either would give
-/// wrong images. A store of root's has no record.
+/// The record keeps a store from being used with other IDs. Under another map the same files have other owners, and for
+/// root its opaque directories hide nothing: either would give wrong images. A store that belongs to root has no
+/// record.
 struct StoreIDMap: Equatable {
     private static let fileName = "id-map"
     private static let header = "weft id-map 1"
@@ -14,7 +15,10 @@ struct StoreIDMap: Equatable {
     let users: [String]
     let groups: [String]
 
-    init(users: [String], groups: [String]) { (self.users, self.groups) = (users, groups) }
+    init(users: [String], groups: [String]) {
+        self.users = users
+        self.groups = groups
+    }
 
     /// Containers get another range at each start, and their volumes are ID-mapped to it. A single range follows from its
     /// root, who must own the store, so its place on the host is left out.

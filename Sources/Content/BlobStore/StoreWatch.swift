@@ -1,4 +1,4 @@
-// What the store holds, told as it comes and goes, whichever process brings or takes it.
+// Reports the steps, layers and blobs that enter or leave the store.
 import CLinux
 package import Digests
 import Glibc
@@ -8,6 +8,8 @@ import SystemPackage
 
 // Safety: buffers and C strings live for one call.
 
+/// The watch sees the changes of all processes. It lists the whole store at first, and again whenever the kernel has
+/// dropped events.
 package final class StoreWatch: Sendable {
     package enum Item: Hashable, Sendable {
         case step(StageDigest)
@@ -20,25 +22,25 @@ package final class StoreWatch: Sendable {
         package var dropped: [Item] = []
     }
 
-    /// Blobs of fewer bytes are not told of: files of contexts come by the hundred thousand.
+    /// Smaller blobs are not reported, because the files of contexts come by the hundred thousand.
     package static let blobBytesMin: Int64 = 64 << 10
     /// Bytes of events that are read at once; the longest event has 16 and a name of 255.
     private static let eventBytes = 64 << 10
     private static let eventHeadBytes = 16
 
-    private enum Folder: CaseIterable {
+    private enum Area: CaseIterable {
         case steps, layers, blobs
     }
 
     private struct State {
         var known: Set<Item> = []
-        /// Everything is looked at anew: at first, and when events were lost.
+        /// The whole store must be listed, as at first and after events were lost.
         var isBlind = true
     }
 
     private let store: Store
     private let watch: FileDescriptor
-    private let folders: [CInt: Folder]
+    private let folders: [CInt: Area]
     private let state = Mutex(State())
 
     package init(_ store: Store) throws {
@@ -46,10 +48,11 @@ package final class StoreWatch: Sendable {
         let code = linux_folder_watch()
         guard code >= 0 else { throw StoreError(Errno(rawValue: -code), "watch", store.root) }
         watch = FileDescriptor(rawValue: code)
-        var folders: [CInt: Folder] = [:]
-        for folder in Folder.allCases {
+        var folders: [CInt: Area] = [:]
+        for folder in Area.allCases {
             let path = Self.path(folder, of: store)
-            // Times of blobs and steps are set at every use; that of a layer's folder when it was found to be whole.
+            // Changes of time are watched only for layers, whose directory is touched when it is found intact. Blobs
+            // and steps are touched at every use.
             let touched: CInt = folder == .layers ? 1 : 0
             let number = unsafe path.withPlatformString { unsafe linux_watch_folder(code, $0, touched) }
             guard number >= 0 else {
@@ -63,7 +66,7 @@ package final class StoreWatch: Sendable {
 
     deinit { try? watch.close() }
 
-    private static func path(_ folder: Folder, of store: Store) -> FilePath {
+    private static func path(_ folder: Area, of store: Store) -> FilePath {
         switch folder {
         case .steps: store.steps.path
         case .layers: store.layers.path
@@ -77,7 +80,7 @@ package final class StoreWatch: Sendable {
             var touched = try touched(&state)
             if state.isBlind {
                 touched = state.known
-                for folder in Folder.allCases { touched.formUnion(try items(in: folder)) }
+                for folder in Area.allCases { touched.formUnion(try items(in: folder)) }
                 state.isBlind = false
             }
             var news = News()
@@ -92,12 +95,12 @@ package final class StoreWatch: Sendable {
         }
     }
 
-    private func items(in folder: Folder) throws -> [Item] {
+    private func items(in folder: Area) throws -> [Item] {
         try Directory(Self.path(folder, of: store)).names().compactMap { Self.item(folder, $0) }
     }
 
     /// Nil for locks and whatever else lies there.
-    private static func item(_ folder: Folder, _ name: [UInt8]) -> Item? {
+    private static func item(_ folder: Area, _ name: [UInt8]) -> Item? {
         let text = String(decoding: name, as: UTF8.self)
         return switch folder {
         case .steps: StageDigest(text).map { .step($0) }
@@ -114,7 +117,7 @@ package final class StoreWatch: Sendable {
         }
     }
 
-    /// Names of which events tell.
+    /// Drains the pending events, and returns the items that they name.
     private func touched(_ state: inout State) throws -> Set<Item> {
         var touched: Set<Item> = []
         while true {

@@ -1,11 +1,12 @@
-// The last file that a URL gave, kept in the store until it is evicted.
+// Caches the last file that a URL returned, until it is evicted.
 
 package import Digests
 import Glibc
 import Linux
 package import SystemPackage
 
-/// Builds get hard links to the file, which they only read. The URL may hold a password, so only its hash is stored.
+/// Builds get hard links to the cached file, which they only read. The URL may hold a password, so only its hash is
+/// stored.
 package struct StoredDownload: Sendable {
     static let directoryName = "downloads"
     private static let recordName = "record"
@@ -15,9 +16,8 @@ package struct StoredDownload: Sendable {
     private let path: FilePath
 
     package init(of url: String, in store: Store) {
-        (work, path) = (
-            store.work, store.root.appending(Self.directoryName).appending(BlobDigest(of: Array(url.utf8)).hex)
-        )
+        work = store.work
+        path = store.root.appending(Self.directoryName).appending(BlobDigest(of: Array(url.utf8)).hex)
     }
 
     /// Links the file to `target`, and gives what was kept with it. Nil when there is none.

@@ -1,9 +1,10 @@
-// Tags of the node's own repos: made once, never overwritten; in folders by their first letters, as many are looked through
-// for those that begin alike.
+// Stores the tags of the node's own repos.
 import Layers
 import Linux
 import SystemPackage
 
+/// A tag is created once and never overwritten. Tags are grouped in directories by their first letters, because they
+/// are often searched by prefix.
 package struct TagDirectory: Sendable {
     private let path: FilePath
     private let work: WorkArea
@@ -11,7 +12,7 @@ package struct TagDirectory: Sendable {
 
     /// Bytes of a tag's contents.
     package static let contentsBytesMax = 128 << 10
-    /// Letters of a tag that name its folder: a digest's give up to 256 folders.
+    /// The number of a tag's leading letters that name its directory. Digests give up to 256 directories.
     private static let folderLetters = 2
     private static let tagsName = "tags"
     /// Bytes of a project's or tag's name (OCI distribution-spec: at most 128).
@@ -19,7 +20,7 @@ package struct TagDirectory: Sendable {
 
     package enum Creation: Hashable, Sendable {
         case created
-        /// Somebody was there before, with these contents.
+        /// The tag existed already, with these contents.
         case exists([UInt8])
     }
 
@@ -35,7 +36,8 @@ package struct TagDirectory: Sendable {
         record.read(try path(of: tag, project))
     }
 
-    /// The same without being a use of it, with its last use in Unix seconds; a file that can't be read is an error.
+    /// Returns the tag's contents and its last use in Unix seconds, without counting as a use. Throws if the file is
+    /// unreadable.
     package func look(at tag: String, of project: String) throws -> (contents: [UInt8], lastUse: Int64)? {
         let path = try path(of: tag, project)
         guard let contents = try record.unnoted.readUnlessFailing(path), let used = Disk.modified(path) else {
@@ -49,10 +51,11 @@ package struct TagDirectory: Sendable {
         Disk.status(try path(of: tag, project)) != nil
     }
 
-    /// Makes the tag unless it exists. Of several that try at once, one succeeds. Not synced, as what it names is not: a
-    /// crash of the host may take both.
+    /// Creates the tag unless it exists. Of concurrent callers, one succeeds. Neither the tag nor what it names is
+    /// synced, so a crash of the host may lose both.
     package func create(_ tag: String, of project: String, _ contents: [UInt8]) throws -> Creation {
-        let (target, temporary) = (try path(of: tag, project), work.temporaryPath("tag"))
+        let target = try path(of: tag, project)
+        let temporary = work.temporaryPath("tag")
         let sealed = try record.sealed(contents)
         try makeFolders(for: target, of: project)
         do {
@@ -66,7 +69,7 @@ package struct TagDirectory: Sendable {
         } catch let error as SystemError { throw StoreError(error.reason, "write", target) }
     }
 
-    /// Under a lock, since somebody may have put a good one there meanwhile.
+    /// The tag is read again under a lock, since another process may have replaced it with an intact one.
     private func setAsideDamaged(_ target: FilePath, _ project: String) throws {
         let lock = try FileLock.wait(path.appending(project).appending(".lock")) {}
         defer { withExtendedLifetime(lock) {} }
@@ -74,7 +77,7 @@ package struct TagDirectory: Sendable {
         try Disk.remove(target)
     }
 
-    /// Nothing there is no error.
+    /// Removes the tag. It is not an error if it is absent.
     package func remove(_ tag: String, of project: String) throws {
         try Disk.remove(path(of: tag, project))
     }
@@ -88,12 +91,12 @@ package struct TagDirectory: Sendable {
     package func list(_ project: String) throws -> [String] {
         let folder = try folder(of: project)
         guard Disk.isDirectory(folder) else { return [] }
-        // Stores of before had the tags themselves here: those count no more.
+        // Earlier stores kept tag files directly in this directory. Those are ignored.
         let folders = try names(in: folder).map(folder.appending).filter(Disk.isDirectory)
         return try folders.flatMap(names).sorted()
     }
 
-    /// Those that begin with `start`, at least as long as the name of a folder; in byte order.
+    /// Returns the tags that begin with `start`, in byte order. `start` must have at least `folderLetters` letters.
     package func list(_ project: String, startingWith start: String) throws -> [String] {
         let folder = try path(of: start, project).removingLastComponent()
         guard Disk.isDirectory(folder) else { return [] }
@@ -122,7 +125,7 @@ package struct TagDirectory: Sendable {
         return path.appending("\(project)/\(Self.tagsName)/\(letters)/\(tag)")
     }
 
-    /// What a tag may be by the distribution-spec; no name of it leaves its folder.
+    /// Returns whether the distribution-spec allows this tag. No such name can escape its directory.
     private static func isName(_ name: String) -> Bool {
         guard let first = name.utf8.first, name.utf8.count <= nameBytesMax else { return false }
         let isWord = { (byte: UInt8) in

@@ -1,9 +1,9 @@
-// A process's own folder for what is not finished: whatever a killed process leaves behind lies in one place.
+// Gives each process a directory for its unfinished files, so that a killed process leaves them all in one place.
 import Layers
 import Linux
 package import SystemPackage
 
-/// `run/<pid>-<random>/`, alive as long as the lock on its file `lock` is held.
+/// A work area is the directory `run/<pid>-<random>/`. It counts as alive while the lock on its file `lock` is held.
 package final class WorkArea: Sendable {
     package let path: FilePath
     private let lock: FileLock
@@ -15,7 +15,7 @@ package final class WorkArea: Sendable {
 
     static let lockName = "lock"
 
-    /// Both here and in `reapDead` one lock is held, so that nobody sees an area between its making and its locking.
+    /// The gate, which `reapDead` also takes, keeps others from seeing the area before it is locked.
     static func make(in run: FilePath) throws -> WorkArea {
         let gate = try FileLock.wait(run.appending(gateName)) {}
         defer { withExtendedLifetime(gate) {} }
@@ -31,13 +31,13 @@ package final class WorkArea: Sendable {
 
     static let gateName = ".gate"
 
-    /// A path in the area that nothing bears yet.
+    /// Returns an unused path in the area.
     package func temporaryPath(_ kind: String) -> FilePath { path.appending("\(kind)-\(Random.name())") }
 
     /// Removes the area with all that is in it. Its owner calls this at its end; after a crash a later process does.
     package func close() throws { try Self.remove(path) }
 
-    /// What makes it an area goes last and under the gate: without its lock's file it would look like a dead one.
+    /// The lock file is removed last and under the gate, because an area without it looks abandoned.
     static func remove(_ path: FilePath) throws {
         let lockName = Array(lockName.utf8)
         for name in try Directory(path).names() where name != lockName {
@@ -49,7 +49,7 @@ package final class WorkArea: Sendable {
     }
 }
 
-/// The area of a process that is dead. While this object lives nobody else takes it.
+/// This is the work area of a dead process. No other process takes it over while this object lives.
 package final class AbandonedArea: Sendable {
     package let path: FilePath
     private let lock: FileLock

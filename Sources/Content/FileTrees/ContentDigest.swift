@@ -8,7 +8,12 @@ package struct ContentDigest: Hashable, Sendable {
     /// The bytes, eight to a word, the first in its highest place.
     var words: SIMD4<UInt64> { [first, second, third, fourth] }
 
-    init(words: SIMD4<UInt64>) { (first, second, third, fourth) = (words[0], words[1], words[2], words[3]) }
+    init(words: SIMD4<UInt64>) {
+        first = words[0]
+        second = words[1]
+        third = words[2]
+        fourth = words[3]
+    }
 
     /// Of what `hasher`, a SHA-256 one, was given; it is to be restarted then.
     init(finishing hasher: inout Hasher) {

@@ -125,7 +125,8 @@ package struct ContextFiles: Sendable {
 
     /// A directory that holds only skipped submodules does not exist if they are empty.
     private func requireExistence(of directory: Int) throws(FileTreeError) {
-        var (pending, skipped) = ([directory], [Int]())
+        var pending = [directory]
+        var skipped = [Int]()
         while let node = pending.popLast() {
             switch nodes[node] {
             case .content: return

@@ -29,7 +29,9 @@ package final class DirectoryFiles: DirectoryListing {
 
     /// - Parameter onChange: gets the path of each `changedWhileRead` before it is thrown.
     package init(_ root: FilePath, hasher: TreeHasher, onChange: @escaping @Sendable (String) -> Void = { _ in }) {
-        (self.root, self.hasher, self.onChange) = (root, hasher, onChange)
+        self.root = root
+        self.hasher = hasher
+        self.onChange = onChange
     }
 
     /// Of the root itself, as `DiskStatus.modified`.
@@ -152,7 +154,10 @@ private final class VerifyingSink<Sink: FileSink>: FileSink {
     private var hasher = Hasher(.sha256)
     private var current = 0
 
-    init(_ sink: Sink, files: [TreeFile]) { (self.sink, self.files) = (sink, files) }
+    init(_ sink: Sink, files: [TreeFile]) {
+        self.sink = sink
+        self.files = files
+    }
 
     func begin(_ index: Int, byteCount: Int) throws {
         current = index

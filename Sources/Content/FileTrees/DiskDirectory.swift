@@ -72,7 +72,8 @@ package struct DiskDirectory: ~Copyable, Sendable {
 
     /// Opens an entry that must itself be a folder, not a link to one.
     package borrowing func folder(_ name: PathBytes) throws(FileTreeError) -> DiskDirectory {
-        do { return DiskDirectory(try open(name, O_RDONLY | O_DIRECTORY), path: path + "/" + GoPath.text(name)) } catch {
+        do { return DiskDirectory(try open(name, O_RDONLY | O_DIRECTORY), path: path + "/" + GoPath.text(name)) } catch
+        {
             throw failure("opening the directory", name, error)
         }
     }

@@ -103,12 +103,14 @@ package struct FileTree: Sendable {
 
     /// The last entry that exists on the way to `path`.
     private func walk(_ path: PathBytes) throws(FileTreeError) -> (tree: FileTree, node: Node, isReached: Bool) {
-        var (tree, node) = (self, root)
+        var tree = self
+        var node = root
         for element in path.split(separator: GoPath.slash) {
             if node.kind == .submodule,
                 let inner = try tree.enter(node, at: GoPath.formatted(PathBytes(path[..<element.startIndex])))
             {
-                (tree, node) = (inner.tree, inner.tree.root)
+                tree = inner.tree
+                node = inner.tree.root
             }
             guard let directory = node.directory, let next = tree.node(at: element, in: directory) else {
                 return (tree, node, false)

@@ -18,17 +18,22 @@ package struct ListedTree: Sendable {
         package let modifiedNanoseconds: Int64
 
         package init(path: PathBytes, kind: Kind, permissions: UInt32, modifiedNanoseconds: Int64) {
-            (self.path, self.kind) = (path, kind)
-            (self.permissions, self.modifiedNanoseconds) = (permissions, modifiedNanoseconds)
+            self.path = path
+            self.kind = kind
+            self.permissions = permissions
+            self.modifiedNanoseconds = modifiedNanoseconds
         }
 
         /// - Parameter content: gives the digest of a file by its id; nil for an empty one.
         package func entry(isHashed: Bool, content: (Int) throws -> ContentDigest?) throws -> DirectoryFiles.Entry {
-            var (kind, digest) = (DirectoryFiles.Entry.Kind.file, DirectoryFiles.nothing)
+            var kind = DirectoryFiles.Entry.Kind.file
+            var digest = DirectoryFiles.nothing
             switch self.kind {
             case .directory: kind = .directory
             case .fifo: kind = .fifo
-            case .link(let target): (kind, digest) = (.link, ContentDigest(of: target))
+            case .link(let target):
+                kind = .link
+                digest = ContentDigest(of: target)
             case .file(let id): if isHashed, let known = try content(id) { digest = known }
             case .device(let name):
                 if isHashed { throw FileTreeError.specialFile(path: GoPath.text(path), kind: name) }
@@ -50,7 +55,8 @@ package struct ListedTree: Sendable {
 
     /// - Parameter nodes: in the order of `precedes`, each after the directory that holds it.
     package init(_ nodes: [Node]) {
-        var (children, open) = ([Int: [Int]](), [Int]())
+        var children = [Int: [Int]]()
+        var open = [Int]()
         for (place, node) in nodes.enumerated() {
             while let last = open.last, !GoPath.isStrictlyInside(node.path, base: nodes[last].path) {
                 open.removeLast()
@@ -79,7 +85,8 @@ package struct ListedTree: Sendable {
 
     /// - Parameter nodes: in the order of `precedes`.
     package static func place(of path: PathBytes, in nodes: [Node]) -> Int? {
-        var (low, high) = (0, nodes.count)
+        var low = 0
+        var high = nodes.count
         while low < high {
             let middle = (low + high) / 2
             if precedes(nodes[middle].path, path) { low = middle + 1 } else { high = middle }

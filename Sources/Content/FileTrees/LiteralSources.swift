@@ -24,7 +24,9 @@ package struct LiteralSources {
         guard let root = try tree.node(at: scope), root.source == tree.source, let directory = root.directory,
             !tree.directories[directory].hasSubmodules
         else { return nil }
-        (self.tree, self.root, self.ignore) = (tree, root, ignore)
+        self.tree = tree
+        self.root = root
+        self.ignore = ignore
     }
 
     /// What `ContextChecksum.sources(globs:)` gives. Nil leaves the answer to that: for wildcards, links, missing or
@@ -54,12 +56,14 @@ package struct LiteralSources {
     private static let dot = [UInt8(ascii: ".")]
 
     private func files(of path: PathBytes) -> Listing? {
-        var (node, name) = (root, path[..<0])
+        var node = root
+        var name = path[..<0]
         for element in path.split(separator: GoPath.slash) {
             guard let directory = node.directory, let next = tree.node(at: element, in: directory),
                 ignore?.isOfInterest(PathBytes(path[..<name.endIndex])) ?? true
             else { return nil }
-            (node, name) = (next, element)
+            node = next
+            name = element
         }
         var listing = Listing()
         var walked = path

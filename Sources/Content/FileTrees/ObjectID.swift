@@ -10,7 +10,8 @@ package struct ObjectID: Hashable, Sendable, CustomStringConvertible {
     package init?(bytes: some Collection<UInt8>) {
         guard bytes.count == 20 || bytes.count == 32 else { return nil }
         var words = SIMD4<UInt64>()
-        var (word, index) = (UInt64(0), 0)
+        var word = UInt64(0)
+        var index = 0
         for byte in bytes {
             word = word << 8 | UInt64(byte)
             index += 1

@@ -26,7 +26,8 @@ package final class PackWriter {
         } catch let error as Errno {
             throw DiskDirectory.failure("creating", path.string, error)
         }
-        (handle, pack) = (Handle(owning: file.rawValue), Pack(path))
+        handle = Handle(owning: file.rawValue)
+        pack = Pack(path)
     }
 
     package func append(_ bytes: [UInt8], to id: Int) throws(FileTreeError) {

@@ -46,9 +46,11 @@ package struct TreeCache: Sendable {
             kept.append((name, status.st_mtim.tv_sec, Int(status.st_size)))
         }
         kept.sort { ($0.time, $0.name) > ($1.time, $1.name) }
-        var (count, byteCount) = (0, 0)
+        var count = 0
+        var byteCount = 0
         for tree in kept {
-            (count, byteCount) = (count + 1, byteCount + tree.byteCount)
+            count = count + 1
+            byteCount = byteCount + tree.byteCount
             if count > Self.treesMax || byteCount > Self.bytesMax {
                 _ = unsafe unlink(folder.appending(tree.name).string)
             }
@@ -97,7 +99,9 @@ extension FileTree {
         let digest = bytes[Self.magic.count..<headBytes]
         var rest = StoredBytes(bytes: bytes, offset: headBytes)
         guard rest.digest.elementsEqual(digest) else { return nil }
-        let (directoryCount, entryCount, nameCount) = (rest.number(8), rest.number(8), rest.number(8))
+        let directoryCount = rest.number(8)
+        let entryCount = rest.number(8)
+        let nameCount = rest.number(8)
         guard rest.left == directoryCount * Self.directoryBytes + entryCount * Self.entryBytes + nameCount else {
             return nil
         }
@@ -113,7 +117,8 @@ extension FileTree {
         }
         for _ in 0..<entryCount {
             guard let id = rest.id() else { return nil }
-            let (start, count) = (UInt32(rest.number(4)), UInt16(rest.number(2)))
+            let start = UInt32(rest.number(4))
+            let count = UInt16(rest.number(2))
             guard let kind = FileKind(rawValue: UInt8(truncatingIfNeeded: rest.number(2))) else { return nil }
             let directory = Int32(bitPattern: UInt32(rest.number(4)))
             entries.append(Entry(nameStart: start, nameCount: count, kind: kind, directory: directory, id: id))

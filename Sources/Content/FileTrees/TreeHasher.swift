@@ -41,7 +41,8 @@ package struct TreeHasher: Sendable {
     }
 
     private func walk(
-        _ root: consuming DiskDirectory, _ reading: TreeWalk.Reading, _ order: WalkedDirectory.Order, only name: PathBytes?,
+        _ root: consuming DiskDirectory, _ reading: TreeWalk.Reading, _ order: WalkedDirectory.Order,
+        only name: PathBytes?,
         matcher: (any PathMatcher)?
     ) throws(FileTreeError) -> WalkedDirectory {
         let snapshot = reading.isSomethingRead ? index?.snapshot() : nil

@@ -51,7 +51,9 @@ final class TreeWalk: Sendable {
         /// The files in the reader's batch. It spans folders, since most of them have too few files to fill the lanes.
         var batched: [(folder: WalkedDirectory, place: Int)] = []
 
-        mutating func keep(_ identity: FileIdentity, _ digest: ContentDigest?, at place: Int, in folder: WalkedDirectory) {
+        mutating func keep(
+            _ identity: FileIdentity, _ digest: ContentDigest?, at place: Int, in folder: WalkedDirectory
+        ) {
             if let digest { return folder.set(place, identity: identity, digest: digest) }
             batched.append((folder, place))
             if reader.isBatchFull { finishBatch() }

@@ -112,7 +112,8 @@ struct WalkedEntry {
     }
 
     private func precedes(_ left: WalkedEntry, _ right: WalkedEntry, isEnded: Bool) -> Bool {
-        let (ownStart, otherStart) = (Int(left.nameStart), Int(right.nameStart))
+        let ownStart = Int(left.nameStart)
+        let otherStart = Int(right.nameStart)
         let shared = Int(min(left.nameCount, right.nameCount))
         let difference = unsafe memcmp(text(of: left), text(of: right), shared)
         if difference != 0 { return difference < 0 }

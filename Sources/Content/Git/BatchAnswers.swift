@@ -15,7 +15,8 @@ package struct BatchAnswers {
 
     /// - Parameter fill: writes git's next bytes to the start of the buffer and counts them; 0 at the end.
     package init(repository: String, bufferBytes: Int, fill: @escaping (inout [UInt8]) throws -> Int) {
-        (self.repository, self.fill) = (repository, fill)
+        self.repository = repository
+        self.fill = fill
         buffer = [UInt8](repeating: 0, count: bufferBytes)
     }
 

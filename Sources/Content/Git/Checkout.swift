@@ -60,7 +60,9 @@ struct Checkout {
     private let variables: [String]
 
     init(_ reader: ObjectReader, below folder: PathBytes) throws {
-        (git, repository, self.folder) = (reader.git, reader.repository, folder)
+        git = reader.git
+        repository = reader.repository
+        self.folder = folder
         scratch = try ScratchDirectory(for: git.owner)
         try scratch.makeFolder("files")
         variables = [

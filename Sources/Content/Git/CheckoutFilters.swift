@@ -47,7 +47,9 @@ final class CheckoutFilters: Sendable {
     }
 
     init(_ tree: FileTree, _ sources: Submodules, warn: @escaping @Sendable (String) -> Void) {
-        (self.tree, self.sources, self.warn) = (tree, sources, warn)
+        self.tree = tree
+        self.sources = sources
+        self.warn = warn
     }
 
     /// `files` in their order; those that a checkout would change are filtered ones.

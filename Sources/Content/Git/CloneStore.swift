@@ -48,7 +48,8 @@ package final class CloneStore: Sendable {
     private let remotes = Mutex<[String: Remote]>([:])
 
     init(_ host: RemoteClone.Host, projectDirectory: FilePath) {
-        (self.host, self.projectDirectory) = (host, projectDirectory)
+        self.host = host
+        self.projectDirectory = projectDirectory
     }
 
     /// Does nothing unless its git has a `fetchStop`.
@@ -139,7 +140,8 @@ package final class CloneStore: Sendable {
 
     /// As `git submodule update`: branches and tags, and then a commit by its id, which not every server allows.
     private func commit(for request: Request, _ state: inout Remote.State) throws -> ObjectID {
-        let (revision, url) = (request.revision, request.access.url.description)
+        let revision = request.revision
+        let url = request.access.url.description
         let isFixed =
             switch revision {
             case .commit: true

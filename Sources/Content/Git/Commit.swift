@@ -27,7 +27,10 @@ package struct Commit: Sendable, Equatable {
             if line.starts(with: "committer ".utf8) { committed = CommitTime(authorLine: line) }
         }
         guard let tree, let time else { return nil }
-        (self.id, self.tree, self.parents, self.time) = (id, tree, parents, time)
+        self.id = id
+        self.tree = tree
+        self.parents = parents
+        self.time = time
         committedAt = (committed ?? time).seconds
     }
 }

@@ -18,9 +18,17 @@ package struct FileChange: Sendable {
         let tree: ObjectID
         let objects: ObjectReader
 
-        init(_ source: TreeSource) { (prefix, tree, objects) = (source.prefix, source.tree.root.id, source.objects) }
+        init(_ source: TreeSource) {
+            prefix = source.prefix
+            tree = source.tree.root.id
+            objects = source.objects
+        }
 
-        init(tree: ObjectID, objects: ObjectReader) { (prefix, self.tree, self.objects) = ([], tree, objects) }
+        init(tree: ObjectID, objects: ObjectReader) {
+            prefix = []
+            self.tree = tree
+            self.objects = objects
+        }
     }
 
     package let path: PathBytes
@@ -54,7 +62,8 @@ package final class CommitChanges: Sendable {
 
     /// - Parameter head: a commit of `repository`.
     package init(to head: CommitFiles, in repository: Repository) {
-        (self.repository, self.head) = (repository, head)
+        self.repository = repository
+        self.head = head
         diff = TreeDiff(repository.objects)
     }
 

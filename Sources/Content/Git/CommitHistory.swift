@@ -23,7 +23,8 @@ package final class CommitHistory: Sendable {
     private let state: Mutex<State>
 
     package init(of head: ObjectID, in repository: Repository) {
-        (self.repository, self.head) = (repository.withoutFetching(), head)
+        self.repository = repository.withoutFetching()
+        self.head = head
         state = Mutex(State(ancestors: [head]))
     }
 
@@ -43,7 +44,7 @@ package final class CommitHistory: Sendable {
     private func readMore(_ state: inout State) throws {
         let arguments = ["rev-list", head.hex, "--"]
         if state.reading == nil {
-            let (ours, theirs) = try Kernel.socketPair()
+            let (ours, theirs) = try ChildIO.socketPair()
             // Otherwise git writes each line by itself.
             let command = try repository.git.command(arguments, in: repository.workTree, variables: ["GIT_FLUSH=0"])
             state.reading = (ours, try ChildProcess(command, output: .handle(theirs), errors: .null))

@@ -36,7 +36,11 @@ package final class CommitListing: DirectoryListing {
             nodes.append(node(paths[place], kind, file.kind == .executable ? 0o755 : 0o644))
         }
         list = ListedTree(nodes.sorted { ListedTree.precedes($0.path, $1.path) })
-        (self.files, self.places, self.commit, self.modified, self.hashes) = (files, places, commit, modified, hashes)
+        self.files = files
+        self.places = places
+        self.commit = commit
+        self.modified = modified
+        self.hashes = hashes
     }
 
     /// Only blobs that this host has never hashed are read.

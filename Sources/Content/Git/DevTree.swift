@@ -1,4 +1,4 @@
-// The tree of the work tree as it is, with the edits in its submodules.
+// Writes the work tree as a git tree, including the edits in its submodules.
 import FileTrees
 import Glibc
 import GoCompat
@@ -45,16 +45,20 @@ struct DevExclusions {
     }
 }
 
-extension Repository {
-    /// Made in an index of our own that begins as a copy of the user's: unchanged files are then not read again.
-    func workTreeTree(excluding all: DevExclusions) throws -> ObjectID {
-        let index = try PrivateIndex(of: self, readsAssumedUnchanged: true)
+/// The tree is written through a private copy of the user's index. The user's index therefore stays as it is, and git does
+/// not read unchanged files again.
+struct DevTree {
+    let repository: Repository
+
+    func write(excluding all: DevExclusions) throws -> ObjectID {
+        let index = try PrivateIndex(of: repository, readsAssumedUnchanged: true)
         let mayEnterSubmodule = (all.patterns + all.files).contains { $0.contains("/") }
         let own = mayEnterSubmodule ? all.outside(try index.submodules().map { GoPath.text($0.path) }) : all
         if !own.patterns.isEmpty {
             // Staged changes of ignored files are taken back.
             let patterns = own.patterns.map { ":(top,glob)" + $0 } + own.patterns.map { ":(top)" + $0 }
-            _ = try index.run(["reset", "--quiet", head.hex] + Self.pathspecInput, input: Self.input(patterns))
+            _ = try index.run(
+                ["reset", "--quiet", repository.head.hex] + Self.pathspecInput, input: Self.input(patterns))
         }
         try add(excluding: own, to: index)
         var lines: [UInt8] = []
@@ -65,7 +69,7 @@ extension Repository {
             lines += Array("160000 \(commit)\t".utf8) + path + [0]
         }
         if !lines.isEmpty { _ = try index.run(["update-index", "-z", "--index-info"], input: lines) }
-        return try Self.id(index.run(["write-tree"]), of: "write-tree")
+        return try ObjectID(output: index.run(["write-tree"]), of: "write-tree")
     }
 
     private func add(excluding own: DevExclusions, to index: PrivateIndex) throws(GitError) {
@@ -76,14 +80,16 @@ extension Repository {
         let isOnlyIgnored =
             answer.status == .exited(1) && answer.message.contains("paths are ignored by one of your .gitignore")
             && !answer.message.contains("sparse-checkout")
-        guard answer.status == .exited(0) || isOnlyIgnored else { throw git.failure(arguments, answer, in: workTree) }
+        guard answer.status == .exited(0) || isOnlyIgnored else {
+            throw repository.git.failure(arguments, answer, in: repository.workTree)
+        }
     }
 
-    /// Nil unless it is checked out.
-    private func submodule(at path: PathBytes) throws(GitError) -> Repository? {
-        guard let directory = checkout(ofSubmodule: path) else { return nil }
+    /// Returns nil unless the submodule is checked out.
+    private func submodule(at path: PathBytes) throws(GitError) -> DevTree? {
+        guard let directory = repository.checkout(ofSubmodule: path) else { return nil }
         do {
-            return try Repository.discover(from: directory, workTree: directory, git: git)
+            return try DevTree(repository: .discover(from: directory, workTree: directory, git: repository.git))
         } catch {
             switch error {
             case .outsideWorkTree, .notARepository: return nil
@@ -95,8 +101,10 @@ extension Repository {
     /// HEAD, or a commit of the work tree on top of it. That has HEAD's time, so equal edits give the same commit again,
     /// and no branch has to keep it.
     private func snapshot(_ exclusions: DevExclusions) throws -> ObjectID {
-        let (tree, last) = (try workTreeTree(excluding: exclusions), try commit(head))
-        return try tree == last.tree ? head : commitTree(tree, parents: [head], seconds: last.time.seconds)
+        let tree = try write(excluding: exclusions)
+        let last = try repository.commit(repository.head)
+        return try tree == last.tree
+            ? repository.head : repository.commitTree(tree, parents: [repository.head], seconds: last.time.seconds)
     }
 
     private static let pathspecInput = ["--pathspec-from-file=-", "--pathspec-file-nul"]

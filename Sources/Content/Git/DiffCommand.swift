@@ -33,7 +33,8 @@ final class DiffCommand: Sendable {
             runs[[old?.prefix, new?.prefix], default: Run(old: old, new: new)].changes.append(change)
         }
         for change in changes {
-            let (old, new) = (change.old?.origin, change.new?.origin)
+            let old = change.old?.origin
+            let new = change.new?.origin
             guard let old, let new, old.prefix != new.prefix else {
                 add(change, old, new)
                 continue

@@ -15,7 +15,8 @@ package struct DiffSection: Sendable {
     package static func quoted(
         _ path: PathBytes, control: (UInt8) -> String = { "\\\($0 >> 6)\($0 >> 3 & 7)\($0 & 7)" }
     ) -> PathBytes {
-        let (quote, backslash) = (UInt8(ascii: "\""), UInt8(ascii: "\\"))
+        let quote = UInt8(ascii: "\"")
+        let backslash = UInt8(ascii: "\\")
         let escaped = path.flatMap { byte -> [UInt8] in
             switch byte {
             case quote, backslash: [backslash, byte]

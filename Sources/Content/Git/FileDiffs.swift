@@ -18,8 +18,10 @@ package final class FileDiffs: Sendable {
         let detail: Detail
 
         init(_ change: FileChange, _ detail: Detail) {
-            (path, self.detail) = (change.path, detail)
-            (kinds, ids) = ([change.old?.kind, change.new?.kind], [change.old?.id, change.new?.id])
+            path = change.path
+            self.detail = detail
+            kinds = [change.old?.kind, change.new?.kind]
+            ids = [change.old?.id, change.new?.id]
         }
 
         var isUnchanged: Bool { kinds[0] == kinds[1] && ids[0] == ids[1] }

@@ -54,11 +54,12 @@ extension GitProgram {
     private func runRemote(_ arguments: [String], from url: RemoteURL, in directory: FilePath, input: [UInt8])
         throws(GitError) -> [UInt8]
     {
-        var (output, said): ([UInt8], [UInt8]) = ([], [])
+        var output: [UInt8] = []
+        var said: [UInt8] = []
         let end: (status: ExitStatus, stopped: ChildProcess.StopReason?)
         do {
             let child = try ChildProcess(
-                command(arguments, in: directory), input: Kernel.memoryFile(holding: input),
+                command(arguments, in: directory), input: ChildIO.memoryFile(holding: input),
                 output: .pipe, errors: .pipe)
             end = try child.watch(stop: fetchStop, timeout: fetchTimeout, restartsTimeoutOnOutput: true) {
                 source, bytes in

@@ -164,7 +164,7 @@ package struct GitProgram: Sendable {
         _ arguments: [String], in directory: FilePath, input: [UInt8] = [], variables: [String] = []
     ) throws -> RunningGit {
         let child = try ChildProcess(
-            command(arguments, in: directory, variables: variables), input: Kernel.memoryFile(holding: input),
+            command(arguments, in: directory, variables: variables), input: ChildIO.memoryFile(holding: input),
             output: .socket, errors: .socket)
         return RunningGit(child, arguments: arguments)
     }

@@ -44,8 +44,11 @@ package final class GitProjectFiles: Sendable {
 
     /// The files of a directory that need not be in a repository.
     package init(directory: FilePath) {
-        (root, project, giterminism) = (directory, [], .loose)
-        (commit, uncommittedRoots) = (nil, nil)
+        root = directory
+        project = []
+        giterminism = .loose
+        commit = nil
+        uncommittedRoots = nil
     }
 
     /// The file's bytes; nil when there is no such file where it has to be. Throws `uncommitted` when the file, or what

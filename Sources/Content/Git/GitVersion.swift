@@ -9,7 +9,11 @@ package struct GitVersion: Sendable, Comparable, CustomStringConvertible {
     package let minor: Int
     package let patch: Int
 
-    package init(major: Int, minor: Int, patch: Int) { (self.major, self.minor, self.patch) = (major, minor, patch) }
+    package init(major: Int, minor: Int, patch: Int) {
+        self.major = major
+        self.minor = minor
+        self.patch = patch
+    }
 
     /// From what `git version` prints; vendors and release candidates append to it: `git version 2.39.5 (Apple Git-154)`.
     package init?(output: String) {

@@ -13,7 +13,8 @@ package struct HTTPLogin: Sendable, Hashable, CustomStringConvertible {
     package init(username: String, password: String) {
         var password = password[...]
         while password.last?.isNewline == true { password.removeLast() }
-        (self.username, self.password) = (username, String(password))
+        self.username = username
+        self.password = String(password)
     }
 
     /// BuildKit's `GIT_AUTH_TOKEN`.

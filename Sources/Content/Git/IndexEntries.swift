@@ -87,7 +87,10 @@ package struct IndexEntries {
             guard offset + 2 <= bytes.count else { return false }
             let flags = number(offset - 2, 2)
             var extendedFlags: UInt64 = 0
-            if flags & 0x4000 != 0 { (extendedFlags, offset) = (number(offset, 2), offset + 2) }
+            if flags & 0x4000 != 0 {
+                extendedFlags = number(offset, 2)
+                offset = offset + 2
+            }
             guard let dropped = isCompressed ? Self.varint(bytes, &offset) : 0, dropped <= path.count,
                 let end = bytes[offset...].firstIndex(of: 0)
             else { return false }
@@ -143,7 +146,8 @@ final class IndexFile {
         file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking])
         var status = stat()
         _ = unsafe fstat(file.rawValue, &status)
-        (byteCount, modified) = (Int(status.st_size), status.st_mtim)
+        byteCount = Int(status.st_size)
+        modified = status.st_mtim
     }
 
     deinit { try? file.close() }

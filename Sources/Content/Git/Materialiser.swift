@@ -19,8 +19,10 @@ package enum Materialiser {
         let seconds: Int64
 
         package init(path: PathBytes, kind: FileKind, seconds: Int64) {
-            (self.path, self.seconds) = (path, seconds)
-            (self.kind, mode) = (kind == .link ? .link : .file, kind == .executable ? 0o755 : 0o644)
+            self.path = path
+            self.seconds = seconds
+            self.kind = kind == .link ? .link : .file
+            mode = kind == .executable ? 0o755 : 0o644
         }
     }
 
@@ -69,7 +71,9 @@ private struct MaterialiserSink: FileSink {
         _ files: [Materialiser.Entry], _ folderTimes: [PathBytes: Int64], _ root: FilePath,
         folderModes: [PathBytes: UInt32] = [:]
     ) throws {
-        (self.files, self.folderTimes, self.folderModes) = (files, folderTimes, folderModes)
+        self.files = files
+        self.folderTimes = folderTimes
+        self.folderModes = folderModes
         missingFolders = Set(folderModes.keys)
         open = [try TargetDirectory(root)]
     }
@@ -132,7 +136,8 @@ private struct MaterialiserSink: FileSink {
     }
 
     mutating func end() throws {
-        let (mode, seconds) = (files[current].mode, files[current].seconds)
+        let mode = files[current].mode
+        let seconds = files[current].seconds
         if let file {
             self.file = nil
             do throws(SystemError) {

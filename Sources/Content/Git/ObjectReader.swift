@@ -87,9 +87,10 @@ private final class BatchProcess: @unchecked Sendable {
 
     init(_ git: GitProgram, repository: FilePath) throws {
         do {
-            let (ours, theirs) = try Kernel.socketPair()
+            let (ours, theirs) = try ChildIO.socketPair()
             let command = try git.command(["cat-file", "--batch"], in: repository)
-            (socket, child) = (ours, try ChildProcess(command, input: theirs, output: .handle(theirs), errors: .null))
+            socket = ours
+            child = try ChildProcess(command, input: theirs, output: .handle(theirs), errors: .null)
         } catch let error as SystemError {
             throw GitError.system(operation: "starting git", path: repository.string, code: error.reason)
         }
@@ -117,6 +118,6 @@ private final class BatchProcess: @unchecked Sendable {
             id.appendHex(to: &text)
             text.append(UInt8(ascii: "\n"))
         }
-        do { try Kernel.send(text, to: socket) } catch { throw answers.ended }
+        do { try ChildIO.send(text, to: socket) } catch { throw answers.ended }
     }
 }

@@ -20,7 +20,8 @@ package struct OutputFiles: Sendable {
 
     /// - Parameter declared: absolute paths, which may be anywhere and need not exist.
     package init(_ declared: [FilePath], in repository: Repository) {
-        (self.repository, self.declared) = (repository, declared)
+        self.repository = repository
+        self.declared = declared
         let own = inWorkTree()
         for path in own { before[path] = identity(of: path) }
         paths = Set(own + listed().keys).sorted()

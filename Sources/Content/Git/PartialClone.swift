@@ -21,7 +21,9 @@ final class PartialClone: Sendable {
 
     /// - Parameter gitDirectory: the one with the objects; nil when `.git` in `repository` is it, or names it.
     init(_ git: GitProgram, repository: FilePath, gitDirectory: FilePath?) {
-        (self.git, self.repository, self.gitDirectory) = (git, repository, gitDirectory)
+        self.git = git
+        self.repository = repository
+        self.gitDirectory = gitDirectory
     }
 
     /// Starts no process in a full clone, or for a single blob.

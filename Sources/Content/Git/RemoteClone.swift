@@ -42,7 +42,8 @@ struct RemoteClone: Sendable {
         self.format = format ?? (Self.exists("HEAD", in: directory(.sha256)) ? .sha256 : .sha1)
         self.directory = directory(self.format)
         try host.willUse(self.directory)
-        (url, self.host) = (access.url, host)
+        url = access.url
+        self.host = host
         let local =
             try host.isRepository ? GitConfig(host.git, in: host.workTree, ["--local", "--includes"]).entries : []
         let variables = ["GIT_DIR=\(self.directory)", "GIT_PROTOCOL_FROM_USER=\(access.isFromUser ? 1 : 0)"]
@@ -170,9 +171,11 @@ struct RemoteClone: Sendable {
         let (source, target): (String, String)
         switch revision {
         case .commit(let id) where id.utf8.count == format.rawValue * 2:
-            (source, target) = (id.lowercased(), "refs/commits/\(id.lowercased())")
+            source = id.lowercased()
+            target = "refs/commits/\(id.lowercased())"
         case .reference(let name) where Self.isUnlisted(name):
-            (source, target) = (name, "refs/named/\(ContentDigest(of: Array(name.utf8)).hex)")
+            source = name
+            target = "refs/named/\(ContentDigest(of: Array(name.utf8)).hex)"
         case .reference(let name) where name.contains("/") && !name.hasPrefix("refs/"):
             return try commit(of: .reference("refs/" + name)) ?? fetchUnlisted(.reference("refs/" + name))
         default: return nil

@@ -18,9 +18,11 @@ struct RepositoryOwner: Sendable {
         guard UserAccount.effectiveID == 0, unsafe stat(folder.string, &status) == 0, status.st_uid != 0 else {
             return nil
         }
-        (user, group) = (status.st_uid, status.st_gid)
+        user = status.st_uid
+        group = status.st_gid
         let account = UserAccount(id: user)
-        (name, home) = (account?.name, account?.home)
+        name = account?.name
+        home = account?.home
     }
 
     /// As chown(1) takes it.

@@ -11,7 +11,10 @@ struct RunningGit: Sendable {
     private let child: ChildProcess
     private let arguments: [String]
 
-    init(_ child: ChildProcess, arguments: [String]) { (self.child, self.arguments) = (child, arguments) }
+    init(_ child: ChildProcess, arguments: [String]) {
+        self.child = child
+        self.arguments = arguments
+    }
 
     /// True until git says something, or ends.
     var isSilent: Bool { child.isSilent }

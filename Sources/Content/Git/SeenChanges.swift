@@ -24,7 +24,8 @@ package final class SeenChanges: Sendable {
 
     /// - Parameter outputs: files whose changes do not count.
     package init(_ repository: Repository, outputs: OutputFiles? = nil) {
-        (self.repository, self.outputs) = (repository, outputs)
+        self.repository = repository
+        self.outputs = outputs
     }
 
     /// Starts git, beside the caller.

@@ -130,7 +130,8 @@ extension TreeSource {
 
     /// What `git submodule update --init` would clone for `path`.
     fileprivate func url(ofSubmodule path: PathBytes) throws -> RemoteURL {
-        let (git, directory) = (objects.git, objects.repository)
+        let git = objects.git
+        let directory = objects.repository
         let (name, declared) = try declaration(of: path)
         let own = try GitConfig(git, in: directory)
         guard let text = own["submodule.\(name).url"] ?? declared["submodule.\(name).url"], !text.isEmpty else {

@@ -12,7 +12,8 @@ final class TargetDirectory {
     private let handle: Handle
 
     init(_ root: FilePath) throws(FileTreeError) {
-        (name, path) = ([], root)
+        name = []
+        path = root
         do {
             try Kernel.ensureDirectory(root.string, mode: 0o755)
             handle = try Kernel.open(FileName(root.string), flags: O_RDONLY | O_DIRECTORY)
@@ -60,7 +61,8 @@ final class TargetDirectory {
     /// As git's checkout, it ends the target at a NUL.
     func makeLink(_ name: PathBytes, to target: PathBytes, _ seconds: Int64) throws(FileTreeError) {
         do {
-            let (entry, time) = (try FileName(bytes: name), FileTime(seconds: seconds))
+            let entry = try FileName(bytes: name)
+            let time = FileTime(seconds: seconds)
             let target = target.firstIndex(of: 0).map { PathBytes(target[..<$0]) } ?? target
             try Kernel.makeSymbolicLink(entry, at: handle, to: FileName(bytes: target))
             try Kernel.setTimes(entry, at: handle, accessed: time, modified: time)
@@ -69,7 +71,8 @@ final class TargetDirectory {
 
     func makeFifo(_ name: PathBytes, mode: UInt32, _ seconds: Int64) throws(FileTreeError) {
         do {
-            let (entry, time) = (try FileName(bytes: name), FileTime(seconds: seconds))
+            let entry = try FileName(bytes: name)
+            let time = FileTime(seconds: seconds)
             try Kernel.makeNode(entry, at: handle, .fifo, mode: 0o600, device: DeviceNumber(major: 0, minor: 0))
             try Kernel.changeMode(entry, at: handle, mode)
             try Kernel.setTimes(entry, at: handle, accessed: time, modified: time)

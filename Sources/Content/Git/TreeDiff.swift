@@ -49,7 +49,8 @@ final class TreeDiff: Sendable {
         _ old: ObjectID, _ new: ObjectID, scope: PathBytes = [], matcher: any PathMatcher = AllPaths(),
         limit: Int = 2 * FileTree.filesMax
     ) throws -> Outcome {
-        var (query, outcome) = (Query(scope: scope, matcher: matcher, limit: limit), Outcome())
+        var query = Query(scope: scope, matcher: matcher, limit: limit)
+        var outcome = Outcome()
         if matcher.isOfInterest(scope) || !scope.isEmpty {
             try walk(Pair(old: old, new: new), at: [], depth: 0, &query, &outcome)
         }
@@ -75,7 +76,8 @@ final class TreeDiff: Sendable {
             guard query.visited <= query.limit else { throw FileTreeError.tooManyFiles(limit: query.limit) }
             let path = prefix + entry.path
             let isAboveScope = path.count < query.scope.count
-            let (old, new) = (Self.file(entry.old), Self.file(entry.new))
+            let old = Self.file(entry.old)
+            let new = Self.file(entry.new)
             if old != nil || new != nil, !isAboveScope, query.matcher.isMatched(path) {
                 outcome.files.append(Difference(path: path, old: old, new: new))
             }

@@ -11,7 +11,8 @@ extension ObjectReader {
         var builder = FileTreeBuilder()
         let top = builder.reserve(root).directory
         var level = [(directory: top, id: root, path: PathBytes())]
-        var (depth, bytesRead) = (0, 0)
+        var depth = 0
+        var bytesRead = 0
         while !level.isEmpty {
             depth += 1
             guard depth <= FileTree.depthMax else {

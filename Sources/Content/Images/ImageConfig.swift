@@ -31,7 +31,8 @@ package struct ImageConfig: Hashable, Sendable {
             throw kind.refused("it has \(diffIDs.count) diff ids; the limit is \(Manifest.layersMax)")
         }
         platform = Platform(os: written.os, architecture: written.architecture, variant: written.variant)
-        (osVersion, osFeatures) = (written.osVersion, written.osFeatures)
+        osVersion = written.osVersion
+        osFeatures = written.osFeatures
         created = written.created
         author = written.author ?? ""
         config = written.config ?? ContainerConfig()

@@ -39,7 +39,10 @@ package struct ImageReference: Sendable, CustomStringConvertible {
     }
 
     private init(text: String, repository: RepositoryName, tag: String?, digest: BlobDigest?) {
-        (self.text, self.repository, self.tag, self.digest) = (text, repository, tag, digest)
+        self.text = text
+        self.repository = repository
+        self.tag = tag
+        self.digest = digest
     }
 
     /// Host, whole path, and `:latest` where neither tag nor digest is given.

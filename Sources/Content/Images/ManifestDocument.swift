@@ -53,7 +53,11 @@ private struct WrittenManifest: Decodable {
         schemaVersion = try members.decode(Int.self, forKey: .schemaVersion)
         isSchema1 = schemaVersion == 1 || members.contains(.fsLayers) || members.contains(.history)
         guard !isSchema1 else {
-            (mediaType, config, layers, manifests, annotations) = (nil, nil, nil, nil, nil)
+            mediaType = nil
+            config = nil
+            layers = nil
+            manifests = nil
+            annotations = nil
             return
         }
         mediaType = try members.decodeIfPresent(String.self, forKey: .mediaType)

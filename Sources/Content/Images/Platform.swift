@@ -39,7 +39,8 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
     package func distance(to offered: Platform) -> Int? {
         guard os == offered.os, architecture == offered.architecture else { return nil }
         if variant == offered.variant { return 0 }
-        let (wanted, given) = (generation, offered.generation)
+        let wanted = generation
+        let given = offered.generation
         guard let wanted, let given, given <= wanted else { return nil }
         return wanted - given
     }

@@ -16,8 +16,11 @@ package struct Referrer: Hashable, Sendable, Codable {
     package init(
         mediaType: String, digest: String, size: Int64, artifactType: String?, annotations: [String: String]?
     ) {
-        (self.mediaType, self.digest, self.size) = (mediaType, digest, size)
-        (self.artifactType, self.annotations) = (artifactType, annotations)
+        self.mediaType = mediaType
+        self.digest = digest
+        self.size = size
+        self.artifactType = artifactType
+        self.annotations = annotations
     }
 
     /// False for what strangers say and no manifest can be.

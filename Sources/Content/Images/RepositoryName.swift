@@ -18,7 +18,10 @@ package struct RepositoryName: Hashable, Sendable, CustomStringConvertible {
 
     static let scratch = RepositoryName(registry: dockerHub, path: "library/scratch")
 
-    private init(registry: String, path: String) { (self.registry, self.path) = (registry, path) }
+    private init(registry: String, path: String) {
+        self.registry = registry
+        self.path = path
+    }
 
     /// Takes a name without tag and digest, in the short forms of Docker Hub too.
     package init(_ text: String) throws(ImageError) { try self.init(text, within: text) }

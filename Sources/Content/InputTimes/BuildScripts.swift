@@ -1,12 +1,13 @@
-// The makefiles and scripts among a step's inputs that its command may run (Dockerfiles.md#file-times).
+// Finds the makefiles and scripts among a step's inputs that its command may run (Dockerfiles.md#file-times).
 import GoCompat
 package import Layers
 import Mirroring
 
-/// make compares the times of the files that a rule lists. It sees no change of the rule's text, of a variable in it, or of a
-/// header that nobody listed.
+/// These files need a comparison of their own, because make compares only the times of the files that a rule lists. It
+/// sees no change of the rule's text, of a variable in it, or of a header that nobody listed.
 ///
-/// A script counts if the command or another script that counts has its file name. All makefiles count if one of those says `make`.
+/// A script counts if the command or another script that counts has its file name. All makefiles count if one of those
+/// says `make`.
 package struct BuildScripts {
     private typealias Word = ArraySlice<UInt8>
 

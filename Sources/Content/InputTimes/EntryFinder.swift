@@ -1,8 +1,10 @@
-// Finds entries below a directory by their relative paths, without following any link.
+// Finds entries below a directory by their relative paths.
 import GoCompat
 package import Layers
 import Linux
 
+/// The finder follows no link, so no path leads through one. It keeps the directories of the last path open, because
+/// its neighbours usually come next.
 package final class EntryFinder {
     private let root: Directory
     /// The directories on the way to the last path, whose neighbours usually come next.
@@ -25,7 +27,8 @@ package final class EntryFinder {
             guard try parent.status(of: Array(name))?.kind == .directory else { return nil }
             open.append((name, try parent.child(Array(name))))
         }
-        let (parent, name) = (open.last?.directory ?? root, Array(names.last ?? []))
+        let parent = open.last?.directory ?? root
+        let name = Array(names.last ?? [])
         return try parent.status(of: name).map { (parent, name, $0) }
     }
 }

@@ -1,7 +1,9 @@
-// One entry of a layer or a build context, as far as its time is concerned.
+// Describes one entry of a layer or a build context.
 import GoCompat
 package import Linux
 
+/// An input file has only what is needed to choose the time that a step sees: its path, kind, content hash, mtime and
+/// inode.
 package struct InputFile: Equatable, Sendable {
     package enum Kind: UInt8, Sendable {
         case directory

@@ -1,7 +1,9 @@
-// Finds the unchanged inputs that must count as new, because no file time shows what changed (Dockerfiles.md#file-times).
+// Finds the unchanged inputs that must count as new (Dockerfiles.md#file-times).
 import GoCompat
 import Linux
 
+/// No file time shows that a source was added or removed. The renewal collects such changes, and those of the sources
+/// of generated files, and marks the inputs around them as new.
 struct InputRenewal {
     /// Sources of files that projects generate and then check in or ship: autotools, parsers, protobuf, Cython, Texinfo.
     private static let generators = "ac am gperf l ll m4 proto pyx rl texi y yy".split(separator: " ").map {

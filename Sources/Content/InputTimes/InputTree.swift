@@ -1,8 +1,10 @@
-// The files that a step sees: those of its layers, and those of its bind mounts.
+// Collects the files that a step sees: those of its layers, and those of its bind mounts.
 import Digests
 import GoCompat
 import Mirroring
 
+/// The tree has at most one entry for each path, and records which source and layer it comes from. Its hashes cover
+/// paths and contents, but no times.
 package struct InputTree: Sendable {
     package struct Entry: Sendable {
         /// With the path at which the step sees it.
@@ -25,7 +27,8 @@ package struct InputTree: Sendable {
 
     package private(set) var entries: [Entry] = []
     private var indices: [[UInt8]: Int] = [:]
-    private var (sourceCount, levelCount) = (0, 0)
+    private var sourceCount = 0
+    private var levelCount = 0
 
     package init() {}
 
@@ -48,7 +51,8 @@ package struct InputTree: Sendable {
                 add(file, level: levelCount + layers.count - depth, layer: depth, moving: path, to: target)
             }
         }
-        (sourceCount, levelCount) = (sourceCount + 1, levelCount + layers.count)
+        sourceCount = sourceCount + 1
+        levelCount = levelCount + layers.count
     }
 
     private static func visible(in layer: LayerInputs, _ isOpen: inout [[UInt8]: Bool]) -> [InputFile] {

@@ -1,17 +1,19 @@
-// The files of one unpacked layer that a step with a cache mount gets times for.
+// Lists the files of one unpacked layer whose times are chosen for a step with a cache mount.
 import GoCompat
 package import Layers
 import Linux
 import Mirroring
 import Wire
 
-/// A layer with a large amount of installed software is a *toolchain*. Hashing that, or copying it to give it other times,
-/// would cost more than most mounts save. So it is left out, and a step with another toolchain sees all its inputs as new.
+/// The list leaves out a *toolchain*, which is a layer with a large amount of installed software. Hashing that, or
+/// copying it to give it other times, would cost more than most mounts save. A step with another toolchain therefore
+/// sees all its inputs as new.
 package struct LayerInputs: Equatable, Sendable {
     private struct TooLarge: Error {}
 
     /// What a layer may have in the directories of installed software without being a toolchain.
-    private static let (installedFilesMax, installedBytesMax) = (1_000, Int64(64) << 20)
+    private static let installedFilesMax = 1_000
+    private static let installedBytesMax = Int64(64) << 20
     private static let installedPaths = paths("bin etc lib lib32 lib64 nix opt root sbin usr var/cache var/lib var/log")
     private static let installedNames = paths("node_modules site-packages")
     /// The longer of two comes first.
@@ -42,11 +44,13 @@ package struct LayerInputs: Equatable, Sendable {
     }
 
     private static func isToolchain(_ layer: Directory, _ sources: [[UInt8]]) throws -> Bool {
-        var (count, bytes) = (0, Int64(0))
+        var count = 0
+        var bytes = Int64(0)
         do {
             try TreeWalk.run(layer) { entry in
                 guard isInstalled(entry.path, sources) else { return true }
-                (count, bytes) = (count + 1, bytes + entry.status.size)
+                count = count + 1
+                bytes = bytes + entry.status.size
                 guard count <= installedFilesMax, bytes <= installedBytesMax else { throw TooLarge() }
                 return true
             }

@@ -1,9 +1,9 @@
-// The inputs that a copy of a cache mount last saw, each with the time that its step was shown (MeshInternals.md#file-times).
+// Records the inputs that a copy of a cache mount last saw (MeshInternals.md#file-times).
 package import Linux
 import Mirroring
 import Wire
 
-/// What a step is, apart from its files. Numbers are short hashes.
+/// This identifies a step apart from its files. Its numbers are short hashes.
 package struct InputStep: Equatable, Sendable {
     package let name: UInt64
     package let command: UInt64
@@ -23,8 +23,10 @@ package struct InputStep: Equatable, Sendable {
     fileprivate func isVersion(of other: InputStep) -> Bool { name == other.name || command == other.command }
 }
 
+/// The record has each input with the time that its step was shown, so that a later step can be shown the same time for
+/// an unchanged input.
 package struct SeenInputs: Equatable, Sendable {
-    /// How a step's inputs compare with those of the record.
+    /// A comparison says which of a step's inputs match those of the record.
     package struct Comparison: Equatable, Sendable {
         /// By entry of the tree, its recorded time; nil for an input that counts as new.
         package fileprivate(set) var times: [FileTime?]
@@ -32,7 +34,7 @@ package struct SeenInputs: Equatable, Sendable {
         package fileprivate(set) var isOutdated = false
     }
 
-    /// The steps that are already writing to the mount.
+    /// This describes the steps that are already writing to the mount.
     package enum Company: Sendable {
         case none
         case sameSources
@@ -125,7 +127,8 @@ package struct SeenInputs: Equatable, Sendable {
         for index in files.indices {
             let old = files.values[index].steps
             let new = renumbered[old] ?? kept.enumerated().reduce(0) { $0 | (old >> $1.element & 1) << $1.offset }
-            (files.values[index].steps, renumbered[old]) = (new, new)
+            files.values[index].steps = new
+            renumbered[old] = new
         }
         for (entry, time) in zip(tree.entries, times) {
             let known = files[entry.file.path]
@@ -170,7 +173,8 @@ extension SeenInputs {
             steps[steps.count - 1].continuesWrites = try reader.byte() == 1
         }
         while !reader.isAtEnd {
-            let (path, content) = (try reader.bytes(), try reader.varint())
+            let path = try reader.bytes()
+            let content = try reader.varint()
             files[path] = File(
                 content: content == 0 ? nil : content, isFresh: try reader.byte() == 1,
                 time: try reader.time(),

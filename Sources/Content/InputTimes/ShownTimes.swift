@@ -1,16 +1,18 @@
 // Decides which time a step with cache mounts sees for each of its inputs.
 package import Linux
 
-/// An input that a mount knows keeps its recorded time. Any other is later than everything in that mount.
+/// An input that a mount knows keeps its recorded time. Any other input is shown as later than everything in that
+/// mount.
 package struct ShownTimes: Equatable, Sendable {
-    /// A cache mount that has files.
+    /// This describes a cache mount that is not empty.
     package struct Mount: Sendable {
         let inputs: SeenInputs.Comparison
         let newest: FileTime
 
         /// - Parameter newest: the latest modification time in it.
         package init(_ inputs: SeenInputs.Comparison, newest: FileTime) {
-            (self.inputs, self.newest) = (inputs, newest)
+            self.inputs = inputs
+            self.newest = newest
         }
     }
 

@@ -1,8 +1,9 @@
-// Sets the times of entries below a directory, without following any link.
+// Sets the times of entries below a directory.
 package import Layers
 package import Linux
 import Mirroring
 
+/// The writer follows no link. It skips a path that leads through anything but directories.
 package final class TimeWriter {
     private let root: Directory
     private let finder: EntryFinder

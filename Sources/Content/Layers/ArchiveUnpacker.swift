@@ -40,7 +40,8 @@ package struct ArchiveUnpacker {
         func unpacker(in directory: Directory) -> Unpacker {
             Unpacker(root: directory, form: .plain(owner: owner), limits: limits, checkpoint: checkpoint)
         }
-        let (outer, cleaned) = (unpacker(in: try Directory(duplicating: root)), EntryPath.joined(names))
+        let outer = unpacker(in: try Directory(duplicating: root))
+        let cleaned = EntryPath.joined(names)
         let destination = try outer.root.inside(cleaned) ?? outer.makeDirectories(cleaned, for: entry)
         try outer.setPendingTimes()
         return try unpacker(in: destination).run(open(descriptor))

@@ -14,7 +14,10 @@ package struct Directory {
     static let dot = UInt8(ascii: ".")
     private static let openFlags = O_RDONLY | O_DIRECTORY
 
-    private init(_ handle: Handle, place: [UInt8]) { (self.handle, self.place) = (handle, place) }
+    private init(_ handle: Handle, place: [UInt8]) {
+        self.handle = handle
+        self.place = place
+    }
 
     /// Opens the directory at `path`, whose own links are followed.
     package init(_ path: FilePath) throws(LayerError) {

@@ -87,12 +87,16 @@ import CISAL
     }
 
     private func beginMember() {
-        let (next, available) = unsafe (state.pointee.next_in, state.pointee.avail_in)
-        let (output, room) = unsafe (state.pointee.next_out, state.pointee.avail_out)
+        let next = unsafe state.pointee.next_in
+        let available = unsafe state.pointee.avail_in
+        let output = unsafe state.pointee.next_out
+        let room = unsafe state.pointee.avail_out
         unsafe isal_inflate_init(state)
         unsafe state.pointee.crc_flag = UInt32(ISAL_GZIP_NO_HDR_VER)
-        unsafe (state.pointee.next_in, state.pointee.avail_in) = unsafe (next, available)
-        unsafe (state.pointee.next_out, state.pointee.avail_out) = unsafe (output, room)
+        unsafe state.pointee.next_in = next
+        unsafe state.pointee.avail_in = available
+        unsafe state.pointee.next_out = output
+        unsafe state.pointee.avail_out = room
         isBetweenMembers = false
     }
 

@@ -73,7 +73,8 @@ package final class LayerComparison {
     }
 
     private func run(_ first: Directory, _ second: Directory) throws {
-        let (left, right) = (TreeCursor(at: first), TreeCursor(at: second))
+        let left = TreeCursor(at: first)
+        let right = TreeCursor(at: second)
         var levels = [(names: try compare(first, second), prefixCount: 0)]
         while var level = levels.popLast() {
             guard let name = level.names.popLast() else {
@@ -99,7 +100,8 @@ package final class LayerComparison {
     /// Compares two directories and what is in them; the subdirectories that both have, last first.
     private func compare(_ left: Directory, _ right: Directory) throws -> [[UInt8]] {
         try checkpoint()
-        let (one, other) = (try left.file(), try right.file())
+        let one = try left.file()
+        let other = try right.file()
         // The top is the image's root: what made it says nothing.
         if !prefix.isEmpty {
             compare([], try left.status(), try right.status())
@@ -135,9 +137,8 @@ package final class LayerComparison {
         case .regular: try compareFiles(name, try left.openFile(name), try right.openFile(name))
         case .symbolicLink:
             let bytesMax = LayerLimits().pathBytes
-            let (target, otherTarget) = (
-                try left.target(ofLink: name, atMost: bytesMax), try right.target(ofLink: name, atMost: bytesMax)
-            )
+            let target = try left.target(ofLink: name, atMost: bytesMax)
+            let otherTarget = try right.target(ofLink: name, atMost: bytesMax)
             if target != otherTarget {
                 note(name, .link(to: PathText.printable(target), PathText.printable(otherTarget)))
             }
@@ -159,7 +160,8 @@ package final class LayerComparison {
 
     private func compareFiles(_ name: [UInt8], _ one: OpenFile, _ other: OpenFile) throws {
         try compareAttributes(name, one, other)
-        let (size, otherSize) = (try one.status().size, try other.status().size)
+        let size = try one.status().size
+        let otherSize = try other.status().size
         guard size == otherSize else { return note(name, .size(size, otherSize)) }
         var offset: Int64 = 0
         while true {

@@ -76,7 +76,8 @@ package struct LayerListing {
         for names in paths.sorted(by: { $0.lexicographicallyPrecedes($1) { $0.precedes($1) } }) {
             if let skipped, names.starts(with: skipped) { continue }
             var path = EntryPath.joined(names)
-            let (one, other) = (files[names], second.files[names])
+            let one = files[names]
+            let other = second.files[names]
             if case (.directory?, .directory?) = (one?.kind, other?.kind) {
                 path.append(Directory.slash)
             } else {

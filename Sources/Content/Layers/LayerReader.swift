@@ -33,7 +33,8 @@ package struct LayerReader {
         guard let name = path.lastComponent else {
             throw LayerError.unfit(path: path.string, reason: "it has no name")
         }
-        let (parent, bytes) = (try Directory(path.removingLastComponent()), Array(name.string.utf8))
+        let parent = try Directory(path.removingLastComponent())
+        let bytes = Array(name.string.utf8)
         guard try parent.makeDirectory(bytes) else {
             throw LayerError.system(action: "create directory", path: path.string, code: .fileExists)
         }

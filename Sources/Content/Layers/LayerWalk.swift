@@ -77,7 +77,8 @@ import Linux
     }
 
     private func list(_ side: Int) throws -> [Item] {
-        let (directory, sides) = (cursors[side].current, side..<side + 1)
+        let directory = cursors[side].current
+        let sides = side..<side + 1
         return try directory.entries(atMost: limits.entries).compactMap { entry in
             guard !entry.name.starts(with: WhiteoutName.prefix) else {
                 throw LayerError.unfit(

@@ -12,7 +12,9 @@ package struct OpenFile {
 
     /// Opened as `name` in `folder`.
     init(_ handle: Handle, folder: [UInt8], name: [UInt8]) {
-        (self.handle, self.folder, self.name) = (handle, folder, name)
+        self.handle = handle
+        self.folder = folder
+        self.name = name
     }
 
     /// Valid while this value is: use it only within a method.

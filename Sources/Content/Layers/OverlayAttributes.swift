@@ -16,7 +16,8 @@ struct OverlayAttributes: Sendable {
 
     init(isRootless: Bool) {
         let prefix = Array((isRootless ? "user.overlay." : "trusted.overlay.").utf8)
-        (self.prefix, self.isRootless) = (prefix, isRootless)
+        self.prefix = prefix
+        self.isRootless = isRootless
         escapedPrefix = prefix + "overlay.".utf8
         opaque = ExtendedAttribute(name: prefix + "opaque".utf8, value: [UInt8(ascii: "y")])
         partial = [prefix + "redirect".utf8, prefix + "metacopy".utf8]

@@ -19,9 +19,12 @@ struct PaxHeader {
     }
 
     static let blockBytes = 512
-    private static let (sizeField, checksumField, typeField) = (124..<136, 148..<156, 156)
+    private static let sizeField = 124..<136
+    private static let checksumField = 148..<156
+    private static let typeField = 156
     /// libarchive's limits for one entry.
-    private static let (bodyBytesMax, headersMax) = (1 << 20, 32)
+    private static let bodyBytesMax = 1 << 20
+    private static let headersMax = 32
     private static let nameKeys = ["path", "linkpath", "GNU.sparse.name"].map { Array($0.utf8) }
 
     private var records: [Record] = []
@@ -35,7 +38,8 @@ struct PaxHeader {
     /// Nil for an entry without pax records, or with headers that libarchive is going to reject.
     /// - Parameter read: gives the entry's bytes in a range; fewer at the archive's end.
     init?(reading read: (Range<Int>) throws -> [UInt8]) rethrows {
-        var (block, start) = (try read(0..<Self.blockBytes), Self.blockBytes)
+        var block = try read(0..<Self.blockBytes)
+        var start = Self.blockBytes
         var headerCount = 0
         // Pax headers of the entry, then global ones, GNU's long names and volume labels, and Solaris's ACLs.
         while block.count == Self.blockBytes, "xXgLKVA".utf8.contains(block[Self.typeField]) {
@@ -92,7 +96,8 @@ struct PaxHeader {
 
     /// Those before the first malformed one.
     private static func records(in body: ArraySlice<UInt8>) -> [Record] {
-        var (rest, found) = (body, [Record]())
+        var rest = body
+        var found = [Record]()
         while let length = number(rest, radix: 10), length <= rest.count {
             let line = rest.prefix(length).drop { $0 != UInt8(ascii: " ") }.dropFirst()
             guard line.last == UInt8(ascii: "\n"), let equals = line.firstIndex(of: UInt8(ascii: "=")) else { break }
@@ -114,7 +119,8 @@ struct PaxHeader {
     }
 
     private static func percentDecoded(_ text: [UInt8]) -> [UInt8] {
-        var (rest, decoded) = (text[...], [UInt8]())
+        var rest = text[...]
+        var decoded = [UInt8]()
         while let byte = rest.popFirst() {
             let escaped = byte == UInt8(ascii: "%") ? number(rest.prefix(2), radix: 16) : nil
             decoded.append(escaped.map { UInt8($0) } ?? byte)

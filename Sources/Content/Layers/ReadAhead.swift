@@ -50,7 +50,8 @@ import Linux
         }
         signal.lock()
         while taken == filled, end == nil { signal.wait() }
-        let (length, end) = (taken < filled ? lengths[taken % Self.slotCount] : nil, end)
+        let length = taken < filled ? lengths[taken % Self.slotCount] : nil
+        let end = end
         signal.unlock()
         guard let length else {
             try end?.get()

@@ -1,4 +1,4 @@
-// Makes what one entry describes; of several entries with one name the last counts.
+// Creates the file that one entry describes. If several entries have the same name, the last one wins.
 import Linux
 import SystemPackage
 
@@ -7,17 +7,14 @@ import SystemPackage
 extension Unpacker {
     func place(_ entry: TarEntry, _ reader: TarReader) throws {
         guard let names = EntryPath.names(entry.path) else { throw refused(entry, "its name escapes the root") }
-        if let long = names.first(where: { $0.count > limits.nameBytes }) {
-            throw LayerError.exceeded(
-                limit: "the length of a name", allowed: Int64(limits.nameBytes), entry: PathText.printable(long))
-        }
+        try quota.checkLengths(of: names)
         guard let name = names.last else { return try placeTop(entry) }
         if isLayer, try placeMark(entry, names) { return }
         let owner = try owner(of: entry)
         let directory = try parent(of: names, for: entry)
         let path = EntryPath.joined(names)
         if isLayer, omittedDevices.mustOmit(entry) {
-            if omittedDevices.insert(path) { try countPending(path.count, at: path) }
+            if omittedDevices.insert(path) { try quota.countPending(path.count, at: path) }
             try makeRoom(name, in: directory)
             return try OmittedDevices.mark(name, at: names, in: directory)
         }

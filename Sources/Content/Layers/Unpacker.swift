@@ -7,7 +7,7 @@ import SystemPackage
 /// Names are resolved inside `root` by the kernel (openat2 with RESOLVE_IN_ROOT): neither `..`, nor an absolute name,
 /// nor a link made by an earlier entry leads out of it. A name whose own `..` climb above the top is refused.
 ///
-/// Devices are made as other engines make them: the folder of layers is closed to everybody but root, and a container's
+/// Devices are made as other engines make them: the directory of layers is closed to everybody but root, and a container's
 /// device rules decide what may be opened; only 0/0, which overlayfs reads as "removed", is refused.
 final class Unpacker {
     enum Form: Equatable {
@@ -27,8 +27,8 @@ final class Unpacker {
 
     let root: Directory
     let form: Form
-    let limits: LayerLimits
     let checkpoint: Checkpoint
+    var quota: ArchiveQuota
     /// The directory of the entry before, since entries of one directory stand together.
     var lastParent: (path: [UInt8], directory: Directory)?
     /// Directories that entries lie in and no entry describes.
@@ -36,23 +36,19 @@ final class Unpacker {
     var omittedDevices = OmittedDevices()
     private var pendingTimes: [[UInt8]: PendingTime] = [:]
     private var pendingACLs: [[UInt8]: ExtendedAttribute] = [:]
-    private var pendingBytes: Int64 = 0
-    private var entryCount: Int64 = 0
-    private var hardLinkCount: Int64 = 0
-    private var fileBytes: Int64 = 0
 
     init(root: Directory, form: Form, limits: LayerLimits, checkpoint: @escaping Checkpoint) {
         self.root = root
         self.form = form
-        self.limits = limits
+        quota = ArchiveQuota(limits)
         self.checkpoint = checkpoint
     }
 
-    /// Unpacks all entries; their count. The reader's rest is the caller's.
+    /// Unpacks all entries and returns their count. The caller reads whatever follows the last entry.
     func run(_ reader: TarReader) throws -> Int64 {
         while let entry = try reader.next() {
             try checkpoint()
-            try count(entry)
+            try quota.count(entry)
             try place(entry, reader)
         }
         lastParent = nil
@@ -60,59 +56,21 @@ final class Unpacker {
             try root.inside(path, followingLast: false)?.file().set(acl)
         }
         try setPendingTimes()
-        return entryCount
-    }
-
-    private func count(_ entry: TarEntry) throws(LayerError) {
-        entryCount += 1
-        try require(entryCount <= limits.entries, "the number of entries", limits.entries, entry)
-        try require(entry.path.count <= limits.pathBytes, "the length of a path", Int64(limits.pathBytes), entry)
-        switch entry.kind {
-        case .hardLink(let target):
-            hardLinkCount += 1
-            try require(hardLinkCount <= limits.hardLinks, "the number of hard links", limits.hardLinks, entry)
-            try require(target.count <= limits.pathBytes, "the length of a link", Int64(limits.pathBytes), entry)
-        case .symbolicLink(let target):
-            try require(target.count <= limits.pathBytes, "the length of a link", Int64(limits.pathBytes), entry)
-        case .regular:
-            // Not the sum at first: it could overflow.
-            let rest = limits.archiveBytes - fileBytes
-            try require(
-                entry.size >= 0 && entry.size <= rest, "the size of its files in bytes", limits.archiveBytes, entry)
-            fileBytes += entry.size
-        case .directory, .fifo, .character, .block: break
-        }
-    }
-
-    private func require(
-        _ isWithin: Bool, _ limit: String, _ allowed: Int64, _ entry: TarEntry
-    ) throws(LayerError) {
-        guard isWithin else {
-            throw .exceeded(limit: limit, allowed: allowed, entry: PathText.printable(entry.path))
-        }
+        return quota.entryCount
     }
 
     /// Writing into a directory changes its time, so directories get theirs at the end.
     func setTimeLater(_ path: [UInt8], _ time: FileTime, before: FileTime? = nil) throws(LayerError) {
         let pending = PendingTime(time: time, before: before)
-        if pendingTimes.updateValue(pending, forKey: path) == nil { try countPending(path.count, at: path) }
+        if pendingTimes.updateValue(pending, forKey: path) == nil { try quota.countPending(path.count, at: path) }
     }
 
-    /// Or the entries inside the directory would inherit ACLs that the archive does not give them.
+    /// A default ACL is set at the end. Otherwise the entries inside the directory would inherit ACLs that the
+    /// archive does not give them.
     func setDefaultACLLater(_ path: [UInt8], of entry: TarEntry) throws(LayerError) {
         let acl = entry.attributes.first { $0.name == ExtendedAttribute.defaultACL }
         pendingACLs[path] = acl
-        try countPending(acl?.value.count ?? 0, at: path)
-    }
-
-    /// Bounds what is kept in memory until the archive's end.
-    func countPending(_ byteCount: Int, at path: [UInt8]) throws(LayerError) {
-        pendingBytes += Int64(byteCount)
-        guard pendingBytes <= limits.pendingBytes else {
-            throw .exceeded(
-                limit: "the total length of its directory paths in bytes", allowed: limits.pendingBytes,
-                entry: PathText.printable(path))
-        }
+        try quota.countPending(acl?.value.count ?? 0, at: path)
     }
 
     /// An archive that is unpacked in two builds gives the same both times: a directory that it doesn't describe is as new

@@ -1,4 +1,4 @@
-// Numbers, digests and times in the binary formats of listings, indexes and cache records.
+// Reads and writes the numbers, digests and times in the binary formats of listings, indexes and cache records.
 package import Digests
 package import Linux
 package import Wire

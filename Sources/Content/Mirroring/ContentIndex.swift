@@ -1,10 +1,11 @@
-// The hashes of a tree's files by inode and ctime, so that a scan reads only the files that changed.
+// Caches the hashes of a tree's files, so that a scan reads only the files that changed.
 import Digests
 import Linux
 package import SystemPackage
 import Wire
 
-/// Size and mtime would not do: build tools and archives give different contents the same ones.
+/// The index recognizes a file by its inode and ctime. Size and mtime would not be enough, because build tools and
+/// archives give different contents the same ones.
 package struct ContentIndex: Sendable {
     struct Record: Sendable {
         let changed: FileTime

@@ -1,7 +1,8 @@
-// The index of a stream that holds file contents one after the other, each once.
+// Describes a stream of file contents.
 import Digests
 package import Wire
 
+/// A pack lists the digest and the size of each content in the order of the stream. Each content occurs once.
 package struct ContentPack: Equatable, Sendable {
     struct Item: Hashable, Sendable {
         let content: BlobDigest

@@ -1,7 +1,9 @@
-// The contents of the files that a `TreeUpdate` lacks, one after the other, without anything between them.
+// Reads the contents of the files that a `TreeUpdate` lacks.
 package import Layers
 import Wire
 
+/// The reader returns the requested contents one after the other, without separators. It rejects a request for an entry
+/// that the listing does not have.
 package final class ContentReader {
     static let pieceBytes = 128 << 10
 
@@ -13,7 +15,8 @@ package final class ContentReader {
 
     /// - Parameter request: `TreeUpdate.request`.
     package init(_ listing: TreeListing, at root: Directory, request: [UInt8]) throws {
-        (self.listing, tree) = (listing, TreeHandles(listing, at: root))
+        self.listing = listing
+        tree = TreeHandles(listing, at: root)
         var reader = ByteReader(request[...], varints: .canonical)
         var index = 0
         while !reader.isAtEnd {

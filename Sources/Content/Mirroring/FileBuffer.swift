@@ -1,9 +1,11 @@
-// One buffer and one hasher for reading many files.
+// Reads, hashes and copies files through a reused buffer.
 import Digests
 package import Layers
 
 // Safety: the buffer belongs to one object, which frees it once.
 
+/// One buffer and one hasher serve any number of files, so no file needs its own. Only one thread may use the object at
+/// a time.
 @safe package final class FileBuffer {
     private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 4096)
     private var hasher = Hasher(.sha256)

@@ -1,5 +1,7 @@
-// Which entries of a tree can stay when it is made equal to another listing.
+// Finds the entries of a tree that can stay when the tree is updated to another listing.
 
+/// An entry stays if its parent stays and its name and kind are the same, even if its owner, mode or time differ. A
+/// file with several names is always written again.
 struct TreeDifference {
     private struct Place: Hashable {
         let parent: Int
@@ -13,13 +15,15 @@ struct TreeDifference {
 
     init(old current: TreeListing?, new: TreeListing) {
         let old = current ?? TreeListing(entries: [])
-        (self.old, self.new) = (old, new)
+        self.old = old
+        self.new = new
         kept = Array(repeating: nil, count: new.entries.count)
         guard current != nil else { return }
         kept[0] = 0
         var places: [Place: Int] = [:]
         for (index, entry) in old.entries.enumerated() { places[Place(parent: entry.parent, name: entry.name)] = index }
-        let (oldLinked, newLinked) = (old.linked, new.linked)
+        let oldLinked = old.linked
+        let newLinked = new.linked
         for (index, entry) in new.entries.enumerated().dropFirst() {
             // Files with several names are always written anew: the set of their names may have changed.
             if case .hardLink = entry.kind { continue }

@@ -2,12 +2,16 @@
 import Layers
 import Linux
 
-/// It keeps the directories above the last one open, so a pass in the listing's order opens each once. No link is followed.
+/// The handles keep the ancestors of the last directory open, so a pass in the listing's order opens each directory
+/// once. No link is followed.
 final class TreeHandles {
     private let listing: TreeListing
     private var open: [(index: Int, directory: Directory)]
 
-    init(_ listing: TreeListing, at root: Directory) { (self.listing, open) = (listing, [(0, root)]) }
+    init(_ listing: TreeListing, at root: Directory) {
+        self.listing = listing
+        open = [(0, root)]
+    }
 
     func directory(_ index: Int) throws -> Directory {
         if let place = open.lastIndex(where: { $0.index == index }) {
@@ -23,7 +27,8 @@ final class TreeHandles {
 
     /// Nil unless a regular file of the listed size is there.
     func file(_ index: Int) throws -> OpenFile? {
-        let (directory, name) = (try parent(of: index), listing.entries[index].name)
+        let directory = try parent(of: index)
+        let name = listing.entries[index].name
         guard let status = try directory.status(of: name), status.kind == .regular,
             status.size == listing.size(of: index)
         else { return nil }

@@ -1,9 +1,9 @@
-// The files of a tree with the update in which each first appeared, so that a later update can tell whose files changed.
+// Records in which update each file of a tree first appeared, so that a later update can tell whose files changed.
 package import Layers
 package import Linux
 import Wire
 
-/// Paths and contents are short hashes. Directories are left out.
+/// The inventory keeps paths and contents as short hashes, and leaves out directories.
 package struct TreeInventory: Equatable, Sendable {
     private struct File: Equatable, Sendable {
         /// Nil while a running process may still be writing it: it can then change or vanish without counting.
@@ -72,14 +72,16 @@ package struct TreeInventory: Equatable, Sendable {
             new[path] = file
         }
         for file in old.values where file.content != nil { oldest = min(oldest ?? file.addedIn, file.addedIn) }
-        (self.number, files) = (number, new)
+        self.number = number
+        files = new
         return Changes(oldestOverwritten: oldest, newest: newest, rewrittenAt: rewrittenAt)
     }
 
     /// Go and sccache name their entries by a hash, and set an entry's mtime to the present when they use it. A write
     /// makes mtime and ctime equal; a time that the program supplies is only close to the ctime.
     private static func isUseRecord(_ entry: TreeWalk.Entry) -> Bool {
-        let (modified, changed) = (entry.status.modified, entry.status.changed)
+        let modified = entry.status.modified
+        let changed = entry.status.changed
         return modified != changed && (changed.seconds - 1...changed.seconds + 1).contains(modified.seconds)
             && entry.name.prefix { Character(Unicode.Scalar($0)).isHexDigit }.count >= hashDigitsMin
     }
@@ -135,7 +137,8 @@ extension TreeInventory {
         var reader = ByteReader(bytes[...], varints: .canonical)
         number = try reader.number()
         while !reader.isAtEnd {
-            let (path, content) = (try reader.varint(), try reader.varint())
+            let path = try reader.varint()
+            let content = try reader.varint()
             files[path] = File(
                 content: content == 0 ? nil : content, addedIn: try reader.number(), stamp: try reader.varint())
         }

@@ -1,10 +1,10 @@
-// Every entry of a directory tree with its metadata and the hash of its content.
+// Describes every entry of a directory tree, with its metadata and the hash of its content.
 package import Digests
 import Layers
 import Linux
 import Wire
 
-/// Parents come before their children, and siblings are in byte order: equal trees have equal listings.
+/// A listing has parents before their children and siblings in byte order, so equal trees have equal listings.
 package struct TreeListing: Sendable {
     enum Kind: Equatable, Sendable {
         case directory
@@ -48,6 +48,7 @@ package struct TreeListing: Sendable {
     func size(of index: Int) -> Int64 { if case .regular(let size, _) = entries[index].kind { size } else { 0 } }
 }
 
+/// This error reports a tree or a listing that cannot be mirrored. Its description is meant for the user.
 package struct MirrorError: Error, CustomStringConvertible {
     package let description: String
 

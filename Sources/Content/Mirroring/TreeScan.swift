@@ -3,7 +3,7 @@ import Digests
 package import Layers
 import Linux
 
-/// No link is followed. Sockets are left out: they mean nothing without their process.
+/// The scan follows no link. It leaves out sockets, which mean nothing without their process.
 package struct TreeScan {
     private let known: ContentIndex
     private let buffer = FileBuffer()

@@ -5,8 +5,8 @@ import Linux
 
 // Safety: bytes are hashed and written within one call.
 
-/// All content is first collected in a staging directory and verified against its hash. The target is touched only by
-/// `apply`, so a transfer that fails leaves it as it was.
+/// An update first collects all content in a staging directory and verifies it against its hash. Only `apply` touches
+/// the target, so a transfer that fails leaves the target as it was.
 package final class TreeUpdate {
     private struct Incoming {
         let index: Int
@@ -28,7 +28,8 @@ package final class TreeUpdate {
     ///   - staging: an empty directory on the target's file system.
     package init(to listing: TreeListing, from current: TreeListing?, staging: Directory) {
         let difference = TreeDifference(old: current, new: listing)
-        (self.difference, self.staging) = (difference, staging)
+        self.difference = difference
+        self.staging = staging
         wanted = listing.entries.indices.filter { !difference.isKept($0) && listing.size(of: $0) > 0 }[...]
     }
 
@@ -87,7 +88,8 @@ package final class TreeUpdate {
                 unsafe hasher.update(bytes)
                 try unsafe current.file.write(bytes, at: current.offset)
             }
-            (rest, current.offset) = (rest.dropFirst(part.count), current.offset + Int64(part.count))
+            rest = rest.dropFirst(part.count)
+            current.offset = current.offset + Int64(part.count)
             if current.offset < size {
                 incoming = current
             } else if listing.entries[current.index].kind
@@ -109,7 +111,10 @@ package final class TreeUpdate {
         var staged: [ContentPack.Item?: Int] = [:]
         for item in pack.items {
             let index = open.removeValue(forKey: item)
-            if let index { (wanted, staged[item]) = ([index], index) }
+            if let index {
+                wanted = [index]
+                staged[item] = index
+            }
             var left = item.size
             while left > 0 {
                 try Task.checkCancellation()

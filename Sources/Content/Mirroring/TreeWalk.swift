@@ -2,6 +2,7 @@
 package import Layers
 package import Linux
 
+/// The walk follows no link, and an entry that vanishes meanwhile is no error.
 package enum TreeWalk {
     package struct Entry {
         /// Relative to the root.

@@ -3,6 +3,8 @@ import Digests
 import Layers
 import Linux
 
+/// The writer removes entries, then creates the new ones, and sets metadata last. So nothing inherits a default ACL,
+/// and no later change moves a time.
 struct TreeWriter {
     private let difference: TreeDifference
     private let tree: TreeHandles
@@ -15,8 +17,10 @@ struct TreeWriter {
     private var entries: [TreeListing.Entry] { difference.new.entries }
 
     init(_ difference: TreeDifference, at root: Directory, staging: Directory) {
-        (self.difference, self.staging) = (difference, staging)
-        (tree, links) = (TreeHandles(difference.new, at: root), TreeHandles(difference.new, at: root))
+        self.difference = difference
+        self.staging = staging
+        tree = TreeHandles(difference.new, at: root)
+        links = TreeHandles(difference.new, at: root)
     }
 
     mutating func run(_ index: inout ContentIndex) throws {
@@ -35,7 +39,8 @@ struct TreeWriter {
     }
 
     private func create(_ number: Int) throws {
-        let (entry, directory) = (entries[number], try tree.parent(of: number))
+        let entry = entries[number]
+        let directory = try tree.parent(of: number)
         switch entry.kind {
         case .directory: try directory.makeDirectory(entry.name)
         case .regular(0, _): _ = try directory.makeFile(entry.name)

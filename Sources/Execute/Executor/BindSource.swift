@@ -1,4 +1,4 @@
-// The files of a context or a stage that a RUN step bind-mounts.
+// Provides the files of a context or a stage that a RUN step bind-mounts.
 import BlobStore
 import Fetching
 import Linux
@@ -7,11 +7,13 @@ import Sandbox
 import Stages
 import SystemPackage
 
+/// `BindSource` is the source of one bind mount. A step writes only to an overlay or a copy, so the source never
+/// changes.
 struct BindSource {
     private let path: String
     private let target: String
     private let place: StagePlace
-    /// With the owners that the step's users see, if it is an overlay.
+    /// The source's files. An overlay shows them with the owners that the step's users see.
     private var root: RootDirectory
     /// The directories behind `root`, top first.
     private var lower: [String] = []
@@ -24,10 +26,14 @@ struct BindSource {
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         guard case .bind(let source, let path, let target, _) = mount else { return nil }
-        (self.path, self.target, self.place) = (path, target, place)
+        self.path = path
+        self.target = target
+        self.place = place
         if case .stage(let index) = source {
             let stage = try await runner.mount(index, order, place, for: place.users, report: report)
-            (root, lower, isOverlay) = (stage.root, stage.lower, !stage.lower.isEmpty)
+            root = stage.root
+            lower = stage.lower
+            isOverlay = !stage.lower.isEmpty
         } else if let key = source.key(of: [PathText.relative(path)]) {
             let context = BoundContext(
                 tree: try runner.inputs.snapshot(of: order.stage, key).tree, place: place,
@@ -53,10 +59,13 @@ struct BindSource {
     }
 
     mutating func replaceLayers(with lower: [String]) throws {
-        (root, self.lower, isOverlay) = (try place.mountReadOnly(lower, for: place.users), lower, true)
+        root = try place.mountReadOnly(lower, for: place.users)
+        self.lower = lower
+        isOverlay = true
     }
 
-    /// A writable bind mount is a throw-away: changes are seen by this step only, as in BuildKit.
+    /// Opens the source. As in BuildKit, changes to a writable bind mount are seen by this step only and then
+    /// discarded.
     func open(writable: Bool) throws -> Handle {
         let opened = try root.openFile(path)
         guard writable else { return opened.handle }
@@ -67,7 +76,7 @@ struct BindSource {
     private func overlay() throws -> RootDirectory.OpenedFile {
         let below = try root.hostPath(of: path)
         let folders = try (place.makeFolder("upper"), place.makeFolder("work"), place.makeFolder("bind"))
-        // It is what the step sees of the mounted folder itself.
+        // The step sees the upper directory's mode as that of the mounted directory.
         try HostDirectory.setMode(folders.0, 0o755)
         let writable = Overlay.Writable(upper: folders.0.string, work: folders.1.string)
         try Overlay(lower: [below], writable: writable, users: place.users).mount(at: folders.2.string)
@@ -88,6 +97,8 @@ struct BindSource {
     }
 }
 
+/// `BoundContext` puts the files of a context into a directory. It reuses a mirror in the store where the request
+/// allows that.
 private struct BoundContext {
     let tree: WritableTree
     let place: StagePlace

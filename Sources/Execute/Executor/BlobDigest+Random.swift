@@ -1,4 +1,4 @@
-// IDs for builds, and for writes to cache mounts.
+// Generates random IDs for builds and for writes to cache mounts.
 package import Digests
 
 extension BlobDigest {

@@ -1,8 +1,9 @@
-// Networks for steps that whoever runs weft here makes: one of its own for each, where this host can give them.
+// Gives each step of a local build a network of its own, where the host supports that.
 import Sandbox
 import Synchronization
 
-/// Nothing is started before the first step. Where there can be no such networks steps have this host's.
+/// `BuildNetworks` starts its pool when the first step needs it. If the host cannot create networks, steps share the
+/// host's network, with one warning.
 package final class BuildNetworks: Sendable {
     private struct State {
         var pool: NetworkPool?
@@ -16,10 +17,10 @@ package final class BuildNetworks: Sendable {
     private let warn: @Sendable (String) -> Void
     private let state = Mutex(State())
 
-    /// `warn` gets a sentence, once, when steps have this host's network though nobody asked for that; and one for each
-    /// network that was lost, which costs no more than its step.
+    /// - Parameter warn: is called once if steps fall back to the host's network, and once for each lost network, which
+    /// affects only its step.
     package convenience init(warn: @escaping @Sendable (String) -> Void) {
-        // One waits ready, for a step beside the first.
+        // One network is kept ready for a step that starts beside the first.
         self.init(NetworkPool.Configuration(size: 1), warn: warn)
     }
 
@@ -30,7 +31,7 @@ package final class BuildNetworks: Sendable {
         self.warn = warn
     }
 
-    /// For a step that will soon want a network.
+    /// Starts the pool early, for a step that will soon need a network.
     func prepare() { _ = usedPool() }
 
     /// The network of one step. Throws `CancellationError` only.
@@ -49,7 +50,7 @@ package final class BuildNetworks: Sendable {
     /// For a server's next build: one failure must not give all later steps this host's network.
     package func retry() { state.withLock { $0.isGivenUp = false } }
 
-    /// Takes all networks apart: no step runs any more.
+    /// Destroys all networks. Call it when no step runs any more.
     package func end() async {
         guard let serving = state.withLock({ $0.serving }) else { return }
         serving.cancel()
@@ -65,7 +66,7 @@ package final class BuildNetworks: Sendable {
                 let pool = try NetworkPool(configuration, warn: warn)
                 state.pool = pool
                 state.serving = Task {
-                    // Who takes a network hears why there is none.
+                    // The error reaches the callers of `take`.
                     do { try await pool.serve() } catch {}
                 }
                 return pool
@@ -76,12 +77,9 @@ package final class BuildNetworks: Sendable {
         }
     }
 
-    /// Networks that running steps have stay theirs.
+    /// Makes later steps share the host's network. Running steps keep their own.
     private func giveUp(_ reason: String) {
-        let isFirst = state.withLock { state in
-            defer { state.isGivenUp = true }
-            return !state.isGivenUp
-        }
+        let isFirst = state.withLock { !exchange(&$0.isGivenUp, with: true) }
         guard isFirst else { return }
         warn("steps share this host's network: \(reason) (set --backend-network=host to make this explicit)")
     }
@@ -89,10 +87,7 @@ package final class BuildNetworks: Sendable {
     /// Whether a step with these variables needs this host's network.
     func mustShare(with variables: [String]) -> Bool {
         guard let proxy = LocalProxy.name(in: variables) else { return false }
-        let isFirst = state.withLock { state in
-            defer { state.namesProxy = true }
-            return !state.namesProxy
-        }
+        let isFirst = state.withLock { !exchange(&$0.namesProxy, with: true) }
         if isFirst {
             warn(
                 "steps share this host's network because \(proxy) points to a proxy that is reachable only from this "

@@ -1,4 +1,4 @@
-// The source key and the output key of one `COPY --from` (StepCache.md#keys).
+// Looks a `COPY --from` up under its source key and its output key (StepCache.md#keys).
 import BlobStore
 import Digests
 import Layers
@@ -6,11 +6,11 @@ import Sandbox
 import Stages
 import SystemPackage
 
-/// Finds the layer of an earlier copy that wrote the same files at other times: the steps above it then stand on the
-/// layers that they are cached on.
+/// `CopyCache` finds the layer of an earlier copy that wrote the same files at other times. The steps above it then get
+/// the input layers that they are cached on.
 ///
-/// A source key only predicts the output, from a copy that this host made. The layer always comes from the output key, so a
-/// result that was refreshed since, here or on a peer, still wins.
+/// A source key only predicts the output, from a copy that this host ran. The layer always comes from the output key,
+/// so a result that was refreshed since, here or on a peer, still wins.
 struct CopyCache {
     /// The stage that is copied from.
     let source: RootDirectory

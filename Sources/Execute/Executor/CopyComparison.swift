@@ -1,4 +1,4 @@
-// Differences between the files of a stage that was made twice, in words.
+// Describes the differences between the files of a stage that was built twice.
 package import BlobStore
 package import Fetching
 import Layers
@@ -6,22 +6,27 @@ package import Linux
 package import Reports
 package import Stages
 
+/// `CopyComparison` fetches both layers of a stage and compares their files. It ignores modification times.
 package struct CopyComparison: Sendable {
     private let store: Store
     private let fetcher: LayerFetcher
     private let threads: BlockingThreads
 
     package init(store: Store, fetcher: LayerFetcher, threads: BlockingThreads) {
-        (self.store, self.fetcher, self.threads) = (store, fetcher, threads)
+        self.store = store
+        self.fetcher = fetcher
+        self.threads = threads
     }
 
     /// Empty when both times gave the same files; times are set aside.
     package func differences(
         of copies: StageCopies, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> [String] {
-        let (first, second) = (copies.first, copies.second)
+        let first = copies.first
+        let second = copies.second
         guard first.layer?.diffID != second.layer?.diffID else { return [] }
-        let (here, there) = (Self.place(first, "the first time"), Self.place(second, "the second time"))
+        let here = Self.place(first, "the first time")
+        let there = Self.place(second, "the second time")
         guard let one = first.layer, let other = second.layer else {
             return ["files were changed \(first.layer == nil ? there : here) only"]
         }
@@ -33,7 +38,7 @@ package struct CopyComparison: Sendable {
         return found.first.map { $0.text(here, there) } + (rest > 0 ? ["and \(rest) more"] : [])
     }
 
-    /// Two copies of one node are told apart by their order.
+    /// Names a copy by its node, or by `time` if it has no node name.
     private static func place(_ copy: StageCopies.Copy, _ time: String) -> String {
         copy.nodeName.isEmpty ? time : "on \(copy.nodeName)"
     }

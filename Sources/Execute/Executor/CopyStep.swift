@@ -1,4 +1,4 @@
-// COPY and ADD: files from a context, a stage, the Dockerfile itself, the web or a git repository.
+// Runs COPY and ADD.
 import BlobStore
 import Fetching
 import GoCompat
@@ -7,6 +7,8 @@ import Sandbox
 import Stages
 import SystemPackage
 
+/// `CopyStep` copies files from a context, a stage, the Dockerfile itself, a URL or a git repository into one layer. It
+/// mounts an overlay only if the copy needs one.
 struct CopyStep {
     let runner: NodeRunner
     let work: CopyWork
@@ -94,7 +96,9 @@ struct CopyStep {
 
     /// Applies the sources one by one, so that a later one replaces the files of an earlier one.
     private func addInOrder(local: CopyRequest?, _ target: RootDirectory) async throws {
-        var (patterns, repositories, remotes) = (work.patterns[...], work.repositories[...], work.remoteFiles[...])
+        var patterns = work.patterns[...]
+        var repositories = work.repositories[...]
+        var remotes = work.remoteFiles[...]
         for kind in work.sourceOrder.isEmpty ? work.groupedOrder : work.sourceOrder {
             switch kind {
             case .pattern:
@@ -135,7 +139,7 @@ struct CopyStep {
 
     private static var unpacker: ArchiveUnpacker { ArchiveUnpacker { try Task.checkCancellation() } }
 
-    /// ADD of an address: the file as it is, under the address's last name; mode 0600 unless asked otherwise.
+    /// Adds a downloaded file under the last component of its URL. Its mode is 0600 unless the ADD sets one.
     private func add(_ file: FetchedFile, of remote: RemoteFile, _ target: RootDirectory) throws {
         guard remote.content == nil || remote.content == file.digest else {
             throw BuildingError("the content of \(remote.url) changed during the build: build again")

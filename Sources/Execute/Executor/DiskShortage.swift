@@ -1,8 +1,10 @@
-// Tells a step's failure for lack of disk space from its own, although eviction has freed space again by then.
+// Recognizes steps that failed for lack of disk space.
 package import BlobStore
 import Reports
 import Stages
 
+/// `DiskShortage` watches the lowest free space during a step, so it notices a full disk even if eviction has freed
+/// space again by the end.
 package enum DiskShortage {
     /// Runs a step on a node. If it fails after the disk was full, the cache is evicted and the error is retryable.
     package static func guarding<Value>(
@@ -24,10 +26,12 @@ package enum DiskShortage {
     }
 }
 
+/// `FailureOnFullDisk` is the error of a step that failed while the disk was nearly full. The step may be retried.
 struct FailureOnFullDisk: RetryableFailure, CustomStringConvertible {
     let description: String
 }
 
+/// `FullDiskDuringStep` is the error of a command that succeeded on a nearly full disk and may have lost writes.
 /// Another node may have more space.
 struct FullDiskDuringStep: RetryableFailure, CustomStringConvertible {
     let left: Int64

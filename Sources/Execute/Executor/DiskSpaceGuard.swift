@@ -1,14 +1,16 @@
-// Keeps room on a node's disk while steps of strangers run: where cleaning the store is not enough, they are ended.
+// Keeps free disk space on a node while untrusted steps run.
 package import Linux
 import Reports
 import Sandbox
 import Stages
 import Synchronization
 
-/// Control groups hold memory, and nothing holds what a step writes. On the same disk may lie the records of the mesh.
+/// `DiskSpaceGuard` has the store evicted when space is scarce, and ends steps if that is not enough. Cgroups limit memory,
+/// but nothing limits what a step writes, and the ledger may be on the same disk.
 package final class DiskSpaceGuard: Sendable {
+    /// `Step` is a running step, with the directory that it writes to and the way to end it.
     private struct Step: Sendable {
-        /// What it changes lies there.
+        /// The directory that receives the step's changes.
         let folder: String
         let end: @Sendable (any Error) -> Void
     }
@@ -16,9 +18,9 @@ package final class DiskSpaceGuard: Sendable {
     private struct State {
         var steps: [Int: Step] = [:]
         var numbers = 0
-        /// When it was last looked at.
+        /// The free bytes at the last check.
         var room = Int64.max
-        /// The store was cleaned, and the room is scarce all the same.
+        /// Eviction has run, and disk space is still scarce.
         var isCleaned = false
 
         mutating func add(_ step: Step) -> Int {
@@ -28,7 +30,7 @@ package final class DiskSpaceGuard: Sendable {
         }
     }
 
-    /// Between two looks.
+    /// The time between two checks.
     private static let interval = Duration.seconds(1)
 
     private let floor: Int64
@@ -37,11 +39,12 @@ package final class DiskSpaceGuard: Sendable {
     private let clean: @Sendable () async -> Bool
     private let state = Mutex(State())
 
-    /// - Parameters:
-    ///   - floor: bytes; with less room the store is cleaned, and if there is too little then, the step that took it is
-    ///     ended. With less than half of it all are, without a wait.
-    ///   - free: bytes that the disk has left.
-    ///   - clean: waits for eviction; false while that may still free more.
+    /// - Parameter floor: is in bytes. With less free space the store is cleaned, and if that is not enough, the step
+    /// that took the space is ended. With less than half of it, all steps are ended at once.
+    ///
+    /// - Parameter free: returns the free bytes of the disk.
+    ///
+    /// - Parameter clean: waits for eviction, and returns false while that may still free more.
     package init(
         floor: Int64, threads: BlockingThreads, free: @escaping @Sendable () -> Int64,
         clean: @escaping @Sendable () async -> Bool
@@ -58,17 +61,17 @@ package final class DiskSpaceGuard: Sendable {
     /// With less free space no step may run.
     var bytesMin: Int64 { floor / 2 }
 
-    /// Looks again and again until it is cancelled.
+    /// Checks the disk periodically until the task is cancelled.
     package func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask { while (try? await Task.sleep(for: Self.interval)) != nil { await self.look() } }
-            // Apart: it takes its time, and steps write meanwhile.
+            // Cleaning has a task of its own, because it is slow and steps write meanwhile.
             group.addTask { while (try? await Task.sleep(for: Self.interval)) != nil { await self.makeRoom() } }
         }
     }
 
-    /// Has the store cleaned when the room is scarce. Where that gave too little it is not done again before there was
-    /// room: eviction goes on by itself.
+    /// Has the store cleaned when disk space is scarce. If that frees too little, it is not repeated until space has
+    /// recovered, because eviction continues by itself.
     func makeRoom() async {
         guard free() < floor else { return state.withLock { $0.isCleaned = false } }
         guard !state.withLock({ $0.isCleaned }) else { return }
@@ -83,7 +86,7 @@ package final class DiskSpaceGuard: Sendable {
             defer { state.room = room }
             return (state.steps, room > state.room, state.isCleaned)
         }
-        // What an ended step wrote takes its time to go: nobody else is ended for it.
+        // Deleting an ended step's files takes time. While free space grows, no other step is ended because of them.
         guard room < floor, room < bytesMin || (isCleaned && !isGrowing) else { return }
         let sizes = await withTaskExecutorPreference(threads) {
             steps.mapValues { TreeSize.bytes(below: $0.folder) }
@@ -91,21 +94,22 @@ package final class DiskSpaceGuard: Sendable {
         guard let greatest = sizes.max(by: { $0.value < $1.value }) else { return }
         let isGuilty = hasTaken(greatest.value)
         if isGuilty { steps[greatest.key]?.end(DiskSpaceExceeded(byteCount: greatest.value, left: room)) }
-        // Caches, and files that were removed while they are open, are in no size.
+        // The sizes miss cache mounts and deleted files that are still open, so all steps are ended.
         guard room < bytesMin else { return }
         for (number, step) in steps where !isGuilty || number != greatest.key { step.end(LowDiskSpace()) }
     }
 
-    /// Why a step that failed did so, if it had filled the disk before anybody looked.
+    /// Returns the cause of a step's failure, if it filled the disk between two checks.
     func fault(of folder: String) async -> DiskSpaceExceeded? {
         let room = free()
-        // With more it has not met a full disk: its failure is its own.
+        // With more free space the step has not met a full disk, so its failure has another cause.
         guard room < bytesMin else { return nil }
         let size = await withTaskExecutorPreference(threads) { TreeSize.bytes(below: folder) }
         return hasTaken(size) ? DiskSpaceExceeded(byteCount: size, left: room) : nil
     }
 
-    /// Whether a step wrote as much as all that run may together: with less, the disk is full of something else.
+    /// Returns whether one step wrote as much as all running steps may write together. Otherwise something else filled
+    /// the disk.
     private func hasTaken(_ byteCount: Int64) -> Bool { byteCount >= floor }
 
     /// Runs a step that writes to `folder`; throws why it was ended, if it was for the room that it took.
@@ -129,7 +133,7 @@ package final class DiskSpaceGuard: Sendable {
     }
 }
 
-/// Elsewhere there may be room for as much.
+/// `DiskSpaceExceeded` is the error of a step that used up the disk space itself. Another node may have enough.
 struct DiskSpaceExceeded: RetryableFailure, CustomStringConvertible {
     let byteCount: Int64
     let left: Int64
@@ -140,7 +144,7 @@ struct DiskSpaceExceeded: RetryableFailure, CustomStringConvertible {
     }
 }
 
-/// Not the command's fault, as far as one knows.
+/// `LowDiskSpace` is the error of a step that was ended on a nearly full disk, without evidence that it filled the disk.
 struct LowDiskSpace: RetryableFailure, CustomStringConvertible {
     let description = "the command was killed because the node's disk was nearly full"
 }

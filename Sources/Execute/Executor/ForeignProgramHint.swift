@@ -1,6 +1,7 @@
-// Advice for a step that failed because it started a program of another platform.
+// Gives advice for a step that failed because it started a program of another platform.
 import Images
 
+/// `ForeignProgramHint` recognizes an exec format error in the output of a step.
 enum ForeignProgramHint {
     /// Nil unless `output` has the kernel's ENOEXEC in the words of a runtime or a shell, or shows that a shell read an ELF
     /// file as a script, as busybox does.

@@ -1,7 +1,9 @@
-// An interpreter of the host, and the files that it needs mounted into a Stapel stage.
+// Mounts an interpreter of the host into a Stapel stage.
 import Linux
 import Sandbox
 
+/// `HostInterpreter` holds an interpreter's command line and mounts. The mounted files stay open as long as the value
+/// lives.
 struct HostInterpreter {
     /// A tmpfs while the stage runs, so that nothing below it reaches a layer.
     static let directory = "/.werf"

@@ -1,15 +1,18 @@
-// Tries whether a node's host can run the steps of its classes.
+// Tests whether a node's host can run the steps of its classes.
 import BlobStore
 import Linux
 import Sandbox
 import SystemPackage
 
+/// `HostTrial` runs one trivial step for each policy, and names the part of the host that failed. A full disk does not
+/// count as a fault.
 package struct HostTrial: Sendable {
+    /// `Component` is the part of the host that a fault is blamed on.
     package enum Component: String, Sendable { case runtime, network, disk }
 
     /// With less free space a trial may fail for lack of it. A full disk is not a fault: eviction deals with it.
     private static let freeBytesMin: Int64 = 4 << 20
-    /// In place of a class's limits, which may be too low for any program.
+    /// These replace a class's limits, which may be too low for any program.
     private static let memoryBytes: Int64 = 64 << 20
     private static let processes: Int64 = 256
 
@@ -19,7 +22,8 @@ package struct HostTrial: Sendable {
 
     /// Runs one step for each of `policies`.
     package init(_ runner: NodeRunner, policies: [StepPolicy]) {
-        (self.runner, self.policies) = (runner, policies)
+        self.runner = runner
+        self.policies = policies
         step = TrialStep(store: runner.store, stateRoot: runner.stateRoot)
     }
 

@@ -1,4 +1,4 @@
-// The layers that a step is built on. They are fetched, checked and held from the first time that the step needs them.
+// Provides the input layers of a step.
 
 import BlobStore
 import Digests
@@ -9,12 +9,14 @@ import Sandbox
 import Stages
 import Synchronization
 
-/// By chain of layers, the outline that the copy of its top layer left. The next step takes it.
+/// `ChainOutlines` caches, for a chain of layers, the outline that the copy of its top layer left. The next step
+/// removes it for its own use.
 final class ChainOutlines: Sendable {
     fileprivate let outlines = Mutex(BoundedCache<BlobDigest, (outline: LowerOutline, layerCount: Int)>(capacity: 64))
 }
 
-/// A small COPY that finds an outline of the layers needs none of them, so its cost does not grow with their number.
+/// `LayersBelow` fetches and checks a step's input layers on first use, and holds them until the stage ends. A small
+/// COPY that finds an outline of the layers needs none of them, so its cost does not grow with their number.
 final class LayersBelow {
     /// Fewer layers are searched faster than their directories are listed.
     private static let outlinedMin = 4

@@ -1,4 +1,5 @@
-// A COPY of one directory of a context that stores only the contents that the store lacks (Storage.md#copied-files).
+// Runs a COPY of one context directory so that only contents that the store lacks are written
+// (Storage.md#copied-files).
 
 import BlobStore
 import Digests
@@ -10,9 +11,10 @@ import Sandbox
 import Stages
 import SystemPackage
 
-/// The source goes through the ordinary copy as an empty directory, which gives the destination and its parents. The entries
-/// below it are only listed. That gives the same layer as long as no entry's result depends on another entry, and no link leads
-/// the copy elsewhere, as in a copy without an overlay.
+/// `ListedCopy` builds a layer from the manifest of a context. The source goes through the ordinary copy as an empty
+/// directory, which gives the destination and its parents. The entries below it are only listed. That gives the same
+/// layer as long as no entry's result depends on another entry, and no link leads the copy elsewhere, as in a copy
+/// without an overlay.
 struct ListedCopy {
     private let context: ContextSnapshot
     private let source: [UInt8]
@@ -28,7 +30,8 @@ struct ListedCopy {
             (try? IgnorePatterns(flags: work.excludes))?.hasExceptions == false,
             let pattern = try? SourcePattern(work.patterns[0]), pattern.wildcards.isEmpty
         else { return nil }
-        let (source, entries) = (Array(pattern.base.joined(separator: "/").utf8), context.tree.manifest.entries)
+        let source = Array(pattern.base.joined(separator: "/").utf8)
+        let entries = context.tree.manifest.entries
         guard entries.contains(where: { $0.kind == .directory && $0.path == source }),
             !entries.contains(where: { $0.kind == .fifo })
         else { return nil }
@@ -58,7 +61,8 @@ struct ListedCopy {
         try context.verify()
         do {
             return try ListedLayerDraft(list, in: store.layers).finish { missing in
-                var (missing, sink) = (Set(missing), BlobSink(store.blobs))
+                var missing = Set(missing)
+                var sink = BlobSink(store.blobs)
                 guard !missing.isEmpty else { return }
                 try context.store(digests.indices.filter { missing.remove(digests[$0]) != nil }, &sink)
             }
@@ -85,7 +89,8 @@ struct ListedCopy {
             guard let mayCover = isMerged[parent], excludes.isEmpty || !excludes.matches(Array(relative)) else {
                 continue
             }
-            let (path, isDirectory) = (prefix + relative, entry.kind == .directory)
+            let path = prefix + relative
+            let isDirectory = entry.kind == .directory
             let covers = try mayCover && rules.covers(path, isDirectory: isDirectory)
             if isDirectory { isMerged[relative] = covers }
             let isLink = entry.kind == .link

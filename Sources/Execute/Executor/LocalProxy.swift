@@ -1,8 +1,10 @@
-// Proxies that only programs on this host reach.
+// Detects proxies that only programs on this host can reach.
 import Stages
 
+/// `LocalProxy` finds proxy variables that point to the loopback interface. A step with its own network could not reach
+/// those.
 enum LocalProxy {
-    /// The first variable of `NAME=value` that names a proxy on this host's loopback.
+    /// Returns the name of the first `NAME=value` variable that points to a proxy on this host's loopback.
     static func name(in variables: [String]) -> String? {
         for variable in variables where RunWork.isProxy(variable) {
             let parts = variable.split(separator: "=", maxSplits: 1).map(String.init)
@@ -14,7 +16,7 @@ enum LocalProxy {
         return nil
     }
 
-    /// Of `scheme://user:password@host:port/`, all but the host optional.
+    /// Extracts the host from `scheme://user:password@host:port/`, in which all other parts are optional.
     private static func host(of address: String) -> String {
         var rest = address[...]
         if let scheme = rest.firstRange(of: "://") { rest = rest[scheme.upperBound...] }

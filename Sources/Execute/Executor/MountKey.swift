@@ -1,10 +1,12 @@
-// The mount key of a RUN that bind-mounts files of other stages (StepCache.md#keys).
+// Computes the mount key of a RUN that bind-mounts files of other stages (StepCache.md#keys).
 
 import Digests
 import Fetching
 import Sandbox
 import Stages
 
+/// `MountKey` identifies the mounted files by their content, so the step is a cache hit if only other files of those
+/// stages changed.
 enum MountKey {
     /// Nil for any other step.
     static func of(_ cache: StepCache, inputs: any StageInputs, mount: (StageIndex) async throws -> MountedStage)
@@ -12,7 +14,8 @@ enum MountKey {
     {
         let order = cache.order
         guard !cache.keys.isEmpty, case .run(let work) = order.work else { return nil }
-        var (paths, seeds) = ([StageIndex: [String]](), Set<StageIndex>())
+        var paths = [StageIndex: [String]]()
+        var seeds = Set<StageIndex>()
         for mount in work.mounts {
             if case .bind(.stage(let stage), let path, _, _) = mount { paths[stage, default: []].append(path) }
             if case .cache(_, .stage(let stage)?, _, _, _, _, _, _, _) = mount { seeds.insert(stage) }

@@ -1,10 +1,11 @@
-// The files of a stage that a step reads, as a read-only overlay.
+// Mounts the files of a stage that a step reads.
 
 import BlobStore
 import Digests
 import Sandbox
 import SystemPackage
 
+/// `MountedStage` is a read-only overlay of a stage's layers. It stays mounted until the stage that reads it ends.
 struct MountedStage {
     let root: RootDirectory
     /// The overlay's lower directories, top first.
@@ -14,7 +15,8 @@ struct MountedStage {
     /// It stays mounted as long as `place` lives.
     init(_ diffIDs: [BlobDigest], of layers: LayerDirectory, in place: StagePlace, for users: StepUsers?) throws {
         lower = try place.lowerPaths(of: diffIDs)
-        (root, digests) = (try place.mountReadOnly(lower, for: users), LayerDigests(of: layers))
+        root = try place.mountReadOnly(lower, for: users)
+        digests = LayerDigests(of: layers)
     }
 
     /// The files are read only if one of the tree's layers is new.

@@ -1,4 +1,4 @@
-// Looks a step up at run time, under the keys that follow from the layers that it really stands on.
+// Looks a step up at run time, under the keys that follow from its actual input layers.
 import BlobStore
 import Digests
 import Fetching
@@ -9,13 +9,14 @@ package import Stages
 import SystemPackage
 import Tasks
 
+/// `StepFlight` identifies equal steps, of which only one runs at a time in a process.
 struct StepFlight: Hashable {
     let partition: String
     let key: StageDigest
 }
 
 extension NodeRunner {
-    /// What keeps a key from being computed also fails the step, and is reported there.
+    /// Errors in computing a key are ignored here. They also fail the step, and are reported there.
     @concurrent package func cache(for order: ExecRequest) async -> StepCache {
         guard order.digest != nil else {
             return StepCache(order, contentKey: nil, store: steps, sources: [], scope: scope)

@@ -1,15 +1,13 @@
-// The imports of a Stapel stage: their copy and their checksums.
+// Mounts the source image of a Stapel import and computes its checksums.
 import BlobStore
 package import Digests
-import Fetching
 import Linux
-import Reports
 import Sandbox
 package import Stages
 import SystemPackage
 import Tasks
 
-/// An import that is wrong for its source image: no other host would get another result.
+/// `InvalidImport` says that an import is wrong for its source image. Every host would get the same error.
 package struct InvalidImport: Error, CustomStringConvertible {
     package let description: String
 
@@ -17,36 +15,6 @@ package struct InvalidImport: Error, CustomStringConvertible {
 }
 
 extension NodeRunner {
-    /// Source images that are fetched at once.
-    private static let importFetchesMax = 4
-
-    /// - Parameter merged: the stage's root, with the owners that files have on disk.
-    func importFiles(
-        _ imports: [ImportedFiles], _ order: ExecRequest, _ merged: String, _ place: StagePlace,
-        report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
-        // Neighbours with one source share its mount; the order of the imports stays.
-        var runs: [[ImportedFiles]] = []
-        for item in imports {
-            if runs.last?.last?.source == item.source { runs[runs.count - 1].append(item) } else { runs.append([item]) }
-        }
-        let layers = try await mapBounded(runs, atOnce: Self.importFetchesMax) { run in
-            guard let content = order.sources[run[0].source] else {
-                throw BuildingError("stage \(order.title) depends on a stage that was not built")
-            }
-            return try await fetcher.layers(of: content, report: report).diffIDs
-        }
-        let target = try RootDirectory(path: merged)
-        for (run, layers) in zip(runs, layers) {
-            try await withImage(layers) { root in
-                for item in run {
-                    try ImportTree(item.selection, in: root)
-                        .copy(to: item.to, in: target, owner: item.owner, group: item.group)
-                }
-            }
-        }
-    }
-
     /// - Parameter layers: of the source image, lowest first; all are in the store.
     @concurrent package func checksums(
         of selection: ImportSelection, in layers: [BlobDigest]
@@ -78,7 +46,7 @@ extension NodeRunner {
 }
 
 extension ImportTree {
-    fileprivate init(_ selection: ImportSelection, in root: RootDirectory) throws {
+    init(_ selection: ImportSelection, in root: RootDirectory) throws {
         try self.init(
             in: root, add: selection.add, includes: selection.includes, excludes: selection.excludes,
             hasRsyncGlobs: selection.hasRsyncGlobs

@@ -1,4 +1,4 @@
-// Makes layers on this node: mounts what lies below, runs or copies, and keeps the difference.
+// Builds layers on this host: it mounts the input layers, runs or copies, and stores the difference.
 package import BlobStore
 package import Digests
 package import Fetching
@@ -11,6 +11,8 @@ package import Stages
 import SystemPackage
 import Tasks
 
+/// `NodeRunner` gives the result of a step from the cache, or builds it and saves its record. `taking` derives a runner
+/// for another build's inputs, policy and scope.
 package struct NodeRunner: StageRunner {
     let store: Store
     package private(set) var fetcher: LayerFetcher
@@ -32,7 +34,7 @@ package struct NodeRunner: StageRunner {
     let flights: SingleFlight<StepFlight>
     let outlines: ChainOutlines
 
-    /// What the runners of one process share, so that equal steps of its builds run once.
+    /// `Shared` holds what the runners of one process share, so that equal steps of its builds run once.
     package struct Shared: Sendable {
         let mountPoints = MountPoints()
         let hostCheck = OnceValue<Void>()
@@ -42,7 +44,8 @@ package struct NodeRunner: StageRunner {
         let caches: HostCacheMounts
 
         package init(store: Store, peers: (any CacheMountPeers)? = nil) {
-            (temporaries, caches) = (TemporaryDirectories(store: store), HostCacheMounts(store: store, peers: peers))
+            temporaries = TemporaryDirectories(store: store)
+            caches = HostCacheMounts(store: store, peers: peers)
         }
     }
 
@@ -55,18 +58,22 @@ package struct NodeRunner: StageRunner {
         self.fetcher = fetcher
         self.runtimes = runtimes
         self.inputs = inputs
-        (self.policy, scope) = (policy, .owner)
+        self.policy = policy
+        scope = .owner
         steps = StepStore(store: store, witness: witness)
         self.threads = threads
         self.stateRoot = stateRoot
         freeSpace = store.freeSpace
         let shared = shared ?? Shared(store: store)
-        (mountPoints, temporaries) = (shared.mountPoints, shared.temporaries)
-        (hostCheck, flights, hostCaches) = (shared.hostCheck, shared.flights, shared.caches)
+        mountPoints = shared.mountPoints
+        temporaries = shared.temporaries
+        hostCheck = shared.hostCheck
+        flights = shared.flights
+        hostCaches = shared.caches
         outlines = shared.outlines
     }
 
-    /// The same node for stages of somebody else's build.
+    /// Returns a runner on the same store for the stages of another build.
     package func taking(_ inputs: any StageInputs, under policy: StepPolicy, scope: StepScope) -> NodeRunner {
         var runner = self
         runner.inputs = inputs
@@ -104,8 +111,9 @@ package struct NodeRunner: StageRunner {
             throw BuildingError("a request for a shell must not have a digest")
         }
         try hostCheck.value { try store.requireHostForSteps() }
-        let (start, order) = (ContinuousClock.now, order.withCacheWrite)
-        var made: Made
+        let start = ContinuousClock.now
+        let order = order.withCacheWrite
+        var made: Built
         do {
             made = try await withTaskExecutorPreference(threads) {
                 try await StepAttempts.run(order, report: report) {
@@ -132,15 +140,15 @@ package struct NodeRunner: StageRunner {
         return result
     }
 
-    /// `keys` are those under which this host saves the record. The key of a cache hit has one already.
-    private typealias Made = (record: StepRecord, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
+    /// This host saves the record under `keys`. The key of a cache hit has a record already.
+    private typealias Built = (record: StepRecord, keys: [StageDigest], isCached: Bool, pulledFrom: BaseSource?)
 
     private func make(
         _ order: ExecRequest, _ cache: StepCache, isTraced: Bool, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Made {
+    ) async throws -> Built {
         if let problem = order.programPlatform.flatMap(HostPlatforms.problem(running:)) { throw problem }
-        // Made while the layers are fetched and mounted.
-        if let process = order.work.process { ownNetworks(for: process)?.prepare() }
+        // The network is created while the layers are fetched and mounted.
+        if let process = order.work.process { policy.ownNetworks(for: process)?.prepare() }
         let place = try StagePlace(
             in: store, mountPoints: mountPoints, users: order.work.process == nil ? nil : policy.users,
             isTraced: isTraced)
@@ -168,7 +176,7 @@ package struct NodeRunner: StageRunner {
             try await fill(on: below, order, cache, place, copying: copies?.source, report: report)
         }
         if order.introspection == .stage { return (StepRecord(layer: nil, on: below.base), [], false, nil) }
-        let layer = StepLayer(of: cache, in: place, on: below.base, mountKey: mountKey)
+        let layer = StepLayer(cache: cache, place: place, base: below.base, mountKey: mountKey)
         var (record, isCached) = try await layer.record(of: stored, copies)
         below.keepOutline(with: record.layer)
         record.cacheWrite = order.cacheWrite
@@ -181,7 +189,9 @@ package struct NodeRunner: StageRunner {
         copying source: RootDirectory?, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> LayerSummary? {
         switch order.work {
-        case .run(let work): try await run(work, order, on: below.paths(), place, report: report)
+        case .run(let work):
+            try await RunStep(runner: self, work: work, order: order, place: place, report: report).run(
+                on: below.paths())
         case .copy(let work):
             var source = source
             if source == nil, !work.source.isContext, !work.patterns.isEmpty {
@@ -191,14 +201,22 @@ package struct NodeRunner: StageRunner {
                 on: below)
         case .makeDirectory(let path, let owner):
             try await place.withRoot(on: below.paths()) { try RootDirectory(path: $0).makeDirectory(path, user: owner) }
-        case .stapel(let work): try await stapel(work, order, on: below.paths(), place, report: report)
+        case .stapel(let work):
+            try await StapelStep(runner: self, order: order, place: place, report: report).run(work, on: below.paths())
         case .config, .base, .collect:
             throw BuildingError("stage \(order.title) has nothing to run")
         }
         return nil
     }
 
-    /// The files behind a source, as a directory of this host that lives as long as `place`.
+    func warmRuntime() async throws -> Runtime {
+        let runtime = try runtimes.runtime()
+        await runtime.warmUp(
+            workDirectory: store.work.path.string, stateRoot: stateRoot, cache: RuntimeState.directory)
+        return runtime
+    }
+
+    /// Returns the files of a source, in a directory that lives as long as `place`.
     func root(
         of source: ContentSource, patterns: [String], _ order: ExecRequest, _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
@@ -211,7 +229,7 @@ package struct NodeRunner: StageRunner {
         }
     }
 
-    /// The files of `key`, in a directory that lives as long as `place`.
+    /// Returns the files of `key`, in a directory that lives as long as `place`.
     func root(of key: ContextKey, _ order: ExecRequest, _ place: StagePlace) throws -> RootDirectory {
         let directory = place.unusedPath("context")
         try inputs.snapshot(of: order.stage, key).tree.write(into: directory)

@@ -1,13 +1,14 @@
-// Cuts the output of a step into lines, hides secrets in them, and reports each.
+// Reports the output of a step line by line.
 import Reports
 import Stages
 import Synchronization
 
+/// `OutputLines` splits a step's two output streams into lines, and hides secrets in each line before it reports it.
 final class OutputLines: Sendable {
-    /// The unfinished line of one stream.
+    /// `Pending` is the unfinished line of one stream.
     private struct Pending {
         var bytes: [UInt8] = []
-        /// What stood before its last carriage return; nil without one.
+        /// The text before the last carriage return, or nil if there was none.
         var overwritten: [UInt8]?
 
         var visible: [UInt8] { bytes.isEmpty ? overwritten ?? [] : bytes }
@@ -61,7 +62,7 @@ final class OutputLines: Sendable {
         return lines
     }
 
-    /// Reports what stands without a newline at the end.
+    /// Reports the last lines that have no newline.
     func finish() {
         let rest = pending.withLock { exchange(&$0, with: [Pending(), Pending()]) }.map(\.visible)
         for (index, line) in rest.enumerated() where !line.isEmpty {

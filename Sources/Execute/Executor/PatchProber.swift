@@ -25,6 +25,7 @@ extension NodeRunner {
     }
 }
 
+/// `PatchProber` tests conditions on paths by comparing an image before and after some of its layers. It only reads.
 private struct PatchProber {
     let check: PatchCheck
     let before: RootDirectory
@@ -34,7 +35,8 @@ private struct PatchProber {
 
     func holds(_ probe: PathProbe) throws -> Bool {
         try Task.checkCancellation()
-        let (old, new) = (try PathState(probe.path, in: before), try PathState(probe.path, in: after))
+        let old = try PathState(probe.path, in: before)
+        let new = try PathState(probe.path, in: after)
         switch probe.condition {
         case .existed: return old != nil
         case .existedWithoutContent:

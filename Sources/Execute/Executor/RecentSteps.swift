@@ -1,10 +1,12 @@
-// The steps that a node has used since its start.
+// Records the steps that a node has used since its start.
 import BlobStore
 package import Digests
 import Synchronization
 
-/// The store has only a hash of a step's partition and key, and a peer needs both to check its signature.
+/// `RecentSteps` keeps the partition and key of a bounded number of steps for a handover. The store has only a hash of
+/// the two, and a peer needs both to check a signature.
 package final class RecentSteps: Sendable {
+    /// `Step` identifies a record by its key and its partition.
     package struct Step: Hashable, Sendable {
         package let key: StageDigest
         package let partition: String

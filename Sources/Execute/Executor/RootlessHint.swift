@@ -1,6 +1,7 @@
-// Advice for a rootless step that failed at something that the kernel allows only the host's root.
+// Gives advice for a rootless step that failed at something that the kernel allows only the host's root.
 import Linux
 
+/// `RootlessHint` recognizes such failures by the error messages of common programs.
 enum RootlessHint {
     /// Nil unless a line of `output` has such an error in the words of a common program.
     static func text(for output: String, idLimit: String, hasHostNetwork: Bool) -> String? {

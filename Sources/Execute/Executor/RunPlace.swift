@@ -1,7 +1,8 @@
-// The folders of one container that is run for its own sake; gone with it.
+// Provides the directories of a container that runs outside a build.
 package import BlobStore
 package import SystemPackage
 
+/// `RunPlace` holds the overlay and bundle directories of one such container. `remove` deletes them all.
 package struct RunPlace {
     private let place: StagePlace
     package let bundle: FilePath

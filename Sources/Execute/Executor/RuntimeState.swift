@@ -1,4 +1,4 @@
-// The OCI runtimes' state on this host: where it is, and the removal of what a killed weft left.
+// Locates the state of the OCI runtimes on this host, and removes what a killed weft left.
 package import BlobStore
 import Fetching
 import Linux
@@ -6,8 +6,11 @@ package import Reports
 import Sandbox
 package import SystemPackage
 
+/// `RuntimeState` gives each work area its own state root, so the containers of a dead process can be ended without
+/// touching others.
 package enum RuntimeState {
-    /// Where OCI runtimes keep their state: memory, gone with the host's.
+    /// OCI runtimes keep their state here, in memory. The compiled seccomp filters of all builds of this host are here too,
+    /// since no other user can write to it.
     package static var directory: String { Rootless.current?.stateDirectory ?? "/run/weft" }
 
     /// Only root can list it, and what is in it is private to root. Steps with users of their own begin below it.
@@ -24,11 +27,12 @@ package enum RuntimeState {
         directory + "/" + (area.lastComponent?.string ?? "unknown")
     }
 
-    /// What a killed weft left: its containers are ended, its work area goes, and caches that it had not made yet.
+    /// Cleans up after killed weft processes: ends their containers, and removes their work areas and unfinished
+    /// caches.
     package static func reapDead(of store: Store, _ report: (BuildEvent) -> Void) throws {
         for area in try store.reapDead() {
             do {
-                let ended = try Runtime.reap(stateRoot: root(of: area.path))
+                let ended = try ContainerReaper.reap(stateRoot: root(of: area.path))
                 for container in ended {
                     report(.detail("stopped container \(container), left by a killed weft process"))
                 }

@@ -1,9 +1,11 @@
-// Runs a shell in the sandbox of a step, and relays between it and the user's terminal.
+// Runs a shell in the sandbox of a step.
 import Linux
 import Sandbox
 import Stages
 import Synchronization
 
+/// `ShellSession` relays between a shell and the user's terminal. The shell blocks while too much of its output is
+/// undelivered.
 final class ShellSession: Sendable {
     /// With more output waiting, the shell blocks.
     private static let pendingBytesMax = 256 << 10
@@ -12,7 +14,7 @@ final class ShellSession: Sendable {
     private let exchange: TerminalExchange
     private let terminal: StepTerminal
     private let kind: String
-    /// Nil once it cannot be delivered.
+    /// The output that is still to be sent, or nil once it cannot be delivered.
     private let pending = Mutex<[UInt8]?>([])
 
     /// Waits for the terminal; nil when the client declines, or after the timeout.

@@ -1,4 +1,4 @@
-// The folders of one stage while it is made; everything in them is gone when the stage ends.
+// Provides the directories and mounts of one stage while it is built.
 import BlobStore
 import Digests
 import Fetching
@@ -8,13 +8,14 @@ import Sandbox
 import Synchronization
 import SystemPackage
 
-/// Folders are few on purpose: making and removing them is most of what a small stage costs.
+/// `StagePlace` owns a stage's directories, mounts and holds on layers, and `remove` releases them all. It creates few
+/// directories on purpose: creating and removing them is most of what a small stage costs.
 final class StagePlace: Sendable {
-    /// Becomes the layer's own folder in the store: holds `upper` and nothing else.
+    /// This directory holds only `upper`, and becomes the layer's directory in the store.
     let path: FilePath
     let upper: FilePath
     let merged: FilePath
-    /// Those of the step that runs here, when they are not the host's.
+    /// The users of the step that runs here, or nil if they are the host's.
     let users: StepUsers?
     /// The step's writes are traced (`SetIDGuard`).
     let isTraced: Bool
@@ -22,26 +23,27 @@ final class StagePlace: Sendable {
     private let mountPoints: MountPoints
     private let mounts = Mutex<[FilePath]>([])
     private let others = Mutex<[FilePath]>([])
-    /// What is mounted stays in the store as long as it is.
+    /// These keep mounted files in the store until they are unmounted.
     private let holds = Mutex<[any Sendable]>([])
     private let layers = Mutex<[MountedLayers]>([])
 
     init(in store: Store, mountPoints: MountPoints, users: StepUsers? = nil, isTraced: Bool = false) throws {
         self.store = store
-        (self.users, self.isTraced) = (users, isTraced)
+        self.users = users
+        self.isTraced = isTraced
         self.mountPoints = mountPoints
         path = store.work.temporaryPath("stage")
         upper = path.appending(LayerDirectory.filesName)
         merged = try mountPoints.take(in: store)
         for folder in [path, upper] { try HostDirectory.make(folder) }
-        // The root of an image is open to everybody, whoever made the folder.
+        // The root of an image is readable by everybody, whoever created the directory.
         try HostDirectory.setMode(upper, 0o755)
     }
 
-    /// Unique on this host: the work area and the stage's directory in it are.
+    /// The ID is unique on this host, because the path of the stage's directory is.
     var containerID: String { "weft-" + BlobDigest(of: Array(path.string.utf8)).hex.prefix(24) }
 
-    /// A path that nothing bears yet; what is made there goes with the stage.
+    /// Returns an unused path. Whatever is created there is removed when the stage ends.
     func unusedPath(_ kind: String) -> FilePath {
         let path = store.work.temporaryPath(kind)
         others.withLock { $0.append(path) }
@@ -73,7 +75,7 @@ final class StagePlace: Sendable {
 
     /// Mounts the stage's root, with the owners that `users` see, while `body` runs. Changes add up in `upper`.
     func withRoot(on lower: [String], for users: StepUsers? = nil, _ body: (String) async throws -> Void) async throws {
-        // An overlay has something below it; scratch is an empty folder.
+        // An overlay needs a lower directory, so scratch gets an empty one.
         let overlay = Overlay(
             lower: lower.isEmpty ? [try makeFolder("scratch").string] : lower,
             writable: Overlay.Writable(upper: upper.string, work: try makeFolder("work").string),
@@ -99,7 +101,8 @@ final class StagePlace: Sendable {
         return mounted.paths.map(\.string)
     }
 
-    /// One of those directories with other times for some of its files, until the stage ends. Nil unless it is a mirror.
+    /// Returns a lower directory with other times for some of its files, which stays until the stage ends. Returns nil
+    /// unless `lower` is a mirror.
     func retimed(_ lower: String, to times: [[UInt8]: FileTime]) throws -> String? {
         guard let mounted = try MountedLayers(retiming: FilePath(lower), to: times, of: store.layers) else {
             return nil
@@ -117,8 +120,8 @@ final class StagePlace: Sendable {
 
     func unmountAtEnd(_ target: FilePath) { mounts.withLock { $0.append(target) } }
 
-    /// Unmounts what was mounted and removes the folders: on `threads`, where nobody waits for it, or at once. What is
-    /// left, or can't be removed, stays in the process's work area, which goes at its end.
+    /// Unmounts everything and removes the directories, in the background if `threads` is given. Whatever cannot be
+    /// removed stays in the work area until the process ends.
     func remove(on threads: BlockingThreads? = nil) {
         for target in mounts.withLock({ $0 }).reversed() { try? Overlay.unmount(target.string) }
         holds.withLock { $0.removeAll() }
@@ -130,7 +133,7 @@ final class StagePlace: Sendable {
     }
 }
 
-/// Empty folders to mount at, used again and again.
+/// `MountPoints` is a pool of empty directories to mount at. It never reuses one that is still mounted.
 final class MountPoints: Sendable {
     private let free = Mutex<[FilePath]>([])
 
@@ -141,7 +144,7 @@ final class MountPoints: Sendable {
         return path
     }
 
-    /// One at which something is still mounted is left to the end of the process.
+    /// A directory that is still mounted is not reused, and stays until the process ends.
     func giveBack(_ path: FilePath) {
         guard !HostDirectory.isMountPoint(path) else { return }
         free.withLock { $0.append(path) }

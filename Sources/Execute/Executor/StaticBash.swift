@@ -1,4 +1,4 @@
-// The host's statically linked bash, which runs Stapel's shell stages on any base.
+// Provides the host's statically linked bash.
 import Fetching
 import Images
 import Linux
@@ -6,8 +6,9 @@ import Sandbox
 package import Stages
 import SystemPackage
 
+/// `StaticBash` mounts bash and a stage's script into the container, so Stapel's shell stages run on any base.
 package enum StaticBash {
-    /// These two are where werf has them.
+    /// These two paths are the same as werf's.
     private static let program = HostInterpreter.directory + "/stapel/embedded/bin/bash"
     private static let script = HostInterpreter.directory + "/shell/script.sh"
     private static let programBytesMax = 64 << 20
@@ -33,7 +34,7 @@ package enum StaticBash {
         if (try? Kernel.realPath(FilePath(locale))) != nil {
             try bash.mount(locale, at: StaticGlibc.localesPath + "/C.utf8")
         }
-        // In the line that werf leaves empty, so that errors have werf's line numbers.
+        // The preamble goes in the line that werf leaves empty, so that errors have werf's line numbers.
         let lines = ["#!\(program) -e", preamble.joined(separator: "; ")] + commands.items
         try bash.mount(content: lines.flatMap { Array($0.utf8) + [UInt8(ascii: "\n")] }, at: script, place)
         return bash

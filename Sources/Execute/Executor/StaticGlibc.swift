@@ -3,9 +3,10 @@ import Glibc
 
 // Safety: memchr and memcmp stay within the buffer.
 
-/// Such a program still loads the NSS modules that /etc/nsswitch.conf names, and gconv modules, and crashes on those of
-/// another glibc. No variable turns NSS off, and the image's own programs must see the image's files and variables, so the
-/// names are changed in a copy of the program.
+/// `StaticGlibc` patches a statically linked program. Such a program still loads the NSS modules that
+/// /etc/nsswitch.conf names, and gconv modules, and crashes on those of another glibc. No variable turns NSS off, and
+/// the image's own programs must see the image's files and variables, so the names are changed in a copy of the
+/// program.
 enum StaticGlibc {
     static let nsswitchPath = "/.werf/switch.conf"
     static let localesPath = "/.werf/l/locale"

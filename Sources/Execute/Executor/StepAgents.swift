@@ -1,4 +1,4 @@
-// The SSH agent sockets of one step: created for it, and served while it runs.
+// Provides the SSH agent sockets of one step.
 import Fetching
 import Linux
 import SSH
@@ -6,6 +6,7 @@ import Sandbox
 import Stages
 import SystemPackage
 
+/// `StepAgents` creates a socket for each SSH mount, and serves it only while the step runs.
 struct StepAgents: Sendable {
     private var sockets: [(relay: AgentRelay, target: String, exchange: SSHExchange)] = []
 

@@ -2,13 +2,15 @@
 import Reports
 import Stages
 
+/// `StepAttempts` retries a step traced, alone, or with an empty cache mount. Each reason causes at most one retry.
 enum StepAttempts {
     /// Each reason can occur once.
     static func run<Value>(
         _ order: ExecRequest, report: (BuildEvent) -> Void,
         _ attempt: (ExecRequest, _ isTraced: Bool) async throws -> Value
     ) async throws -> Value {
-        var (order, isTraced) = (order, false)
+        var order = order
+        var isTraced = false
         while true {
             do { return try await attempt(order, isTraced) } catch is NeedsTracing where !isTraced {
                 report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))

@@ -5,34 +5,36 @@ import Reports
 package import Stages
 import Synchronization
 
-/// The node that held a step's claim while a request waited for it. The request's cache and its sources share this value.
+/// `ClaimHolder` names the node that held a step's claim while a request waited for it. The request's cache and its
+/// sources share this value.
 package final class ClaimHolder: Sendable {
     private let stored = Mutex<StepCandidate.Place?>(nil)
 
-    /// Nil if the request has not waited.
+    /// This is nil if the request has not waited.
     package var place: StepCandidate.Place? {
         get { stored.withLock { $0 } }
         set { stored.withLock { $0 = newValue } }
     }
 }
 
-/// One request's access to the step cache. It remembers all records that its lookups have seen, so that its result is
-/// never older than those, and a refresh outdates them all.
+/// `StepCache` is one request's access to the step cache. It keeps all records that its lookups have seen, so that its
+/// result is never older than those, and a refresh outdates them all.
 package final class StepCache: Sendable {
     /// The request, with images in place of published stages so that all its layers are known.
     let order: ExecRequest
-    /// Its own key, then its content key; none for a request without a digest, as `--verify` sends them.
+    /// These are the step's own key and then its content key. A request without a digest, as from `--verify`, has none.
     let keys: [StageDigest]
-    /// Nil where the request does not name all its input layers.
+    /// There is no content key if the request does not name all its input layers.
     private let contentKey: StageDigest?
     let store: StepStore
     let scope: StepScope
     private let requestedAt = FileTime.present.unixMilliseconds
     private let state: Mutex<(sources: [any StepSource], seen: [StepCandidate])>
-    /// Lookups prefer its result.
+    /// Lookups prefer the result of the node that held the claim.
     package let holder = ClaimHolder()
 
-    init(_ order: ExecRequest, contentKey: StageDigest?, store: StepStore, sources: [any StepSource], scope: StepScope) {
+    init(_ order: ExecRequest, contentKey: StageDigest?, store: StepStore, sources: [any StepSource], scope: StepScope)
+    {
         let own = order.isRemembered && order.digest != contentKey ? order.digest : nil
         self.order = order
         self.contentKey = contentKey
@@ -45,7 +47,7 @@ package final class StepCache: Sendable {
     /// Later lookups ask these sources too.
     package func add(_ sources: (any StepSource)?...) { state.withLock { $0.sources += sources.compactMap(\.self) } }
 
-    /// The result of an earlier run of the same work on the same layers.
+    /// Returns the result of an earlier run of the same work on the same layers.
     func result() async -> StageResult? {
         let start = ContinuousClock.now
         guard let digest = order.digest, let found = await find(keys, where: order.accepts) else { return nil }
@@ -111,7 +113,7 @@ package final class StepCache: Sendable {
         return taint
     }
 
-    /// The record of a run that has just built `layer`.
+    /// Returns the record of a run that has just built `layer`.
     ///
     /// - Parameter more: its mount key or output key.
     func record(of layer: LayerID?, on base: StepBase, more: [StageDigest] = []) -> StepRecord {
@@ -129,7 +131,7 @@ package final class StepCache: Sendable {
         return record
     }
 
-    /// The record for this request of a layer that was found under its mount key or output key.
+    /// Returns this request's record for a layer that was found under its mount key or output key.
     func record(reusing found: StepCandidate) -> StepRecord {
         var record = StepRecord(
             layer: found.record.layer, on: found.record.base, reading: order.sourceChains ?? [],

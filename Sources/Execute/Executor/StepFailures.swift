@@ -1,4 +1,4 @@
-// The errors for the ways in which the command of a step can end.
+// Turns the ways in which the command of a step can end into errors.
 import Fetching
 import Linux
 import Reports
@@ -23,13 +23,14 @@ extension RunOutcome {
     }
 }
 
-/// The step may have written to a setuid or setgid file in a user namespace, and its result is void.
+/// `NeedsTracing` says that the step may have written to a setuid or setgid file in a user namespace. Its result is
+/// discarded.
 struct NeedsTracing: Error {
     static let notice =
         "weft: the step may have written to a setuid or setgid file; it runs again, traced, to keep that bit"
 }
 
-/// A step must run once more because of a cache mount.
+/// `MountRetry` says that a step must run once more because of a cache mount.
 enum MountRetry: Error {
     /// It shared the mount with steps that have other sources, and could have taken their files.
     case alone

@@ -1,4 +1,4 @@
-// Turns the container of a step into one for a shell: the same user, variables, mounts, network and limits.
+// Opens a shell in the container of a step.
 import Fetching
 import Linux
 import Reports
@@ -6,6 +6,8 @@ import Sandbox
 import Stages
 import SystemPackage
 
+/// `StepIntrospection` gives the shell the step's user, variables, mounts, network and limits. Its time limit is the
+/// class's `shellTime`.
 struct StepIntrospection {
     let runner: NodeRunner
     let work: RunWork
@@ -15,7 +17,8 @@ struct StepIntrospection {
     let place: StagePlace
     let lower: [String]
 
-    /// The step's own error is the one that counts, so trouble with the shell is only a warning.
+    /// Opens a shell after a failure. An error of the shell is only a warning, because the step's own error is the one
+    /// that counts.
     func offer(after failure: any Error, report: (BuildEvent) -> Void) async {
         guard order.introspection != nil else { return }
         switch failure {
@@ -42,8 +45,10 @@ struct StepIntrospection {
 
     private func open(in root: String, _ place: StagePlace, _ notice: String) async throws {
         var request = step
-        (request.rootfs, request.id) = (root, place.containerID + "-shell")
-        (request.limits.time, request.limits.meter) = (runner.policy.shellTime, nil)
+        request.rootfs = root
+        request.id = place.containerID + "-shell"
+        request.limits.time = runner.policy.shellTime
+        request.limits.meter = nil
         let (program, bash) = try shell(in: root)
         defer { withExtendedLifetime(bash) {} }
         request.arguments = [program]
@@ -55,7 +60,7 @@ struct StepIntrospection {
         let agents = try StepAgents(work.mounts, inputs: runner.inputs, place: place)
         agents.add(to: &request)
         let runtime = try await runner.warmRuntime()
-        request.network = try await runner.network(for: work)
+        request.network = try await runner.policy.network(for: work)
         let shell: @Sendable () async throws -> Void = { [request] in
             try await agents.serve { try await session.run(request, with: runtime) }
         }

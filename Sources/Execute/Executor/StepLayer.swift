@@ -1,4 +1,4 @@
-// Takes what a step wrote into the store, and gives the step's record.
+// Adds what a step wrote to the store.
 
 import BlobStore
 import Digests
@@ -6,23 +6,19 @@ import Layers
 import Stages
 import SystemPackage
 
+/// `StepLayer` turns a step's files into a layer, and returns the step's record. A step that changed nothing gets no
+/// layer.
 struct StepLayer {
+    /// `Scanned` is the result of reading a step's files: a list of them, or the summary of the whole layer.
     private enum Scanned {
         case listed(ListedDirectory)
         case whole(LayerSummary)
     }
 
-    private let cache: StepCache
-    private let place: StagePlace
-    private let base: StepBase
-    private let mountKey: StageDigest?
-
-    init(of cache: StepCache, in place: StagePlace, on base: StepBase, mountKey: StageDigest?) {
-        self.cache = cache
-        self.place = place
-        self.base = base
-        self.mountKey = mountKey
-    }
+    let cache: StepCache
+    let place: StagePlace
+    let base: StepBase
+    let mountKey: StageDigest?
 
     /// The result is a cache hit if `copies` has a layer with the same files.
     ///

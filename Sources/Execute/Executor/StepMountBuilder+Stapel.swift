@@ -1,4 +1,4 @@
-// Stapel's `tmp_dir` and `fromPath` mounts.
+// Prepares Stapel's `tmp_dir` and `fromPath` mounts.
 import Fetching
 import Linux
 import Sandbox

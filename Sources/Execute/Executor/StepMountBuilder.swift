@@ -1,4 +1,4 @@
-// The mounts of a RUN step: files of contexts and stages, caches, memory, secrets.
+// Prepares the mounts of a RUN step: files of contexts and stages, caches, tmpfs and secrets.
 import BlobStore
 import Digests
 import Fetching
@@ -9,7 +9,8 @@ import Sandbox
 import Stages
 import SystemPackage
 
-/// What a step's mounts need while it runs.
+/// `StepMountSet` holds a step's mounts, with the handles and leases behind them. It must live until the step has
+/// ended.
 struct StepMountSet {
     /// The lower directories of the step's root, top first.
     var lower: [String]
@@ -18,7 +19,7 @@ struct StepMountSet {
     /// Values that must not show in the step's output.
     var secrets: [[UInt8]] = []
     var caches: StepCacheMounts?
-    /// What is mounted of them.
+    /// The leases of the parts of caches that are mounted.
     var parts: [CacheMounts.Lease] = []
     var temporaries: [TemporaryDirectories.Lease] = []
     var roots: [RootDirectory] = []
@@ -28,6 +29,7 @@ struct StepMountSet {
     var restoreTimes: () throws -> Void = {}
 }
 
+/// `StepMountBuilder` turns the mounts of a request into mounts of the sandbox, in the request's order.
 struct StepMountBuilder {
     let runner: NodeRunner
     let order: ExecRequest
@@ -81,7 +83,9 @@ struct StepMountBuilder {
         for (index, bind) in binds.sorted(by: { $0.key < $1.key }) { try bind.add(to: &sources, as: index) }
         let step = try recipe.step(on: sources)
         var facts = CopyUser.Work()
-        (facts.command, facts.recipe, facts.sources) = (step.command, step.recipe, sources.tree.hash ^ step.platform)
+        facts.command = step.command
+        facts.recipe = step.recipe
+        facts.sources = sources.tree.hash ^ step.platform
         var caches = StepCacheMounts(
             runner.hostCaches, for: order, scope: runner.scope, remote: runner.remoteMounts)
         for case let (mount, request?) in zip(work.mounts, requests) { caches.add(mount, as: request) }
@@ -156,9 +160,9 @@ struct StepMountBuilder {
         if let variable { set.secretEnvironment.append(variable + "=" + String(decoding: bytes, as: UTF8.self)) }
     }
 
-    /// A script with its own interpreter line stands in a folder of its own, as in BuildKit.
+    /// Mounts a script with its own interpreter line in a directory of its own, as BuildKit does.
     private func add(script: [UInt8], _ name: String, to set: inout StepMountSet) throws {
-        // It is written on this host, and orders need not come from a Dockerfile.
+        // The name becomes a path on this host, and a request need not come from a Dockerfile.
         guard RunWork.isScriptName(name) else {
             throw BuildingError("the name of its heredoc script is not a valid file name")
         }

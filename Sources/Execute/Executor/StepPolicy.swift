@@ -1,18 +1,20 @@
-// What the steps of a build may on this host: which network they get, who they are, and how much of the host they take.
+// Defines what the steps of a build may do on this host.
 package import Fetching
 package import Images
 import Registry
 package import Sandbox
 import Stages
 
+/// `StepPolicy` sets the network, the users and the resource limits of steps. A node takes it from the build's class.
 package struct StepPolicy: Sendable {
+    /// `Network` says which network a step gets unless it asks for none.
     package enum Network: Sendable {
-        /// The host's: for classes that may.
+        /// Steps share the host's network, if their class allows that.
         case host
         case none
-        /// One of their own, behind a NAT.
+        /// Each step has its own network, behind a NAT.
         case own(NetworkPool)
-        /// The same, unless the project or this host has a reason for the host's: for builds of the host's own user.
+        /// Each step has its own network, unless the project or this host requires the host's. Local builds use this.
         case ownOrHost(BuildNetworks)
     }
 
@@ -40,7 +42,7 @@ package struct StepPolicy: Sendable {
         return [isOfHost, isOffline, users == nil, shellTime == .zero]
     }
 
-    /// The same for one request, with a new meter and the mirrors of its client.
+    /// Returns a copy for one request, with a new memory meter and the mirrors of its client.
     package func forRequest(mirrors: ClientMirrors) -> StepPolicy {
         var policy = self
         policy.mirrors = mirrors
@@ -48,7 +50,7 @@ package struct StepPolicy: Sendable {
         return policy
     }
 
-    /// For whoever runs weft on the host itself.
+    /// The policy for the user who runs weft on the host itself.
     package static var owner: StepPolicy { StepPolicy(network: .host, limits: StepLimits()) }
 }
 
@@ -71,5 +73,30 @@ extension StepPolicy {
         var limits = limits
         limits.ulimits = work.ulimits
         return limits
+    }
+
+    func network(for work: RunWork) async throws -> RunRequest.Network {
+        guard work.network != .none else { return .none }
+        switch network {
+        case .host: return .host
+        case .none: return .none
+        case .own(let pool): return try await pool.takeForStep()
+        case .ownOrHost: return try await ownNetworks(for: work)?.take() ?? .host
+        }
+    }
+
+    /// Returns nil for a step that gets no network from `BuildNetworks`.
+    func ownNetworks(for work: RunWork) -> BuildNetworks? {
+        guard work.network != .none, case .ownOrHost(let networks) = network, !work.wantsHostNetwork,
+            !networks.mustShare(with: work.environment + work.proxies)
+        else { return nil }
+        return networks
+    }
+}
+
+extension NetworkPool {
+    /// Throws `HostFault` or `CancellationError`.
+    func takeForStep() async throws -> RunRequest.Network {
+        do { return .nat(try await take()) } catch  where !(error is CancellationError) { throw HostFault("\(error)") }
     }
 }

@@ -1,15 +1,15 @@
-// The records of steps in this host's store.
+// Reads and writes the records of steps in this host's store.
 package import BlobStore
 package import Digests
 package import Stages
 
-/// Gives a build only records that its scope permits and that no revocation has dropped, and never overwrites a record with
-/// one from an earlier refresh.
+/// `StepStore` gives a build only records that its scope permits and that no revocation has dropped. It never
+/// overwrites a record with one from an earlier refresh.
 package struct StepStore: StepSource {
     let store: Store
-    /// Nil on a host that is no node, which signs nothing and trusts its own disk.
+    /// A host that is not a node has none: it signs nothing and trusts its own disk.
     private let witness: (any StepSigner)?
-    /// Hears of each record that a build uses or adds. It must not block.
+    /// This is called for each record that a build uses or adds. It must not block.
     package var onUse: @Sendable (StepRecord, _ key: StageDigest, StepScope) -> Void = { _, _, _ in }
 
     package init(store: Store, witness: (any StepSigner)?) {
@@ -20,12 +20,12 @@ package struct StepStore: StepSource {
     /// The same store without `onUse`.
     package var unobserved: StepStore { StepStore(store: store, witness: witness) }
 
-    /// The layers that a file of the store names, for the cleaner. Nil for a file that is no record.
+    /// Returns the layers that a stored record names, for the cleaner, or nil if the bytes are not a record.
     package static func layers(ofRecord bytes: [UInt8]) -> [BlobDigest]? {
         StepRecord(stored: bytes).map { record in record.layer.map { [$0.diffID] } ?? [] }
     }
 
-    /// The records whose layers the store has. They are leased.
+    /// Returns the records whose layers the store has, and leases those layers.
     package func records(_ keys: [StageDigest], by scope: StepScope) -> [StageDigest: StepRecord] {
         StepChoice.bestRecords(among: candidates(for: keys, by: scope))
     }
@@ -76,12 +76,12 @@ package struct StepStore: StepSource {
         }
     }
 
-    /// Nil on a host that is no node.
+    /// Returns nil on a host that is not a node.
     func sign(_ record: StepRecord, as key: StageDigest, by scope: StepScope) -> StepSignature? {
         witness?.statement(of: record, as: key, for: scope.partition)
     }
 
-    /// The node that signed the record, as `StepTaint.actors` names it.
+    /// Returns the node that signed the record, as `StepTaint.actors` names it.
     func signer(of record: StepRecord) -> String? { record.statement.flatMap { witness?.signer(of: $0) } }
 
     /// Whether this host built the result for the partition of `scope`. Only then may it sign the result for other keys as

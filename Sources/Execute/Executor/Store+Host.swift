@@ -1,4 +1,4 @@
-// Whether steps can run in a store on this host.
+// Checks whether steps can run in a store on this host.
 package import BlobStore
 import Sandbox
 import SystemPackage

@@ -1,11 +1,14 @@
-// The `tmp_dir` mounts on this host. They lie in the process's work area, which is removed at its end or after a crash.
+// Keeps the `tmp_dir` mounts on this host.
 import BlobStore
 import Fetching
 import Linux
 import Synchronization
 import SystemPackage
 
+/// `TemporaryDirectories` lends each directory to one stage at a time. The directories are in the process's work area,
+/// which is removed at its end or after a crash.
 package final class TemporaryDirectories: Sendable {
+    /// `Key` identifies a directory. Partitions share none.
     package struct Key: Hashable, Sendable {
         let partition: String
         let id: String
@@ -16,8 +19,8 @@ package final class TemporaryDirectories: Sendable {
         }
     }
 
-    /// A directory in use by one stage. Unless the stage commits, the directory is removed with the lease: a retry must
-    /// not see what a failed run left.
+    /// `Lease` is one stage's use of a directory. Unless the stage commits, the directory is removed with the lease: a
+    /// retry must not see what a failed run left.
     final class Lease: Sendable {
         let path: FilePath
         private let key: Key
@@ -25,7 +28,9 @@ package final class TemporaryDirectories: Sendable {
         private let isCommitted = Mutex(false)
 
         fileprivate init(_ path: FilePath, _ key: Key, _ owner: TemporaryDirectories) {
-            (self.path, self.key, self.owner) = (path, key, owner)
+            self.path = path
+            self.key = key
+            self.owner = owner
         }
 
         func commit() { isCommitted.withLock { $0 = true } }

@@ -1,4 +1,4 @@
-// A stage that failed through something else than its command's own word: on a node, another try may do.
+// Classifies the failures of a stage that its command did not cause.
 import BlobStore
 import Fetching
 import Layers
@@ -8,17 +8,18 @@ import Sandbox
 import Stages
 import SystemPackage
 
-/// Something that the host owes a step was not there.
+/// `HostFault` says that the host did not provide something that a step needs.
 struct HostFault: Error, CustomStringConvertible {
     let description: String
 
     init(_ description: String) { self.description = description }
 }
 
-/// Where there is one host only it is a failure like any other.
+/// `TransientStageError` is a failure that a retry in a mesh may cure. With only one host it is a failure like any other.
 package struct TransientStageError: Error, CustomStringConvertible {
+    /// `Cause` says what failed, which decides how the stage is retried.
     package enum Cause: Hashable, Sendable {
-        /// A base could not be fetched: who may fetch it can send it.
+        /// A base could not be fetched. A party that has access to it can send it.
         case base
         case fullDisk
         /// A file or layer on the disk was damaged; it was removed.

@@ -1,4 +1,4 @@
-// Runs a trivial program the way a RUN step runs: on an overlay in the store, in a container.
+// Runs a trivial program to test the host.
 package import BlobStore
 import Linux
 package import Sandbox
@@ -6,6 +6,7 @@ import Synchronization
 import SystemPackage
 import Tasks
 
+/// `TrialStep` runs its program the way a RUN step runs: in a container, on an overlay in the store. It needs no image.
 package struct TrialStep: Sendable {
     private static let fileBytesMax = 16 << 20
     private static let outputBytesMax = 200
@@ -15,7 +16,8 @@ package struct TrialStep: Sendable {
     private let mountPoints = MountPoints()
 
     package init(store: Store, stateRoot: String) {
-        (self.store, self.stateRoot) = (store, stateRoot)
+        self.store = store
+        self.stateRoot = stateRoot
         _ = try? Self.program()
     }
 
@@ -31,7 +33,9 @@ package struct TrialStep: Sendable {
             var request = RunRequest(
                 rootfs: merged, workDirectory: try place.seen(place.makeFolder("bundle")), stateRoot: stateRoot,
                 id: place.containerID, arguments: ["/program", "--version"])
-            (request.network, request.users, request.limits) = (network, users, limits)
+            request.network = network
+            request.users = users
+            request.limits = limits
             let errors = Mutex<[UInt8]>([])
             let outcome = try await runtime.run(request) { kind, bytes in
                 if kind.isError { errors.withLock { $0 += bytes.prefix(Self.outputBytesMax - $0.count) } }

@@ -5,11 +5,18 @@ enum CallFilter {
     /// A test of one argument: it must have any of the bits.
     private typealias Condition = (argument: Int, bits: UInt32)
 
-    private static let (allow, notify, trace): (UInt32, UInt32, UInt32) = (0x7FFF_0000, 0x7FC0_0000, 0x7FF0_0000)
-    private static let (load, jump, ifEqual, ifAny, answer): (UInt64, UInt64, UInt64, UInt64, UInt64) =
-        (0x20, 0x05, 0x15, 0x45, 0x06)
+    private static let allow: UInt32 = 0x7FFF_0000
+    private static let notify: UInt32 = 0x7FC0_0000
+    private static let trace: UInt32 = 0x7FF0_0000
+    private static let load: UInt64 = 0x20
+    private static let jump: UInt64 = 0x05
+    private static let ifEqual: UInt64 = 0x15
+    private static let ifAny: UInt64 = 0x45
+    private static let answer: UInt64 = 0x06
     /// Offsets in `seccomp_data`. All the architectures are little-endian, so an argument's low half comes first.
-    private static let (numberOffset, architectureOffset, argumentsOffset): (UInt32, UInt32, UInt32) = (0, 4, 16)
+    private static let numberOffset: UInt32 = 0
+    private static let architectureOffset: UInt32 = 4
+    private static let argumentsOffset: UInt32 = 16
 
     private static let setIDBits: UInt32 = 0o6000
     /// O_CREAT and __O_TMPFILE. Without them the mode is whatever the register held.

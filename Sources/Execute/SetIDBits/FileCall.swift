@@ -25,7 +25,9 @@ struct FileCall {
     private let numbers: [Int]
 
     private init(_ target: Target, _ effect: Effect, _ numbers: Int...) {
-        (self.target, self.effect, self.numbers) = (target, effect, numbers)
+        self.target = target
+        self.effect = effect
+        self.numbers = numbers
     }
 
     private static let all = [

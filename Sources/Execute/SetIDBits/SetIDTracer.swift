@@ -24,11 +24,14 @@ package struct SetIDTracer {
 
     /// The tracer's program; gives the exit code of `command`. The process must have one thread.
     package static func run(_ command: [String]) throws -> Int32 {
-        let (arguments, filter) = (try CStrings(command), CallFilter.writing)
+        let arguments = try CStrings(command)
+        let filter = CallFilter.writing
         defer { withExtendedLifetime(arguments) {} }
         let child = try Kernel.checkShim(
             unsafe tracing_start(arguments.pointers, filter, Int32(filter.count)), "trace", command.first ?? "")
-        var (tracer, call, code) = (SetIDTracer(), tracing_call(), Int32(0))
+        var tracer = SetIDTracer()
+        var call = tracing_call()
+        var code = Int32(0)
         while true {
             let event = Int(try Kernel.checkShim(unsafe tracing_next(&call, &code), "wait for", "a step"))
             tracer.end(of: call.thread)

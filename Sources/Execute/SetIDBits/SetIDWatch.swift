@@ -79,7 +79,8 @@ package final class SetIDWatch: Sendable {
         let code = unsafe tracing_listen(filter, Int32(filter.count))
         let result = Self.spawn(start)
         start.signal.lock()
-        (start.result, start.code) = (result, code)
+        start.result = result
+        start.code = code
         start.signal.unlockAndWake()
         // Without a listener the thread stays too: a child may be bound to it.
         listen(code < 0 ? nil : Handle(owning: code))

@@ -22,7 +22,9 @@ struct StoppedCall {
     init?(_ raw: tracing_call) {
         guard let call = FileCall.tables[raw.architecture]?[raw.number] else { return nil }
         let (first, second, third, fourth, _, _) = raw.arguments
-        (effect, target, arguments) = (call.effect, call.target, [first, second, third, fourth])
+        effect = call.effect
+        target = call.target
+        arguments = [first, second, third, fourth]
         process = "/proc/\(raw.thread)/"
     }
 
@@ -53,7 +55,8 @@ struct StoppedCall {
             return file
         }
         // Links and `..` need the whole path. After a chroot, both links begin with the new root's.
-        let (root, place) = (try Self.linkTarget(process + "root"), try Self.linkTarget(start))
+        let root = try Self.linkTarget(process + "root")
+        let place = try Self.linkTarget(start)
         guard place.starts(with: root) else { throw SystemError(call: "resolve", path: start, code: EXDEV) }
         return try openInRoot([Self.slash] + place.dropFirst(root.count) + [Self.slash] + path)
     }

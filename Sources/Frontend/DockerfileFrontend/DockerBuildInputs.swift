@@ -18,7 +18,8 @@ package protocol DockerBuildInputs: Sendable {
     /// Warns or throws unless the build is allowed `network.host`.
     func checkHostNetwork(at place: String) throws
     func note(_ material: BuildMaterial, target: Platform)
-    func note(_ steps: LoweredImage, target: Platform, parameters: TargetParameters)
+    /// - Parameter parameters: walks the Dockerfile again, so only provenance with `mode=max` calls it.
+    func note(_ steps: LoweredImage, target: Platform, parameters: @escaping @Sendable () throws -> TargetParameters)
     func report(_ findings: [CheckFinding])
     func report(_ event: BuildEvent)
 }

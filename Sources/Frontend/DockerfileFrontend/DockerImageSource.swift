@@ -26,7 +26,10 @@ package struct DockerImageSource: Sendable {
     /// Nil for an image of a werf.yaml.
     package init?(_ source: ProjectSource, image: Int) throws {
         guard let docker = source.docker else { return nil }
-        (self.source, self.docker, number, recipe) = (source, docker, image, try source.recipe(image, [:]))
+        self.source = source
+        self.docker = docker
+        number = image
+        recipe = try source.recipe(image, [:])
     }
 
     /// Bases and downloads are resolved in every build, since the image's key depends on them.
@@ -38,7 +41,10 @@ package struct DockerImageSource: Sendable {
         if let failure = report.failure { throw failure }
         let lowered = try await source.lower(requestInputs(bases), bases, image: number)
         try await noteMaterials(of: lowered, bases)
-        docker.note(lowered, target: recipe.platform, parameters: try TargetParameters(recipe, bases: bases))
+        // `docker` keeps the closure, and `sshAgent` refers to `docker`: that cycle would keep the build's files pinned.
+        var plain = recipe
+        plain.sshAgent = { _ in nil }
+        docker.note(lowered, target: recipe.platform) { [plain] in try TargetParameters(plain, bases: bases) }
         return Expansion(
             stages: completed(lowered), next: .done(last: StageIndex(image: number, number: lowered.stages.count)))
     }

@@ -28,7 +28,10 @@ package final class ImageTable: Sendable {
         hostProxies: [String: String] = [:]
     ) {
         self.hostProxies = hostProxies
-        (self.images, self.files, self.inputs, self.noCache) = (images, files, inputs, noCache)
+        self.images = images
+        self.files = files
+        self.inputs = inputs
+        self.noCache = noCache
         files.dockerfiles.expect(Set(images.compactMap(\.dockerfile).map(\.dockerfilePath)).sorted())
     }
 

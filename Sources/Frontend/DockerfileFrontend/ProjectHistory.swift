@@ -37,12 +37,17 @@ package final class ProjectHistory: Sendable {
     ) {
         self.repository = repository.withoutFetching()
         paths = CommitPaths(self.repository)
-        (self.head, tree) = (head.commit, head.tree)
-        (self.files, self.changes, self.configPath) = (files, changes, configPath)
+        self.head = head.commit
+        tree = head.tree
+        self.files = files
+        self.changes = changes
+        self.configPath = configPath
         var quiet = options
         quiet.debug = nil
         quiet.warn = nil
-        (self.options, self.environment, self.cache) = (quiet, environment, cache)
+        self.options = quiet
+        self.environment = environment
+        self.cache = cache
     }
 
     /// Nil unless `text`, which anybody may have written, is the full id of a commit that is here.
@@ -124,7 +129,9 @@ package final class ProjectHistory: Sendable {
         fileprivate let project = OnceValue<Project?>()
 
         fileprivate init(_ commit: Commit, _ tree: ProjectTree, _ files: ProjectFileSet) {
-            (self.commit, self.tree, self.files) = (commit, tree, files)
+            self.commit = commit
+            self.tree = tree
+            self.files = files
         }
     }
 

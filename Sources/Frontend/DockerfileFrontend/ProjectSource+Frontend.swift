@@ -34,7 +34,9 @@ extension ProjectSource: Frontend {
         var last: StageIndex?
         if recipe.image.staged {
             let lowered = try await lower(recipe, bases(of: recipe, image: request.image), image: request.image)
-            (stages, internalImages, last) = (lowered.stages, lowered.internalImages, lowered.last)
+            stages = lowered.stages
+            internalImages = lowered.internalImages
+            last = lowered.last
         } else if let deferred = request.deferred {
             stages = try await steps(of: recipe, image: request.image, replacing: deferred)
         } else {
@@ -93,7 +95,8 @@ extension ProjectSource: Frontend {
     }
 
     /// - Parameter lastStep: nil for the deferred stage.
-    private static func dockerfileStage(_ image: DockerfileImage, _ rule: DigestRule, on lastStep: StageIndex?) -> Stage {
+    private static func dockerfileStage(_ image: DockerfileImage, _ rule: DigestRule, on lastStep: StageIndex?) -> Stage
+    {
         var stage = Stage(title: title(image), publicity: .published, parent: lastStep, work: .collect, rule: rule)
         stage.isDeferred = lastStep == nil
         return stage

@@ -44,7 +44,9 @@ package final class RecordlessCheck: Sendable {
     /// - Parameter images: all of the project.
     package init(images: [ProjectImage], history: ProjectHistory, stored: StoredKeys, network: String?) {
         shared = SharedDigests(images.compactMap(\.dockerfile))
-        (self.history, self.stored, self.network) = (history, stored, network)
+        self.history = history
+        self.stored = stored
+        self.network = network
     }
 
     /// True where it can't be told.

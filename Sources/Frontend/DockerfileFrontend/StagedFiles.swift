@@ -12,12 +12,15 @@ final class StagedFiles: Sendable {
     private let files = ListingCache<ContextFiles>()
 
     init(_ context: ContextTree, ignore: any PathMatcher) {
-        (self.context, self.ignore, hashes) = (context, ignore, context.hashes)
+        self.context = context
+        self.ignore = ignore
+        hashes = context.hashes
     }
 
     /// werf's checksum of `globs` where it can be had without a list of the context.
     func literalChecksum(globs: [String]) throws -> String? {
-        let (tree, scope) = (context.tree, context.scope)
+        let tree = context.tree
+        let scope = context.scope
         guard context.added == nil,
             let sources = try LiteralSources(
                 tree.tree, scope: scope, ignore: context.ignorePatterns.texts.isEmpty ? nil : ignore),
@@ -28,7 +31,8 @@ final class StagedFiles: Sendable {
 
     /// Opens the submodules that `body` turns out to look into; a link may lead it to any.
     func checksum(for patterns: [String], _ body: (ContextChecksumBox) throws -> String) throws -> String {
-        let (tree, scope) = (context.tree, context.scope)
+        let tree = context.tree
+        let scope = context.scope
         while true {
             let files = try files.value(of: tree.tree, scope: scope, matcher: ignore) { listing in
                 var files = try ContextFiles(tree.checkedOut(listing.files), below: scope, contents: tree.contents)

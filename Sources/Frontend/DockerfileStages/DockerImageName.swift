@@ -7,7 +7,8 @@ extension LoweredImage {
     /// Collects the steps. Their keys cover the files; the base's manifest, the changes and the history cover the rest.
     package func dockerImage(titled title: StageTitle, for platform: Platform, labels: [String: String] = [:]) -> Stage
     {
-        var (steps, base): ([DigestWord], BlobDigest?) = ([], nil)
+        var steps: [DigestWord] = []
+        var base: BlobDigest? = nil
         var hasher = InputHasher("docker image")
         hasher.add(platform.description)
         for index in sequence(first: last, next: { stages[$0.number].parent }) {

@@ -6,7 +6,7 @@ import Stages
 
 extension DockerfileLowering {
     /// What an instruction comes to: work on files, changes of the configuration, or both.
-    struct Made {
+    struct Built {
         var work: StageWork = .config
         var sources: [StageIndex] = []
         var changes: [ConfigChange] = []
@@ -15,7 +15,7 @@ extension DockerfileLowering {
     }
 
     mutating func append(
-        _ made: Made, _ located: LocatedInstruction, _ names: [DigestRuleInput], _ walk: inout Walk
+        _ made: Built, _ located: LocatedInstruction, _ names: [DigestRuleInput], _ walk: inout Walk
     ) throws {
         // As it was written: werf's digests have the keyword's case.
         let keyword = String(located.original.prefix { !$0.isWhitespace })
@@ -56,7 +56,7 @@ extension DockerfileLowering {
 
     /// A stage of a staged image has content keys only, whose layers the executor fills in. Keys have the platform of the
     /// Dockerfile stage, so that the targets of a cross build share its steps.
-    func origins(_ made: Made, _ walk: Walk) -> StepOrigins {
+    func origins(_ made: Built, _ walk: Walk) -> StepOrigins {
         let platform = walk.platform.programs.nameInDigests
         let salt = StepOrigins.salt(cacheVersion: recipe.image.cacheVersion)
         guard !recipe.image.staged else { return StepOrigins(platform: platform, below: [], sources: [:], salt: salt) }

@@ -7,7 +7,7 @@ import Projects
 import Stages
 
 extension DockerfileLowering {
-    func copy(_ copy: CopyInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Made {
+    func copy(_ copy: CopyInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Built {
         var sources: [StageIndex] = []
         var origin = recipe.context
         let place = located.location.description
@@ -33,18 +33,18 @@ extension DockerfileLowering {
     }
 
     /// `FROM` a named context that is a directory.
-    static func copy(wholeDirectory name: String) -> Made {
+    static func copy(wholeDirectory name: String) -> Built {
         let work = CopyWork(
             source: .directory(name), patterns: ["."], destination: "/", destinationIsDirectory: true, owner: nil,
             mode: nil, excludes: [], keepsParents: false, isLinked: false, unpacksArchives: false)
-        return Made(work: .copy(work), history: "COPY --from=\(name) . /")
+        return Built(work: .copy(work), history: "COPY --from=\(name) . /")
     }
 
     /// `--chmod` also changes directories that are there, and must see them: with it `--link` means nothing, as in
     /// BuildKit.
     private static func isLinked(_ isAsked: Bool, mode: String?) -> Bool { isAsked && mode == nil }
 
-    mutating func add(_ add: AddInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Made {
+    mutating func add(_ add: AddInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Built {
         let place = located.location.description
         var patterns: [String] = []
         var remotes: [RemoteFile] = []
@@ -96,12 +96,12 @@ extension DockerfileLowering {
 
     private func made(
         _ work: CopyWork, _ sources: [StageIndex], _ keyword: String, _ written: SourcesAndDestination
-    ) -> Made {
+    ) -> Built {
         let words =
             [keyword] + written.paths.map(RemoteText.withoutCredentials) + work.inlineFiles.map(\.name) + [
                 written.destination
             ]
-        return Made(work: .copy(work), sources: sources, history: words.joined(separator: " "))
+        return Built(work: .copy(work), sources: sources, history: words.joined(separator: " "))
     }
 
     /// Sources are relative to their root, whatever they look like; a trailing slash says nothing of a source.

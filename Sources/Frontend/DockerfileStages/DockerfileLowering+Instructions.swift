@@ -5,7 +5,7 @@ import Projects
 import Stages
 
 extension DockerfileLowering {
-    mutating func make(_ instruction: Instruction, _ located: LocatedInstruction, _ walk: inout Walk) throws -> Made {
+    mutating func make(_ instruction: Instruction, _ located: LocatedInstruction, _ walk: inout Walk) throws -> Built {
         switch instruction {
         case .run(let run): return try self.run(run, located, walk)
         case .copy(let copy): return try self.copy(copy, located, walk)
@@ -13,30 +13,30 @@ extension DockerfileLowering {
         case .workdir(let path): return workdir(path, &walk)
         case .env(let pairs): return env(pairs, &walk)
         case .label(let pairs):
-            return Made(
+            return Built(
                 changes: pairs.map { .label(name: $0.key, value: $0.value) }, history: text("LABEL", pairs))
         case .cmd(let command):
             let arguments = walk.scope.arguments(command)
             walk.scope.hasCommand = true
-            return Made(changes: [.command(arguments)], history: "CMD \(arguments)")
+            return Built(changes: [.command(arguments)], history: "CMD \(arguments)")
         case .entrypoint(let command):
             let arguments = walk.scope.arguments(command)
-            return Made(
+            return Built(
                 changes: [.entrypoint(arguments, dropsCommand: !walk.scope.hasCommand)],
                 history: "ENTRYPOINT \(arguments)")
         case .user(let user):
             walk.scope.set(user: user)
-            return Made(changes: [.user(user)], history: "USER \(user)")
+            return Built(changes: [.user(user)], history: "USER \(user)")
         case .shell(let shell):
             walk.scope.set(shell: shell)
-            return Made(changes: [.shell(shell)], history: "SHELL \(shell)")
+            return Built(changes: [.shell(shell)], history: "SHELL \(shell)")
         case .onbuild(let onbuild):
-            return Made(changes: [.onBuild(onbuild.expression)], history: "ONBUILD \(onbuild.expression)")
+            return Built(changes: [.onBuild(onbuild.expression)], history: "ONBUILD \(onbuild.expression)")
         default: return try rest(instruction, located)
         }
     }
 
-    private func rest(_ instruction: Instruction, _ located: LocatedInstruction) throws(StagingError) -> Made {
+    private func rest(_ instruction: Instruction, _ located: LocatedInstruction) throws(StagingError) -> Built {
         switch instruction {
         case .expose(let ports):
             // A file may name the same ones again and again.
@@ -50,30 +50,30 @@ extension DockerfileLowering {
                 }
                 exposed.formUnion(named)
             }
-            return Made(changes: [.expose(exposed.sorted())], history: "EXPOSE \(ports.joined(separator: " "))")
+            return Built(changes: [.expose(exposed.sorted())], history: "EXPOSE \(ports.joined(separator: " "))")
         case .volume(let volumes):
             guard !volumes.contains("") else {
                 throw StagingError(place: located.location.description, reason: "a VOLUME can't be empty")
             }
-            return Made(changes: [.volumes(volumes)], history: "VOLUME \(volumes)")
+            return Built(changes: [.volumes(volumes)], history: "VOLUME \(volumes)")
         case .stopsignal(let signal):
             guard SignalText.isSignal(signal) else {
                 throw StagingError(
                     place: located.location.description,
                     reason: "invalid signal \"\(signal)\": use a name such as SIGTERM, or a number")
             }
-            return Made(changes: [.stopSignal(signal)], history: "STOPSIGNAL \(signal)")
+            return Built(changes: [.stopSignal(signal)], history: "STOPSIGNAL \(signal)")
         case .maintainer(let author):
-            return Made(changes: [.author(author)], history: "MAINTAINER \(author)")
+            return Built(changes: [.author(author)], history: "MAINTAINER \(author)")
         case .healthcheck(let check):
-            return Made(changes: [.healthcheck(Images.Healthcheck(check))], history: located.original)
-        default: return Made(history: located.original)
+            return Built(changes: [.healthcheck(Images.Healthcheck(check))], history: located.original)
+        default: return Built(history: located.original)
         }
     }
 
-    private func env(_ pairs: [KeyValuePair], _ walk: inout Walk) -> Made {
+    private func env(_ pairs: [KeyValuePair], _ walk: inout Walk) -> Built {
         for pair in pairs { walk.scope.set(pair.key, pair.value) }
-        return Made(changes: pairs.map { .environment(name: $0.key, value: $0.value) }, history: text("ENV", pairs))
+        return Built(changes: pairs.map { .environment(name: $0.key, value: $0.value) }, history: text("ENV", pairs))
     }
 
     private func text(_ keyword: String, _ pairs: [KeyValuePair]) -> String {
@@ -81,13 +81,13 @@ extension DockerfileLowering {
     }
 
     /// The directory is made at once, owned by the user of the moment, as BuildKit does.
-    private func workdir(_ path: String, _ walk: inout Walk) -> Made {
+    private func workdir(_ path: String, _ walk: inout Walk) -> Built {
         let written = walk.scope.enter(path)
         let directory = walk.scope.workingDirectory
         let changes: [ConfigChange] = [.workingDirectory(written)]
-        guard directory != "/" else { return Made(changes: changes, history: "WORKDIR \(written)") }
+        guard directory != "/" else { return Built(changes: changes, history: "WORKDIR \(written)") }
         let user = Revision.withExplicitGroup(walk.scope.config.user)
-        return Made(
+        return Built(
             work: .makeDirectory(path: directory, owner: user), changes: changes, history: "WORKDIR \(written)")
     }
 }

@@ -36,7 +36,8 @@ extension DockerfileLowering {
     func platform(on name: BaseName, _ stage: BuildStage) throws(StagingError) -> StagePlatform {
         let requested = name.platform ?? recipe.platform
         guard let base = bases[name], !base.isFor(requested) else { return StagePlatform(programs: requested) }
-        let (offered, place) = (base.config.platform, stage.location.description)
+        let offered = base.config.platform
+        let place = stage.location.description
         if name.platform != nil, requested != recipe.platforms.build {
             throw StagingError(
                 place: place,

@@ -8,7 +8,7 @@ extension DockerfileLowering {
     /// Where a script with an interpreter line of its own appears inside the step.
     static let scriptDirectory = "/dev/pipes/"
 
-    func run(_ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Made {
+    func run(_ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Built {
         try checkRun(run, located)
         let executable = run.executableHeredoc
         let arguments: [String]
@@ -44,7 +44,7 @@ extension DockerfileLowering {
         work.hostname = builtIns.hostname
         work.ulimits = recipe.image.docker?.resources.ulimits ?? []
         let words = (recipe.image.docker == nil ? [] : walk.scope.historyWords) + arguments
-        return Made(work: .run(work), sources: sources, history: "RUN " + words.joined(separator: " "))
+        return Built(work: .run(work), sources: sources, history: "RUN " + words.joined(separator: " "))
     }
 
     private func checkRun(_ run: RunInstruction, _ located: LocatedInstruction) throws(StagingError) {

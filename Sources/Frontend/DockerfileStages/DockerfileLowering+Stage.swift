@@ -96,7 +96,7 @@ extension DockerfileLowering {
         var start = Start(
             platform: try platform(on: name, stage), last: last, base: .text(references.baseNames[stage.index]))
         let config = bases[name]?.config.config ?? ContainerConfig()
-        if config.environment["PATH"] == nil, bases[name]?.config.platform.os != "windows" {
+        if config.needsDefaultPath(on: bases[name]?.config.platform) {
             start.pending.append(.environment(name: "PATH", value: InstructionScope.defaultPath))
         }
         if !config.onBuild.isEmpty { start.pending.append(.clearOnBuild) }
@@ -146,11 +146,11 @@ extension DockerfileLowering {
                 reason: "a staged Dockerfile stage with nothing but FROM needs WERF_STAGED_DOCKERFILE_VERSION=v2")
         }
         guard walk.index == references.target, walk.last == nil || !walk.pending.isEmpty else { return }
-        try appendFrom(stage, Made(history: ""), &walk)
+        try appendFrom(stage, Built(history: ""), &walk)
     }
 
     /// A step for the FROM of an unstaged image.
-    private mutating func appendFrom(_ stage: BuildStage, _ made: Made, _ walk: inout Walk) throws {
+    private mutating func appendFrom(_ stage: BuildStage, _ made: Built, _ walk: inout Walk) throws {
         let origins = origins(made, walk)
         let rule = try stepRule(made.work, origins, stage.location)
         put(

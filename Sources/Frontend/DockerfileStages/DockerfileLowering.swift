@@ -91,7 +91,8 @@ package struct DockerfileLowering {
         if recipe.image.staged { try StagedRecords.fill(&lowering.stages, recipe, names: names) }
         let scan = try ScanSteps(recipe)?.append(to: &lowering)
         var lowered = try lowering.result(needed)
-        (lowered.repositories, lowered.scan) = (lowering.repositories, scan)
+        lowered.repositories = lowering.repositories
+        lowered.scan = scan
         return lowered
     }
 

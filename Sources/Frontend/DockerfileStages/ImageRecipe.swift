@@ -14,7 +14,7 @@ package struct ImageRecipe: Sendable {
     package let hasFromStage: Bool
     package let noCache: NoCache
     /// The id of the agent that one of `image.sshSources` names, if there is one. No digest or input record depends on it.
-    let sshAgent: @Sendable (SSHSource) -> String?
+    package var sshAgent: @Sendable (SSHSource) -> String?
     /// Every secret and SSH agent counts as given, and an agent has the id that the Dockerfile has for it.
     var assumesCredentials = false
     /// Stages that the target does not need count too, as for `--check` without `--target`.

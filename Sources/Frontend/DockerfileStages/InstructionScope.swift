@@ -30,18 +30,17 @@ struct InstructionScope {
         var inherited: EnvironmentList = []
         switch lowering.references.bases[index] {
         case .scratch:
-            // As in BuildKit, Windows sets its own PATH.
-            if lowering.recipe.platform.os != "windows" { config.environment["PATH"] = Self.defaultPath }
+            if config.needsDefaultPath(on: lowering.recipe.platform) { config.environment["PATH"] = Self.defaultPath }
             config.workingDirectory = "/"
         case .image:
             let base = try lowering.baseName(of: index).flatMap { lowering.bases[$0] }?.config
             config = base?.config ?? config
-            if config.environment["PATH"] == nil, base?.platform.os != "windows" {
-                config.environment["PATH"] = Self.defaultPath
-            }
+            if config.needsDefaultPath(on: base?.platform) { config.environment["PATH"] = Self.defaultPath }
         case .stage(let parent):
             if let scope = earlier(parent) {
-                (config, inherited, declared) = (scope.config, scope.variables, scope.declared)
+                config = scope.config
+                inherited = scope.variables
+                declared = scope.declared
             }
         }
         for (name, value) in inherited.pairs + config.environment.pairs { declare(name, value) }
@@ -110,4 +109,9 @@ struct InstructionScope {
     func absolute(_ path: String) -> String {
         PathText.absolute(path, from: workingDirectory)
     }
+}
+
+extension ContainerConfig {
+    /// As in BuildKit, a base without PATH gets the default one, except on Windows, which sets its own.
+    func needsDefaultPath(on platform: Platform?) -> Bool { environment["PATH"] == nil && platform?.os != "windows" }
 }

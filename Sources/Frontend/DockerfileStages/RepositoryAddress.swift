@@ -94,7 +94,8 @@ package struct RepositoryAddress {
     }
 
     private func decoded(_ text: Substring) throws(StagingError) -> String {
-        var (bytes, rest) = ([UInt8](), Array(text.utf8)[...])
+        var bytes = [UInt8]()
+        var rest = Array(text.utf8)[...]
         while let byte = rest.popFirst() {
             guard byte == UInt8(ascii: "%") else {
                 bytes.append(byte)

@@ -17,7 +17,8 @@ struct ScanSteps {
     /// Nil when no SBOM is asked for.
     init?(_ recipe: ImageRecipe) {
         guard let scanner = recipe.image.docker?.scanner else { return nil }
-        (self.scanner, platform) = (scanner, recipe.platforms.build)
+        self.scanner = scanner
+        platform = recipe.platforms.build
         base = BaseName(scanner.image, platform: platform == recipe.platform ? nil : platform)
     }
 
@@ -80,7 +81,8 @@ struct ScanSteps {
                 reason: "\(scanner.image) has no ENTRYPOINT or CMD: name a scanner's image as the generator")
         }
         var variables = scanner.parameters
-        (variables["DESTINATION"], variables["SOURCE"]) = (SBOMScanner.destination + "/", Self.core)
+        variables["DESTINATION"] = SBOMScanner.destination + "/"
+        variables["SOURCE"] = Self.core
         variables["SOURCE_EXTRAS"] = subjects.count > 1 ? Self.extras : nil
         var environment = config.environment
         for (key, value) in variables.sorted(by: { $0.key < $1.key }) { environment["BUILDKIT_SCAN_" + key] = value }

@@ -41,7 +41,8 @@ package struct StageReferences: Sendable {
 
     package init(_ recipe: ImageRecipe, arguments: GlobalArguments) throws(StagingError) {
         dockerfile = recipe.dockerfile
-        (isStaged, docker) = (recipe.image.staged, recipe.image.docker)
+        isStaged = recipe.image.staged
+        docker = recipe.image.docker
         let expander = Expander(escape: dockerfile.directives.escape)
         var names: [String] = []
         var bases: [StageReference] = []

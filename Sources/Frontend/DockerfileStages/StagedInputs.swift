@@ -105,7 +105,7 @@ struct StagedInputs {
             .labelled("Type", mount.kind.rawValue), from("From", .mount(mount.from, located.location)),
             .labelled("Source", mount.source),
             .labelled("Target", mount.target), .labelled("ReadOnly", String(mount.isReadOnly)),
-            .labelled("CacheID", mount.id), .labelled("CacheMountSharing", mount.sharing?.rawValue ?? ""),
+            .labelled("CacheID", mount.id), .labelled("CacheSharing", mount.sharing?.rawValue ?? ""),
             .labelled("Required", String(mount.isRequired)),
         ]
         if let mode = mount.mode { inputs.append(.labelled("Mode", String(mode))) }

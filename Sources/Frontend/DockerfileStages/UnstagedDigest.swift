@@ -32,7 +32,9 @@ package struct UnstagedDigest {
         try rule(recipe, StageReferences(recipe, arguments: GlobalArguments(recipe)), names: names)
     }
 
-    static func rule(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextDigests) throws -> DigestRule {
+    static func rule(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextDigests) throws
+        -> DigestRule
+    {
         var name = try UnstagedDigest(recipe, references, names: names)
         for stage in name.stages { try name.merge(into: stage) }
         var inputs = name.items[name.references.target]

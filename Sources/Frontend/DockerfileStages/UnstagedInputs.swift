@@ -55,8 +55,12 @@ struct UnstagedInputs {
         var pairs: [(key: String, value: String)]
         let keyword: String
         switch located.instruction {
-        case .arg(let arg): (keyword, pairs) = ("ARG", arg.arguments.map { ($0.key, $0.value ?? "") })
-        case .env(let written): (keyword, pairs) = ("ENV", written.map { ($0.key, $0.value) })
+        case .arg(let arg):
+            keyword = "ARG"
+            pairs = arg.arguments.map { ($0.key, $0.value ?? "") }
+        case .env(let written):
+            keyword = "ENV"
+            pairs = written.map { ($0.key, $0.value) }
         default: return try texts(located, variables)
         }
         for index in pairs.indices {
@@ -82,11 +86,13 @@ struct UnstagedInputs {
 
     /// The instruction as one word. What a shell is to expand need not be a word for werf, which fails then: such an
     /// instruction goes into the name as it is written.
-    private func text(_ located: LocatedInstruction, _ values: [String: String]) throws(StagingError) -> DigestRuleInput {
+    private func text(_ located: LocatedInstruction, _ values: [String: String]) throws(StagingError) -> DigestRuleInput
+    {
         switch located.instruction {
         case .run, .cmd, .entrypoint, .healthcheck, .maintainer, .shell:
             if let word = try? expander.werf.word(located.original, values) { return input(located, word) }
-            return DigestRuleInput(located.location.description, words: [.text(located.original), .text("as it is written")])
+            return DigestRuleInput(
+                located.location.description, words: [.text(located.original), .text("as it is written")])
         default: return input(located, try expander.expand(located.original, values, at: located.location))
         }
     }

@@ -8,7 +8,10 @@ package struct DockerfileSource: Sendable {
     package let name: String
     package let bytes: [UInt8]
 
-    package init(name: String, bytes: [UInt8]) { (self.name, self.bytes) = (name, bytes) }
+    package init(name: String, bytes: [UInt8]) {
+        self.name = name
+        self.bytes = bytes
+    }
 
     package var base64: CanonicalJSON { .text(Base64.encode(bytes)) }
 

@@ -25,8 +25,11 @@ final class MappedCommit: Sendable {
         _ files: CommitFiles, as commit: MappingCommit, in repository: Repository, workTree: FilePath?,
         results: StoredTexts?
     ) {
-        (self.files, self.commit, self.workTree) = (files, commit, workTree)
-        (isShallow, self.results) = (repository.isShallow, results)
+        self.files = files
+        self.commit = commit
+        self.workTree = workTree
+        isShallow = repository.isShallow
+        self.results = results
         history = CommitHistory(of: ObjectID(commit.historyID) ?? files.commit.id, in: repository)
         changes = CommitChanges(to: files, in: repository)
         diffs = FileDiffs(of: changes)

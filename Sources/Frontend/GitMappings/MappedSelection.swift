@@ -24,7 +24,10 @@ final class MappedSelection: Sendable {
     private let changesSince = Memo<ObjectID, [FileChange]>()
 
     init(_ mapping: FileMapping, in commit: CommitFiles, changes: CommitChanges, results: StoredTexts?) throws {
-        (self.commit, commitChanges, self.mapping, self.results) = (commit, changes, mapping, results)
+        self.commit = commit
+        commitChanges = changes
+        self.mapping = mapping
+        self.results = results
         scope = GoPath.formatted(Array(mapping.add.utf8.drop { $0 == GoPath.slash }))
         matcher = BasePath(
             scope, try AllOf(includes: mapping.includePaths, excludes: mapping.excludePaths))

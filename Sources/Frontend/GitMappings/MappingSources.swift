@@ -26,8 +26,11 @@ package final class MappingSources: GitSources {
             _ repository: Repository, files: CommitFiles, commit: MappingCommit, changes: SeenChanges?,
             shallowClone: ShallowClonePolicy
         ) {
-            (self.repository, self.files, self.commit) = (repository, files, commit)
-            (self.changes, self.shallowClone) = (changes, shallowClone)
+            self.repository = repository
+            self.files = files
+            self.commit = commit
+            self.changes = changes
+            self.shallowClone = shallowClone
         }
     }
 
@@ -52,8 +55,12 @@ package final class MappingSources: GitSources {
         results: StoredTexts? = nil,
         secret: @escaping @Sendable (Secret) throws -> [UInt8], warn: @escaping @Sendable (String) -> Void
     ) {
-        (self.local, self.threads, self.secret, self.warn) = (local, threads, secret, warn)
-        (self.contexts, self.results) = (contexts, results)
+        self.local = local
+        self.threads = threads
+        self.secret = secret
+        self.warn = warn
+        self.contexts = contexts
+        self.results = results
         checksAncestry = environment["WERF_DISABLE_GIT_COMMIT_ANCESTRY_CHECK"].flatMap(goBool) != true
     }
 

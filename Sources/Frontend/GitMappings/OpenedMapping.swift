@@ -27,8 +27,11 @@ struct OpenedMapping: MappedFiles {
         _ mapping: GitMapping, _ selection: MappedSelection, in source: MappedCommit, contexts: GitContexts,
         threads: BlockingThreads
     ) throws {
-        (self.mapping, self.selection, self.source) = (mapping, selection, source)
-        (self.contexts, self.threads) = (contexts, threads)
+        self.mapping = mapping
+        self.selection = selection
+        self.source = source
+        self.contexts = contexts
+        self.threads = threads
         let parts = mapping.files.to.utf8.split(separator: GoPath.slash).map { PathBytes($0) }
         parent = "/" + GoPath.text(GoPath.joined(parts.dropLast()))
         name = parts.last ?? []
@@ -191,7 +194,8 @@ struct OpenedMapping: MappedFiles {
     }
 
     private func imagePath(of path: PathBytes) -> PathBytes {
-        let (top, rest) = (PathBytes(mapping.files.to.utf8.dropFirst()), target(of: path, isInParent: false))
+        let top = PathBytes(mapping.files.to.utf8.dropFirst())
+        let rest = target(of: path, isInParent: false)
         return top.isEmpty || rest.isEmpty ? top + rest : top + [GoPath.slash] + rest
     }
 

@@ -17,7 +17,8 @@ struct WerfPatchText {
 
     /// - Parameter fileName: the last part of `to`, where `add` is a file.
     init(add: PathBytes, fileName: PathBytes?) {
-        (self.add, self.fileName) = (add, fileName)
+        self.add = add
+        self.fileName = fileName
         scope = fileName == nil ? add : GoPath.parent(of: add)
     }
 

@@ -20,7 +20,9 @@ package struct IncludeResolver {
     ) throws(ConfigError) {
         includes = try Include.all(in: files, options: options)
         if includes.isEmpty { return nil }
-        (self.options, self.secret, self.remotes) = (options, secret, remotes)
+        self.options = options
+        self.secret = secret
+        self.remotes = remotes
     }
 
     /// The commits that the branches and tags name now.

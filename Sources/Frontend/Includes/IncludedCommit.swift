@@ -14,7 +14,8 @@ struct IncludedCommit: IncludedFiles {
 
     init(_ mapping: FileMapping, of repository: Repository, source: RemoteURL) throws {
         let commit = try repository.files(of: repository.head)
-        let (add, to) = (PathBytes(mapping.add.utf8.dropFirst()), PathBytes(mapping.to.utf8.dropFirst()))
+        let add = PathBytes(mapping.add.utf8.dropFirst())
+        let to = PathBytes(mapping.to.utf8.dropFirst())
         let globs = AllOf([try IncludeGlobs(mapping.includePaths), try ExcludeGlobs(mapping.excludePaths)])
         var origins: [String: String] = [:]
         for file in try commit.tree.listing(scope: add, matcher: BasePath(add, globs), entering: { _ in false }).files {
@@ -24,7 +25,9 @@ struct IncludedCommit: IncludedFiles {
             let parts = [to[...], inner].filter { !$0.isEmpty }
             origins[GoPath.text(Array(parts.joined(separator: [GoPath.slash])))] = GoPath.text(file.path)
         }
-        (self.source, self.origins, paths) = (source.description, origins, origins.keys.sorted())
+        self.source = source.description
+        self.origins = origins
+        paths = origins.keys.sorted()
         // The commit has no work tree to be compared with.
         files = GitProjectFiles(
             commit, in: repository, giterminism: .strict(allowsUncommitted: nil, isDevelopment: true))

@@ -49,8 +49,12 @@ package struct ProjectFileSet: Sendable {
 
     /// Every kind may see all that `files` shows.
     package init(all files: any ProjectFiles) {
-        (config, templates, templateFiles) = (files, files, files)
-        (dockerfiles, ignoreFiles, others) = (files, files, files)
+        config = files
+        templates = files
+        templateFiles = files
+        dockerfiles = files
+        ignoreFiles = files
+        others = files
     }
 
     /// With these below the project's files, in the order of werf-includes.yaml. werf.yaml and templates have rules of

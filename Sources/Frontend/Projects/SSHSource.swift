@@ -10,7 +10,10 @@ package struct SSHSource: Sendable, Hashable {
     /// As written: absolute, below `~/`, or relative to the project. None: the command's own agent.
     package let paths: [String]
 
-    package init(id: String, paths: [String]) { (self.id, self.paths) = (id, paths) }
+    package init(id: String, paths: [String]) {
+        self.id = id
+        self.paths = paths
+    }
 
     init(_ fields: FieldReader) throws(ConfigError) {
         let parts = (try fields.string("ssh") ?? "").split(

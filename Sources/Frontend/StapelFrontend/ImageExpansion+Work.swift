@@ -28,7 +28,7 @@ extension ImageExpansion {
         if kind == .gitArchive {
             for mapping in mappings { work.git.append(try await mapping.files.archive()) }
         } else if kind.bringsGitFiles {
-            work.git = try await patches().compactMap { $0?.patch.files }
+            work.git = try await gitChanges.patches().compactMap { $0?.patch.files }
             // Without commands below, files have git's modes, and an older node can apply the patch.
             let lower = image.stageKinds.prefix { $0 != kind }.filter(\.bringsGitFiles).compactMap(\.userStage)
             if lower.isEmpty { for number in work.git.indices { work.git[number].edited = [] } }

@@ -48,8 +48,8 @@ struct ImageExpansion: Sendable {
         switch kind {
         case .from: return try await from()
         case .gitArchive: return .gitArchive(of: image, areFiles: mappings.map(\.files.isFile))
-        case .gitCache: return try await gitCache()
-        case .gitLatestPatch: return try await latestPatch()
+        case .gitCache: return try await gitChanges.gitCache()
+        case .gitLatestPatch: return try await gitChanges.latestPatch()
         default: return image.docker.map(StageDraft.dockerInstructions)
         }
     }
@@ -89,17 +89,7 @@ struct ImageExpansion: Sendable {
 
     // MARK: Git
 
-    /// The number of the last stage that brought git files.
-    var lastGitStage: Int? { request.stages.lastIndex { $0.rule.commitLabels != nil } }
-
-    /// For each mapping, the commit whose files the stage below has.
-    var recordedCommits: [MappingCommit] {
-        let labels = lastGitStage.flatMap { request.chosen[$0]?.labels }
-        // The selection rule chooses no stage that lacks one of these labels.
-        return mappings.map { mapping in
-            labels.flatMap { MappingCommit(labels: $0, mapping: mapping.hash) } ?? mapping.files.commit
-        }
-    }
+    var gitChanges: GitChanges { GitChanges(image: image, request: request, mappings: mappings, settings: settings) }
 
     private func dependencies(of stage: UserStage) async throws -> [DependencyChecksum?] {
         var checksums: [DependencyChecksum?] = []

@@ -45,7 +45,8 @@ struct PatchReview {
 
     /// Nil unless git files are in the image, and all its stages so far are in the repo.
     init?(_ expansion: ImageExpansion) {
-        let (request, image) = (expansion.request, expansion.image)
+        let request = expansion.request
+        let image = expansion.image
         stages = request.stages.enumerated().compactMap { number, stage in
             guard !stage.selection.commits.isEmpty, let published = request.chosen[number],
                 let parent = stage.parent.flatMap({ request.chosen[$0.number] })
@@ -54,7 +55,8 @@ struct PatchReview {
             return GitStage(number: number, published: published, parent: parent, commands: commands)
         }
         guard let top = expansion.below, !stages.isEmpty else { return nil }
-        (self.expansion, self.top) = (expansion, top)
+        self.expansion = expansion
+        self.top = top
     }
 
     /// The image has nothing below `gitArchive`.
@@ -149,7 +151,8 @@ struct PatchReview {
             guard let stage else { return 0 }
             return zip(try await world.config(of: stage.id).diffIDs, image.config.diffIDs).prefix(while: ==).count
         }
-        let (lower, upper) = (try await layerCount(before), try await layerCount(after))
+        let lower = try await layerCount(before)
+        let upper = try await layerCount(after)
         for start in stride(from: 0, to: conflicts.count, by: PatchCheck.conflictsMax) {
             let check = PatchCheck(
                 before: lower, after: upper, owner: files.owner, group: files.group,

@@ -47,7 +47,8 @@ package final class StapelSource: Frontend {
             answer.replaces = (unusable.number, unusable.reason)
             for number in answer.stages.indices {
                 // At the current commit it needs no patch, so it can't be found unusable again.
-                (answer.stages[number].ignoresCache, answer.stages[number].selection.requiresOwnCommits) = (true, true)
+                answer.stages[number].ignoresCache = true
+                answer.stages[number].selection.requiresOwnCommits = true
             }
             return answer
         }
@@ -65,7 +66,7 @@ package final class StapelSource: Frontend {
                 }
                 var stages = try await expansion.build()
                 if settings.isDryRun, let kind = kinds.first, let last = stages.indices.last {
-                    stages[last].changedFiles = try await expansion.changedFiles(of: kind)
+                    stages[last].changedFiles = try await expansion.gitChanges.changedFiles(of: kind)
                 }
                 return answer(stages, kinds, request)
             }

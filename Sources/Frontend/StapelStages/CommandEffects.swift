@@ -58,7 +58,8 @@ package struct CommandEffects {
     }
 
     private init(_ commands: [String], below: MappedTree, seen: MappedTree) {
-        (self.below, self.seen) = (below, seen)
+        self.below = below
+        self.seen = seen
         names = Self.names(in: commands, with: Self.metadataWords)
     }
 
@@ -76,7 +77,8 @@ package struct CommandEffects {
             if !predicts(path, kind) { conflicts.add([], for: path) }
             return
         }
-        let (missing, suffix) = (seen.missingParents(of: path), Self.fileExtension(path))
+        let missing = seen.missingParents(of: path)
+        let suffix = Self.fileExtension(path)
         let place = Neighborhood(
             directory: GoPath.parent(of: missing.last ?? path),
             fileExtension: byExtension[suffix] == nil ? nil : suffix, kind: kind,

@@ -8,7 +8,10 @@ package struct MappedFile: Hashable, Sendable {
     /// Git's object ID; empty for the content of the commit that is built.
     package let id: [UInt8]
 
-    package init(_ kind: Kind, id: [UInt8] = []) { (self.kind, self.id) = (kind, id) }
+    package init(_ kind: Kind, id: [UInt8] = []) {
+        self.kind = kind
+        self.id = id
+    }
 }
 
 /// A file at an earlier commit and at a later one.
@@ -19,7 +22,9 @@ package struct MappedChange: Sendable {
     package let new: MappedFile?
 
     package init(_ path: [UInt8], old: MappedFile?, new: MappedFile?) {
-        (self.path, self.old, self.new) = (path, old, new)
+        self.path = path
+        self.old = old
+        self.new = new
     }
 
     /// Only its content differs.
@@ -51,7 +56,8 @@ package struct MappedTree: Sendable {
     private(set) var directories: [[UInt8]: Directory] = [:]
 
     package init(at top: [UInt8], files: [[UInt8]: MappedFile]) {
-        (self.top, self.files) = (top, files)
+        self.top = top
+        self.files = files
         for path in files.keys where path != top {
             var directory = GoPath.parent(of: path)
             var isNew = directories[directory] == nil

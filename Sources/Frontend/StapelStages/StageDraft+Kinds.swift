@@ -62,7 +62,8 @@ extension StageDraft {
     package static func user(
         _ kind: StageKind, _ stage: UserStage, of image: StapelImage, dependencies: [DependencyChecksum?]
     ) -> StageDraft {
-        let (commands, versions) = (image.commands(of: stage), image.cacheVersions(of: stage))
+        let commands = image.commands(of: stage)
+        let versions = image.cacheVersions(of: stage)
         let builder = image.builder == .shell ? "shell" : "ansible"
         var draft = StageDraft(
             kind, text: "\(builder).\(stage.rawValue)", at: image.scripts[stage]?.location ?? image.location)
@@ -91,7 +92,8 @@ extension StageDraft {
             at: imports.first?.item.location ?? image.location)
         var words: [String] = []
         for resolved in imports {
-            let (files, id) = (resolved.item.files, resolved.item.id)
+            let files = resolved.item.files
+            let id = resolved.item.id
             let shown = "import of \(files.add) from \(resolved.item.sourceName)"
             draft.note(files, of: "import")
             // An exact checksum shows by itself whether weft 0.1.0 selected other files.

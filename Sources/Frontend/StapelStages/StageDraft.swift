@@ -90,7 +90,9 @@ extension Stage {
             title: title, publicity: publicity, parent: parent, sources: sources,
             work: isEmpty ? .config : .stapel(work), changes: changes, history: "Stapel stage \(title.name)",
             rule: rule, origins: origins)
-        (stage.labels, stage.selection, stage.ignoresCache) = (labels, selection, ignoresCache)
+        stage.labels = labels
+        stage.selection = selection
+        stage.ignoresCache = ignoresCache
         return stage
     }
 }

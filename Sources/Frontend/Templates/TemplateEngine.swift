@@ -37,7 +37,8 @@ package struct TemplateEngine {
     /// Renders a template. Maps that functions hand out of `data` are emptied when it is done: give it data of its own.
     package func render(_ name: String, _ data: TemplateValue) throws(TemplateError) -> String {
         let evaluator = TemplateEvaluator(functions: functions, templates: templates, limits: limits, debug: debug)
-        (evaluator.access, evaluator.warn) = (host.map(HostAccess.init), warn)
+        evaluator.access = host.map(HostAccess.init)
+        evaluator.warn = warn
         defer { evaluator.heap.clear() }
         return try evaluator.render(name, data)
     }

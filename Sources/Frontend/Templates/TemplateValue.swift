@@ -178,9 +178,16 @@ final class ValueHeap {
     }
 
     func clear() {
-        for case let list? in lists { (list.items, list.isInHeap) = ([], false) }
-        for case let map? in maps { (map.entries, map.isInHeap) = ([:], false) }
-        (lists, maps) = ([], [])
+        for case let list? in lists {
+            list.items = []
+            list.isInHeap = false
+        }
+        for case let map? in maps {
+            map.entries = [:]
+            map.isInHeap = false
+        }
+        lists = []
+        maps = []
     }
 }
 

@@ -119,9 +119,11 @@ package struct BlobService: Sendable {
     }
 
     private func send(_ wanted: [BlobDigest], into body: Body, isFramed: Bool) async throws {
-        var (frames, piece) = (FileFrames(isFramed: isFramed), [UInt8]())
+        var frames = FileFrames(isFramed: isFramed)
+        var piece = [UInt8]()
         func flush() async throws {
-            let (bytes, began) = (try frames.encode(piece), ContinuousClock.now)
+            let bytes = try frames.encode(piece)
+            let began = ContinuousClock.now
             try await given.counting(Int64(bytes.count)) { try await body.write(bytes) }
             frames.noteWait(began.duration(to: .now))
             piece.removeAll(keepingCapacity: true)

@@ -58,7 +58,8 @@ final class ExpectedFiles: Sendable {
     private func wait(for claim: Claim) async throws {
         var missing = claim.files[...]
         while !missing.isEmpty, .now < claim.deadline {
-            let (count, end) = (missing.count, min(.now + stallTimeout, claim.deadline))
+            let count = missing.count
+            let end = min(.now + stallTimeout, claim.deadline)
             while !missing.isEmpty, .now < end {
                 try await Task.sleep(for: Self.pollInterval)
                 missing = missing.drop(while: blobs.contains)

@@ -28,7 +28,8 @@ package struct FileFrames {
 
     mutating func encode(_ piece: [UInt8]) throws -> [UInt8] {
         guard let encoder else { return piece }
-        let (isStart, began) = (byteCount < Self.startBytes, ContinuousClock.now)
+        let isStart = byteCount < Self.startBytes
+        let began = ContinuousClock.now
         let frames = try encoder.frames(of: piece, compressing: isStart || credit > .zero)
         if !isStart, credit > .zero { credit -= began.duration(to: .now) }
         byteCount += piece.count

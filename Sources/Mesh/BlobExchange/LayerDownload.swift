@@ -44,8 +44,8 @@ struct LayerDownload {
     private func download(_ blob: BlobDigest, size: Int64) async throws -> Bool {
         try store.pins.leaseBlobs([blob])
         await store.evictor?.makeSpace(forUnpacking: size)
-        let sources = isDoubted ? [holder] : await peers.sources(of: blob, size: size, beside: holder)
-        return try await peers.fetch(blob, size: size, from: sources, isWhole: isDoubted, report)
+        let sources = isDoubted ? [holder] : await peers.blobs.sources(of: blob, size: size, beside: holder)
+        return try await peers.blobs.fetch(blob, size: size, from: sources, isWhole: isDoubted, report)
     }
 
     /// False if the holder lacks a file, or the list and the files do not give the layer.
@@ -75,7 +75,8 @@ struct LayerDownload {
         guard !small.isEmpty else { return true }
         let files = FileDownload(from: holder.address, over: peers.links, into: store)
         guard
-            let count = try await peers.turns.run("", { try await files.fetch(small, progress: peers.note(fetched:)) })
+            let count = try await peers.blobs.turns.run(
+                "", { try await files.fetch(small, progress: peers.blobs.fetched.add) })
         else { return false }
         report(.transferred(Transfer(.pull, subject: holder.name, blob: layer.diffID), byteCount: count, total: count))
         return true

@@ -1,10 +1,8 @@
-// Layers from other nodes: the likeliest holder first, on from where one breaks off, and nothing believed unseen.
+// Fetches layers from other nodes.
 package import BlobStore
 package import Digests
 import Fetching
 import Gossip
-import HTTPMessages
-import HTTPTypes
 package import Images
 package import Linux
 package import Logging
@@ -17,19 +15,16 @@ package import Stages
 import Synchronization
 import Transport
 
+/// `PeerLayers` asks the likeliest holder of a layer first, and resumes at the next one if a transfer breaks off. It checks
+/// all bytes against their digests, and asks a node that sent wrong ones last.
 package final class PeerLayers: LayersElsewhere {
-    /// A node to ask.
     package typealias Holder = NodePlace
 
-    private struct State {
-        /// By diff id, names of nodes that have the layer, as the build says for which they made or fetched it.
-        var hints = BoundedCache<BlobDigest, [String]>(capacity: PeerLayers.hintsMax)
-        var fetchedBytes: Int64 = 0
-    }
-
-    /// Layers of which hints are kept.
+    /// A smaller blob comes in order from one holder.
+    package static let splitBytesMin: Int64 = 16 << 20
+    /// Hints are kept for this many layers.
     private static let hintsMax = 8_192
-    /// Peers that are asked for a layer of which nobody said where it is.
+    /// At most this many peers are asked beyond the known holders of a layer.
     private static let askedMax = 16
 
     let store: Store
@@ -39,19 +34,15 @@ package final class PeerLayers: LayersElsewhere {
     let beliefs: any ContentLocator
     let distrust: PeerPenalties
     let logger: Logger
-    /// What is fetched in parts, for others who fetch it.
-    package let arriving = ArrivingBlobs()
-    let cut = CutParts()
-    /// Of fetches that bytes come to.
-    package let turns: Admission
-    private let state = Mutex(State())
+    let blobs: PeerBlobs
+    /// For each diff ID, these are the nodes that built or fetched the layer for a build, as that build reports.
+    private let hints = Mutex(BoundedCache<BlobDigest, [String]>(capacity: PeerLayers.hintsMax))
 
     /// - Parameters:
-    ///   - nodes: those that live, nearest first.
+    ///   - nodes: the live nodes, nearest first.
     ///   - beliefs: which of them hold what, as gossip has it.
-    ///   - distrust: who gave wrong bytes, here or to others of this process.
-    ///   - atOnce: layers that are fetched side by side. Nobody bounds what is given: to who asks, a node that lets him wait
-    ///     is a slow one.
+    ///   - distrust: the peers that sent wrong bytes to any part of this process.
+    ///   - atOnce: how many layers are fetched at once. Sending has no limit: a node that queued requests would look slow.
     package init(
         store: Store, links: PeerLinks, threads: BlockingThreads, nodes: @escaping @Sendable () -> [Holder],
         beliefs: any ContentLocator, distrust: PeerPenalties, atOnce: Int = .max, logger: Logger
@@ -63,19 +54,19 @@ package final class PeerLayers: LayersElsewhere {
         self.beliefs = beliefs
         self.distrust = distrust
         self.logger = logger
-        turns = Admission(slots: atOnce)
+        blobs = PeerBlobs(
+            store: store, links: links, threads: threads, nodes: nodes, beliefs: beliefs, distrust: distrust,
+            turns: Admission(slots: atOnce), logger: logger)
     }
 
-    /// As holders know who fetches here.
-    var ownName: String { PeerIdentity.certified(links.system.name) }
+    /// These blobs are being fetched in parts, which other fetchers may request.
+    package var arriving: ArrivingBlobs { blobs.arriving }
 
-    package var fetchedBytes: Int64 { state.withLock { $0.fetchedBytes } }
-
-    func note(fetched byteCount: Int64) { state.withLock { $0.fetchedBytes += byteCount } }
+    package var fetchedBytes: Int64 { blobs.fetched.total }
 
     package func note(_ names: [String], have diffID: BlobDigest) {
         guard !names.isEmpty else { return }
-        state.withLock { $0.hints[diffID] = names }
+        hints.withLock { $0[diffID] = names }
     }
 
     package func bring(
@@ -92,14 +83,14 @@ package final class PeerLayers: LayersElsewhere {
     private enum Attempt {
         case fetched
         case missed
-        /// The holder does not have what it said to have.
+        /// The holder lacks what it advertised.
         case absent
         /// What came is kept, and the holder may have the rest.
         case cutOff
     }
 
-    /// Asks one after the other, and at last those again whose link broke meanwhile: this host may have been away itself.
-    /// That somebody has `name` counts as true when the bytes have come.
+    /// Asks the holders in turn, and then retries those whose link broke, since this host may have been offline itself.
+    /// A holder is confirmed to have `name` only when the bytes have arrived.
     private func ask(_ holders: [Holder], for name: HeldDigest, _ fetch: Fetch) async throws -> Bool {
         var open = holders
         for _ in 0...PeerLinks.returnsMax {
@@ -120,7 +111,7 @@ package final class PeerLayers: LayersElsewhere {
         return false
     }
 
-    /// Those of them that are there again; waits as long as the links look for them.
+    /// Waits for the recovery of their links, and returns the holders that are reachable again.
     private func returned(_ lost: [Holder]) async throws -> [Holder] {
         guard !lost.isEmpty else { return [] }
         try await Task.sleep(for: PeerLinks.noticeTime)
@@ -130,8 +121,8 @@ package final class PeerLayers: LayersElsewhere {
         return returned
     }
 
-    /// Fetches from one holder. When what came is wrong, the holder is asked once more for all of it: another may have given the
-    /// beginning, and where a disk has rotted the holder finds out when it is told.
+    /// Fetches from one holder. After corrupt bytes it requests the whole blob once more: another node may have sent the
+    /// beginning, and the second request makes the holder check its own copy.
     private func attempt(_ holder: Holder, _ fetch: Fetch) async throws -> Attempt {
         let linkedAt = links.linkedAt(holder.address)
         do {
@@ -157,22 +148,22 @@ package final class PeerLayers: LayersElsewhere {
         blob: Descriptor, of diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
         try await ask(await holders(of: diffID), for: HeldDigest(blob: blob.digest)) { holder, isDoubted in
-            let sources = isDoubted ? [holder] : await sources(of: blob.digest, size: blob.size, beside: holder)
-            return try await fetch(blob.digest, size: blob.size, from: sources, isWhole: isDoubted, report)
+            let sources = isDoubted ? [holder] : await blobs.sources(of: blob.digest, size: blob.size, beside: holder)
+            return try await blobs.fetch(blob.digest, size: blob.size, from: sources, isWhole: isDoubted, report)
         }
     }
 
     /// Nodes that built or fetched one of the layers for this build. Only their word that a blob holds a layer is taken
     /// unchecked: gossip is not enough, nor the word of a node that gave wrong bytes.
     func workers(with diffIDs: [BlobDigest]) -> [Holder] {
-        let named = Set(state.withLock { state in diffIDs.flatMap { state.hints[$0] ?? [] } })
+        let named = Set(hints.withLock { hints in diffIDs.flatMap { hints[$0] ?? [] } })
         let trusted = named.subtracting(distrust.peers)
         return nodes().filter { trusted.contains($0.name) }
     }
 
-    /// Those who are said to have it, then others that live; whoever is distrusted comes last.
+    /// Returns the known holders, then other live nodes. Distrusted nodes come last.
     package func holders(of diffID: BlobDigest) async -> [Holder] {
-        let hints = state.withLock { $0.hints[diffID] ?? [] }
+        let hints = hints.withLock { $0[diffID] ?? [] }
         return distrust.last(
             await beliefs.order(nodes(), for: HeldDigest(layer: diffID), hints: hints, othersMax: Self.askedMax))
     }
@@ -200,7 +191,7 @@ package final class PeerLayers: LayersElsewhere {
         }
     }
 
-    /// A full disk is nobody else's fault.
+    /// A full disk is not the holder's fault, so that error is thrown.
     func distrustOrThrow(_ holder: Holder, _ error: any Error) throws {
         if let error = error as? StoreError, error.isDiskFull { throw error }
         let reason = "\(error)"

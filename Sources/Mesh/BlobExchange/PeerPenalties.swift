@@ -26,7 +26,8 @@ package final class PeerPenalties: Sendable {
     private let state = Mutex(State())
 
     package init(logger: Logger, now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }) {
-        (self.logger, self.now) = (logger, now)
+        self.logger = logger
+        self.now = now
     }
 
     /// Faults so far; each kind has a number.

@@ -36,7 +36,8 @@ package struct PeerService: HTTPService {
         self.system = system
         self.blobs = blobs
         self.uploads = uploads
-        (self.relay, self.caches) = (relay, caches)
+        self.relay = relay
+        self.caches = caches
         self.access = access
         self.registry = registry
         self.denied = denied
@@ -131,7 +132,10 @@ package struct PeerService: HTTPService {
 
     /// The link lives as long as the exchange.
     private func calls(with peer: PeerIdentity, _ request: ServedRequest) -> ServedResponse {
-        let (system, denied, logger, certificate) = (system, denied, logger, request.caller.certificate)
+        let system = system
+        let denied = denied
+        let logger = logger
+        let certificate = request.caller.certificate
         return ServedResponse(
             HTTPResponse(status: .ok),
             body: .stream(length: nil) { writer in

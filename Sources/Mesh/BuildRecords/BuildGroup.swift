@@ -39,7 +39,8 @@ package struct BuildGroup: Sendable {
         let causes = zip(names, all).filter { $1.outcome == outcome && !$1.error.isEmpty }
         // The others may have failed because of the one that ended first.
         let cause = causes.min { $0.1.endedAt < $1.1.endedAt }
-        (total.outcome, total.error) = (outcome, cause.map { "\($0): \($1.error)" } ?? "")
+        total.outcome = outcome
+        total.error = cause.map { "\($0): \($1.error)" } ?? ""
         total.cancelledBy = all.map(\.cancelledBy).max() ?? ""
         total.commit = all.map(\.commit).first { !$0.isEmpty } ?? ""
         total.milliseconds = UInt32(

@@ -30,7 +30,9 @@ package final class BuildRecorder: Sendable {
         backlog: @escaping @Sendable () -> Int = { 0 }, spool: () -> FilePath
     ) {
         self.backlog = backlog
-        (id, self.clock, start) = (summary.id, clock, clock.now())
+        id = summary.id
+        self.clock = clock
+        start = clock.now()
         var first = State(summary: summary, stages: StageTable(mask: mask), log: LogWriter(mask: mask))
         for stream in RecordStream.allCases { first.spools[stream] = StreamSpool(at: spool()) }
         for image in images { first.spools[.stages]?.append(EntryFrames.frame(image)) }
@@ -43,7 +45,8 @@ package final class BuildRecorder: Sendable {
         state.withLock { state in
             guard state.summary.outcome == .running else { return }
             let now = now
-            let (offset, lines) = (state.spools[.log]?.count ?? 0, state.log.step(event, at: now))
+            let offset = state.spools[.log]?.count ?? 0
+            let lines = state.log.step(event, at: now)
             state.add(state.stages.step(event, at: now, log: offset..<offset + lines.count))
             state.usage.step(event, at: now)
             if !lines.isEmpty { state.spools[.log]?.append(lines) }
@@ -51,7 +54,12 @@ package final class BuildRecorder: Sendable {
     }
 
     /// For secrets that become known during the build.
-    package func replaceMask(by mask: SecretMask) { state.withLock { ($0.stages.mask, $0.log.mask) = (mask, mask) } }
+    package func replaceMask(by mask: SecretMask) {
+        state.withLock {
+            $0.stages.mask = mask
+            $0.log.mask = mask
+        }
+    }
 
     /// Nil unless `weft mesh cancel` has reached the build.
     package var cancelledBy: String? {
@@ -62,7 +70,8 @@ package final class BuildRecorder: Sendable {
 
     package func finish(_ outcome: BuildSummary.Outcome, error: String) {
         state.withLock { state in
-            (state.summary.outcome, state.summary.error) = (outcome, state.log.mask.masked(error))
+            state.summary.outcome = outcome
+            state.summary.error = state.log.mask.masked(error)
             state.summary.milliseconds = UInt32(clamping: now)
         }
     }
@@ -84,7 +93,8 @@ package final class BuildRecorder: Sendable {
             let isCut = cutsLog && behind == [.log]
             let isLast = behind.isEmpty || isCut
             var summary = state.summary
-            (summary.counts, summary.isLogTruncated) = (state.stages.counts, state.log.isTruncated || isCut)
+            summary.counts = state.stages.counts
+            summary.isLogTruncated = state.log.isTruncated || isCut
             if summary.outcome == .running {
                 summary.milliseconds = UInt32(clamping: now)
                 summary.activeStages = UInt32(clamping: state.stages.count(.running) + state.stages.count(.publishing))

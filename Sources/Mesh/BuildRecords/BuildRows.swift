@@ -53,21 +53,33 @@ package struct BuildRow: Encodable {
 
     package init(_ build: RecordReader.Build, stages: [StageEntry]? = nil) {
         let summary = build.summary
-        (id, owner, self.class) = (summary.id, identity(summary.owner), clean(summary.buildClass))
-        (project, commit, repo) = (clean(summary.project), clean(summary.commit), clean(summary.repo))
-        (started, milliseconds) = (Clock.text(summary.startedAt / 1_000), Int(summary.milliseconds))
-        (outcome, error) = ("\(summary.outcome)", cleanOrNil(summary.error))
+        id = summary.id
+        owner = identity(summary.owner)
+        self.class = clean(summary.buildClass)
+        project = clean(summary.project)
+        commit = clean(summary.commit)
+        repo = clean(summary.repo)
+        started = Clock.text(summary.startedAt / 1_000)
+        milliseconds = Int(summary.milliseconds)
+        outcome = "\(summary.outcome)"
+        error = cleanOrNil(summary.error)
         cancelledBy = cleanOrNil(identity(summary.cancelledBy))
-        (built, cached, failed) = (Int(summary.counts.built), summary.counts.hits, Int(summary.counts.failed))
-        (logTruncated, replicas) = (summary.isLogTruncated, build.replicas.map { clean($0.name) }.sorted())
+        built = Int(summary.counts.built)
+        cached = summary.counts.hits
+        failed = Int(summary.counts.failed)
+        logTruncated = summary.isLogTruncated
+        replicas = build.replicas.map { clean($0.name) }.sorted()
         let isRunning = summary.outcome == .running
         (activeStages, queuedStages) = isRunning ? (Int(summary.activeStages), Int(summary.queuedStages)) : (0, 0)
         bestReplica = build.replicas.first?.name
         self.stages = stages?.map(StageRow.init)
-        (job, branch) = (cleanOrNil(summary.job), cleanOrNil(summary.branch))
+        job = cleanOrNil(summary.job)
+        branch = cleanOrNil(summary.branch)
         let origin = summary.origin
-        (caller, group) = (cleanOrNil(identity(origin?.caller ?? "")), origin == nil ? nil : summary.groupID)
-        (targets, tags) = (origin.map { [clean($0.target)] }, origin?.tags.map(clean))
+        caller = cleanOrNil(identity(origin?.caller ?? ""))
+        group = origin == nil ? nil : summary.groupID
+        targets = origin.map { [clean($0.target)] }
+        tags = origin?.tags.map(clean)
         repository = cleanOrNil(origin?.source ?? summary.source)
         images = summary.images.isEmpty ? nil : summary.images.map(clean)
         scope = cleanOrNil(summary.tenant)
@@ -80,15 +92,19 @@ package struct BuildRow: Encodable {
         let first = group.builds[0]
         self.init(RecordReader.Build(summary: group.summary, replicas: group.builds.count == 1 ? first.replicas : []))
         guard group.builds.count > 1 else { return }
-        let (names, origins) = (group.names.map(clean), group.builds.compactMap(\.summary.origin))
-        (id, targets, tags) = (group.id, names.sorted(), origins.flatMap(\.tags).map(clean).sorted())
+        let names = group.names.map(clean)
+        let origins = group.builds.compactMap(\.summary.origin)
+        id = group.id
+        targets = names.sorted()
+        tags = origins.flatMap(\.tags).map(clean).sorted()
         images = Set(group.builds.flatMap(\.summary.images)).map(clean).sorted()
         repository = origins.compactMap { cleanOrNil($0.source) }.first
         guard listsBuilds else { return }
         let byRef = Dictionary(zip(origins.map(\.ref), names)) { $1 }
         builds = zip(names, group.builds).sorted { $0.0 < $1.0 }.map { name, build in
             var row = BuildRow(build)
-            (row.targets, row.needs) = ([name], build.summary.origin?.links.compactMap { byRef[$0] })
+            row.targets = [name]
+            row.needs = build.summary.origin?.links.compactMap { byRef[$0] }
             row.startMilliseconds = Int(build.summary.startedAt - first.summary.startedAt)
             return row
         }
@@ -113,11 +129,20 @@ package struct StageRow: Encodable {
     package let error: String?
 
     package init(_ entry: StageEntry) {
-        (name, instruction, place) = (clean(entry.name), clean(entry.instruction), clean(entry.place))
-        (digest, state, node) = (cleanOrNil(entry.digest), "\(entry.state)", cleanOrNil(entry.node))
-        (attempts, startMilliseconds, bytes) = (entry.attempts, entry.start, entry.bytes)
-        (waitMilliseconds, runMilliseconds) = (entry.waitMilliseconds, entry.runMilliseconds)
+        name = clean(entry.name)
+        instruction = clean(entry.instruction)
+        place = clean(entry.place)
+        digest = cleanOrNil(entry.digest)
+        state = "\(entry.state)"
+        node = cleanOrNil(entry.node)
+        attempts = entry.attempts
+        startMilliseconds = entry.start
+        bytes = entry.bytes
+        waitMilliseconds = entry.waitMilliseconds
+        runMilliseconds = entry.runMilliseconds
         publishMilliseconds = entry.publishMilliseconds
-        (cacheHit, missReason, error) = (cleanOrNil(entry.hit), cleanOrNil(entry.missReason), cleanOrNil(entry.error))
+        cacheHit = cleanOrNil(entry.hit)
+        missReason = cleanOrNil(entry.missReason)
+        error = cleanOrNil(entry.error)
     }
 }

@@ -50,7 +50,8 @@ package struct GroupReader: Sendable {
                 "build \(group.id) has no target \"\(parts[0])\": `weft mesh builds \(group.id)` lists them")
         }
         let output = Mutex(())
-        var (group, read) = (group, Set<String>())
+        var group = group
+        var read = Set<String>()
         // A target may begin its record after the others.
         while true {
             let targets = zip(group.names, group.builds).filter {

@@ -14,7 +14,10 @@ struct LogWriter {
     private var tails: [String: [[UInt8]]] = [:]
     private(set) var isTruncated = false
 
-    init(mask: SecretMask, bytesMax: Int = 64 << 20) { (self.mask, self.bytesMax) = (mask, bytesMax) }
+    init(mask: SecretMask, bytesMax: Int = 64 << 20) {
+        self.mask = mask
+        self.bytesMax = bytesMax
+    }
 
     /// The bytes to append.
     mutating func step(_ event: BuildEvent, at now: Int) -> [UInt8] {

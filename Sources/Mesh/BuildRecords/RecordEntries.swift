@@ -68,7 +68,10 @@ package struct ImageEntry: Hashable, Sendable {
     let name: String
     let needs: [String]
 
-    package init(name: String, needs: [String]) { (self.name, self.needs) = (name, needs) }
+    package init(name: String, needs: [String]) {
+        self.name = name
+        self.needs = needs
+    }
 }
 
 package struct LogEntry: Hashable, Sendable {
@@ -95,15 +98,23 @@ extension StageEntry: Message {
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         name = try fields.text(1, "name")
-        (instruction, place) = (try fields.text(2, "instruction"), try fields.text(3, "place"))
-        (digest, node) = (try fields.text(4, "digest"), try fields.text(5, "node"))
-        (hit, missReason) = (try fields.text(6, "hit"), try fields.text(7, "missReason"))
-        (error, state) = (try fields.text(8, "error"), try fields.choice(9, "state"))
-        (attempts, start) = (try fields.count(10, "attempts"), try fields.count(11, "start"))
-        (waitMilliseconds, runMilliseconds) = (try fields.count(12, "wait"), try fields.count(13, "run"))
-        (publishMilliseconds, bytes) = (try fields.count(14, "publish"), try fields.count(15, "bytes"))
+        instruction = try fields.text(2, "instruction")
+        place = try fields.text(3, "place")
+        digest = try fields.text(4, "digest")
+        node = try fields.text(5, "node")
+        hit = try fields.text(6, "hit")
+        missReason = try fields.text(7, "missReason")
+        error = try fields.text(8, "error")
+        state = try fields.choice(9, "state")
+        attempts = try fields.count(10, "attempts")
+        start = try fields.count(11, "start")
+        waitMilliseconds = try fields.count(12, "wait")
+        runMilliseconds = try fields.count(13, "run")
+        publishMilliseconds = try fields.count(14, "publish")
+        bytes = try fields.count(15, "bytes")
         spans = try fields.messages(16, "spans")
-        (logStart, logEnd) = (try fields.count(17, "logStart"), try fields.count(18, "logEnd"))
+        logStart = try fields.count(17, "logStart")
+        logEnd = try fields.count(18, "logEnd")
     }
 }
 
@@ -118,12 +129,14 @@ extension StageSpan: Message {
     }
 
     init(from fields: inout FieldReader) throws(MessageError) {
-        (outcome, isPublication) = (try fields.choice(1, "outcome"), try fields.flag(2, "isPublication"))
-        (node, start) = (try fields.text(3, "node"), try fields.count(4, "start"))
-        (end, wait) = (try fields.count(5, "end"), try fields.count(6, "wait"))
-        (predecessor, followsPublication) = (
-            try fields.text(7, "predecessor"), try fields.flag(8, "followsPublication")
-        )
+        outcome = try fields.choice(1, "outcome")
+        isPublication = try fields.flag(2, "isPublication")
+        node = try fields.text(3, "node")
+        start = try fields.count(4, "start")
+        end = try fields.count(5, "end")
+        wait = try fields.count(6, "wait")
+        predecessor = try fields.text(7, "predecessor")
+        followsPublication = try fields.flag(8, "followsPublication")
     }
 }
 
@@ -134,7 +147,8 @@ extension ImageEntry: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        (name, needs) = (try fields.text(100, "name"), try fields.texts(101, "needs"))
+        name = try fields.text(100, "name")
+        needs = try fields.texts(101, "needs")
     }
 }
 
@@ -147,8 +161,10 @@ extension LogEntry: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        (stage, text) = (try fields.text(1, "stage"), try fields.text(2, "text"))
-        (milliseconds, isError) = (try fields.count(3, "milliseconds"), try fields.flag(4, "isError"))
+        stage = try fields.text(1, "stage")
+        text = try fields.text(2, "text")
+        milliseconds = try fields.count(3, "milliseconds")
+        isError = try fields.flag(4, "isError")
     }
 }
 
@@ -170,7 +186,8 @@ struct EntryFrames<Entry: Message> {
     /// The entries that `bytes` complete. One that a crash damaged, or that only a newer version can read, is skipped.
     mutating func add(_ bytes: [UInt8]) -> [Entry] {
         rest += bytes
-        var (open, entries) = (rest[...], [Entry]())
+        var open = rest[...]
+        var entries = [Entry]()
         while case let length = open.prefix(3).reduce(0, { $0 << 8 | Int($1) }), open.count >= 3 + length {
             if length > 0, let entry = try? Entry(encoded: Array(open.dropFirst(3).prefix(length))) {
                 entries.append(entry)

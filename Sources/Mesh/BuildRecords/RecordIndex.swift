@@ -8,7 +8,10 @@ package struct RecordLimits: Sendable {
     /// Their summaries are in memory.
     let count = 10_000
 
-    package init(bytes: Int, age: Duration) { (self.bytes, self.age) = (bytes, age) }
+    package init(bytes: Int, age: Duration) {
+        self.bytes = bytes
+        self.age = age
+    }
 }
 
 package struct RecordCaller: Sendable {
@@ -16,7 +19,8 @@ package struct RecordCaller: Sendable {
     let isAdministrator: Bool
 
     package init(_ peer: PeerIdentity, isAdministrator: Bool) {
-        (self.peer, self.isAdministrator) = (peer, isAdministrator)
+        self.peer = peer
+        self.isAdministrator = isAdministrator
     }
 
     func maySee(_ build: BuildSummary) -> Bool { isAdministrator || isInScope(build) }

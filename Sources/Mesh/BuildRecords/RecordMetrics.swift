@@ -15,7 +15,8 @@ package struct RecordMetrics: Sendable {
         if let old, old.isPrimary, old.summary.outcome == .running { builds[.running, default: 0] -= 1 }
         guard new.isPrimary else { return }
         builds[new.summary.outcome, default: 0] += 1
-        let (before, after) = (old?.summary.counts ?? BuildCounts(), new.summary.counts)
+        let before = old?.summary.counts ?? BuildCounts()
+        let after = new.summary.counts
         func growth(_ count: (BuildCounts) -> UInt32) -> Int { max(0, Int(count(after)) - Int(count(before))) }
         hits.merge(
             ["repo": growth(\.repoHits), "step": growth(\.stepHits), "content": growth(\.contentHits)],

@@ -26,11 +26,15 @@ package struct RecordReader: Sendable {
     package init(
         _ nodes: [NodePlace], call: @escaping RecordCall, clock: MeshClock, warn: @escaping @Sendable (String) -> Void
     ) {
-        (self.nodes, self.call, self.clock, warnings) = (nodes, call, clock, DistinctWarnings(warn))
+        self.nodes = nodes
+        self.call = call
+        self.clock = clock
+        warnings = DistinctWarnings(warn)
     }
 
     /// For the members that `desk` knows.
-    package init(_ links: any NodeLinks, asking desk: NodeDesk, warn: @escaping @Sendable (String) -> Void) async throws
+    package init(_ links: any NodeLinks, asking desk: NodeService, warn: @escaping @Sendable (String) -> Void)
+        async throws
     {
         let nodes = try await desk.members().rows.compactMap { NodePlace($0) }
         self.init(nodes, call: links.recordCall, clock: links.system.clock, warn: warn)
@@ -95,7 +99,8 @@ package struct RecordReader: Sendable {
 
     /// In the order in which they appeared.
     package func stages(of build: Build) async throws -> [StageEntry] {
-        var (stages, positions) = ([StageEntry](), [String: Int]())
+        var stages = [StageEntry]()
+        var positions = [String: Int]()
         let end = try await read(.stages, of: build, follows: false) { (entries: [StageEntry]) in
             for entry in entries {
                 let position = positions[entry.name] ?? stages.count
@@ -135,7 +140,8 @@ package struct RecordReader: Sendable {
 
     /// Returns when the build has stopped.
     package func cancel(_ build: Build) async throws -> Build {
-        let (id, deadline) = (build.summary.id, clock.now() + Self.cancelTimeout)
+        let id = build.summary.id
+        let deadline = clock.now() + Self.cancelTimeout
         var build = build
         while true {
             // Each time, as the client may have moved to other replicas.
@@ -160,7 +166,10 @@ package struct RecordReader: Sendable {
         _ stream: RecordStream, of build: Build, follows: Bool, _ take: ([Entry]) throws -> Void
     ) async throws -> BuildSummary {
         let id = build.summary.id
-        var (replicas, frames, offset, answeredAt) = (build.replicas, EntryFrames<Entry>(), 0, clock.now())
+        var replicas = build.replicas
+        var frames = EntryFrames<Entry>()
+        var offset = 0
+        var answeredAt = clock.now()
         var isFresh = false
         while true {
             var (best, failure): (BuildSummary?, (any Error)?)
@@ -174,7 +183,8 @@ package struct RecordReader: Sendable {
                         replicas.removeAll { $0 == node }
                         break
                     }
-                    (offset, answeredAt) = (offset + bytes.count, clock.now())
+                    offset = offset + bytes.count
+                    answeredAt = clock.now()
                     try take(frames.add(bytes))
                     guard bytes.count < RecordChunk.bytesMax else { continue }
                     if best.map({ summary.progress > $0.progress }) ?? true { best = summary }

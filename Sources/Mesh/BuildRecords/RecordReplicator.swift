@@ -42,7 +42,10 @@ package final class RecordReplicator: Sendable {
         _ recorder: BuildRecorder, nodes: @escaping @Sendable () -> [NodePlace], call: @escaping RecordCall,
         cancel: @escaping @Sendable () -> Void
     ) {
-        (self.recorder, self.nodes, self.call, self.cancel) = (recorder, nodes, call, cancel)
+        self.recorder = recorder
+        self.nodes = nodes
+        self.call = call
+        self.cancel = cancel
     }
 
     /// Runs until it is cancelled.
@@ -140,7 +143,8 @@ package final class RecordReplicator: Sendable {
 
     /// Nodes are chosen by rendezvous hashing, which spreads builds evenly.
     private func replica(in slot: Int) -> (Replica, isPrimary: Bool)? {
-        let (nodes, now) = (nodes(), recorder.clock.now())
+        let nodes = nodes()
+        let now = recorder.clock.now()
         return state.withLock { state in
             state.replicas.removeAll { $0.slot == slot && !nodes.map(\.name).contains($0.node.name) }
             if let index = state.replicas.firstIndex(where: { $0.slot == slot }) {

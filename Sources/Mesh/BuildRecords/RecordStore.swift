@@ -23,7 +23,10 @@ package final class RecordStore: Sendable {
         at path: FilePath, limits: RecordLimits, now: @escaping @Sendable () -> Int64,
         refusal: @escaping @Sendable (_ buildClass: String) -> String?
     ) {
-        (directory, self.limits, self.now, self.refusal) = (RecordDirectory(path: path), limits, now, refusal)
+        directory = RecordDirectory(path: path)
+        self.limits = limits
+        self.now = now
+        self.refusal = refusal
     }
 
     package var metrics: RecordMetrics { lastMetrics.withLock { $0 } }

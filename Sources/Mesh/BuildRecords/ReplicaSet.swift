@@ -98,7 +98,8 @@ struct ReplicaSet {
             // A call that the client gave up may arrive after a later one.
             guard !old.summary.outcome.isFinal else { return old }
             if !record.summary.outcome.isFinal, record.summary.milliseconds < old.summary.milliseconds { return old }
-            (record.lengths, record.isLogClosed) = (old.lengths, old.isLogClosed)
+            record.lengths = old.lengths
+            record.isLogClosed = old.isLogClosed
             if !record.summary.outcome.isFinal, !old.summary.cancelledBy.isEmpty {
                 record.summary.cancelledBy = old.summary.cancelledBy
             }
@@ -124,7 +125,8 @@ struct ReplicaSet {
     /// False when bytes before the chunk are missing.
     private mutating func write(_ chunk: RecordChunk, to record: inout StoredRecord) throws -> Bool {
         if chunk.stream == .log, record.isLogClosed { return true }
-        let (id, length) = (record.summary.id, record.lengths[chunk.stream] ?? 0)
+        let id = record.summary.id
+        let length = record.lengths[chunk.stream] ?? 0
         guard chunk.offset <= length else { return false }
         let new = chunk.bytes.dropFirst(length - chunk.offset)
         guard !new.isEmpty else { return true }

@@ -47,12 +47,14 @@ struct SpanList {
     private mutating func finish(_ outcome: StageSpan.Outcome, at now: Int) {
         // A late cache hit never starts; other stages have waited for it all the same.
         if !isOpen { open(at: now) }
-        (assigned, unassignedStart) = (nil, nil)
+        assigned = nil
+        unassignedStart = nil
         // Events do not say which of two copies was stopped. A result shows that it was not the only one.
         if isOpen || spans.last?.outcome == .interrupted { close(outcome, at: now) }
     }
 
     private mutating func close(_ outcome: StageSpan.Outcome, at now: Int) {
-        (spans[spans.count - 1].outcome, spans[spans.count - 1].end) = (outcome, now)
+        spans[spans.count - 1].outcome = outcome
+        spans[spans.count - 1].end = now
     }
 }

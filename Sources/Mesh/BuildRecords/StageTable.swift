@@ -83,22 +83,29 @@ struct StageTable {
         case .assigned(_, let assignment): assign(assignment, to: &row, at: now)
         case .stageStarted where !isDone && row.entry.state != .publishing:
             noteWait(of: &row, at: now)
-            (row.entry.state, row.entry.start) = (.running, now)
+            row.entry.state = .running
+            row.entry.start = now
         case .stageReused(let title, let facts) where !isDone:
-            (row.entry.state, row.entry.hit, row.entry.missReason) = (.cached, "repo", "")
-            (row.entry.digest, row.entry.bytes) = (facts.id.digest.hex, Self.size(of: title, facts))
+            row.entry.state = .cached
+            row.entry.hit = "repo"
+            row.entry.missReason = ""
+            row.entry.digest = facts.id.digest.hex
+            row.entry.bytes = Self.size(of: title, facts)
             counts.repoHits += 1
         case .stepRemembered where !isDone, .stepSkipped where !isDone:
             let isLate = row.entry.attempts > 0
-            (row.entry.state, row.entry.hit, row.entry.missReason) = (.cached, isLate ? "content" : "step", "")
+            row.entry.state = .cached
+            row.entry.hit = isLate ? "content" : "step"
+            row.entry.missReason = ""
             if isLate { counts.contentHits += 1 } else { counts.stepHits += 1 }
         case .stageRan(_, let duration, let byteCount):
-            (row.entry.state, row.entry.runMilliseconds, row.entry.bytes) = (
-                .built, duration.milliseconds, Int(byteCount ?? 0)
-            )
+            row.entry.state = .built
+            row.entry.runMilliseconds = duration.milliseconds
+            row.entry.bytes = Int(byteCount ?? 0)
             counts.built += 1
         case .stagePublished(let title, let facts, let duration, _):
-            (row.entry.state, row.entry.publishMilliseconds) = (.published, duration.milliseconds)
+            row.entry.state = .published
+            row.entry.publishMilliseconds = duration.milliseconds
             row.entry.bytes = Self.size(of: title, facts)
         case .imageAssembled(_, let byteCount):
             end(&row, as: .published, at: now)
@@ -117,11 +124,14 @@ struct StageTable {
         guard assignment.kind != .publish else {
             if row.entry.attempts == 0 { row.entry.missReason = assignment.miss.description }
             row.entry.waitMilliseconds += assignment.queueTime.milliseconds
-            (row.entry.state, row.publishingSince) = (.publishing, now)
+            row.entry.state = .publishing
+            row.publishingSince = now
             return
         }
         row.entry.attempts += 1
-        (row.entry.node, row.entry.hit, row.entry.missReason) = (assignment.nodeName, "", assignment.miss.description)
+        row.entry.node = assignment.nodeName
+        row.entry.hit = ""
+        row.entry.missReason = assignment.miss.description
         // A node may begin the next stage of a shard before the coordinator has announced it.
         guard row.entry.state != .running else { return }
         row.entry.state = .waiting

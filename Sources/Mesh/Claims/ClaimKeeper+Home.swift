@@ -1,4 +1,4 @@
-// The home's side of a keeper, and what it does all the time: refresh, release, let go of the silent.
+// The keeper's side as a home, and its background loop, which refreshes, releases and expires claims.
 import Gossip
 package import MeshProtocol
 import RPC
@@ -7,7 +7,7 @@ import Synchronization
 extension ClaimKeeper {
     // MARK: Calls of nodes
 
-    /// Answers as soon as one of the wishes is decided, or when the question had its time.
+    /// Answers as soon as one of the requested claims is decided, or when the long poll times out.
     package func claim(_ query: ClaimQuery, from node: String) async -> ClaimAnswers {
         let claimant = Claimant(node: node, number: query.number)
         look()
@@ -72,13 +72,14 @@ extension ClaimKeeper {
         for waiter in woken { waiter.resume() }
     }
 
-    /// Takes notice of a new view of the mesh.
+    /// Applies a new view of the mesh, if there is one.
     func look() {
         let view = world.view()
         let woken = state.withLock { state -> [CheckedContinuation<Void, Never>] in
             guard state.viewNumber != view.number else { return [] }
             state.now = max(state.now, world.clock.now())
-            (state.viewNumber, state.homes) = (view.number, view.homes)
+            state.viewNumber = view.number
+            state.homes = view.homes
             state.hold(.viewed(view.homes))
             return state.tell(.viewed(view.homes))
         }
@@ -87,7 +88,7 @@ extension ClaimKeeper {
 
     // MARK: All the time
 
-    /// Runs until the task is cancelled; once. Without it claims are granted, and die.
+    /// Runs until the task is cancelled, and is called once. Without it claims are granted but never refreshed.
     package func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask { [world, waker] in
@@ -119,7 +120,7 @@ extension ClaimKeeper {
                 state.withLock { $0.hold(.unheard(home: home)) }
             }
         case .release(let home, let releases):
-            // Not heard: said again a little later.
+            // A release that fails is retried a little later.
             guard (try? await send(ClaimReleases(releases: releases), to: home)) != nil else { return }
             state.withLock { $0.hold(.released(home: home, releases)) }
         }

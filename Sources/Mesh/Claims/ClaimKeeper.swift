@@ -1,4 +1,4 @@
-// A node's part in claims: the home of some digests, and the one who asks before its stages run.
+// Lets a node claim a step's digest before it runs the step, so that concurrent builds run it only once.
 package import Digests
 package import Gossip
 package import MeshProtocol
@@ -7,9 +7,11 @@ import Solver
 package import Stages
 import Synchronization
 
-/// Never needed for safety: whatever is silent here, stages are built.
+/// The keeper is a node's client and server for claims: it asks a digest's home before a step runs, and is itself the
+/// home of some digests. Claims only save work and are never needed for safety. When a home does not answer, the step
+/// is built without a claim.
 package final class ClaimKeeper: Sendable {
-    /// The homes of a view of the mesh; views differ by their numbers.
+    /// A view assigns each digest its home in one state of the mesh. Views are compared by `number` alone.
     package struct View: Sendable {
         package let number: UInt64
         package let homes: Homes
@@ -20,14 +22,15 @@ package final class ClaimKeeper: Sendable {
         }
     }
 
+    /// These are the keeper's dependencies on membership, RPC and time.
     package struct World: Sendable {
         package let view: @Sendable () -> View
-        /// The desk of another node, by its name.
-        package let desk: @Sendable (String) async throws -> NodeDesk
+        /// Returns the RPC client for the node of that name.
+        package let desk: @Sendable (String) async throws -> NodeService
         package let clock: MeshClock
 
         package init(
-            view: @escaping @Sendable () -> View, desk: @escaping @Sendable (String) async throws -> NodeDesk,
+            view: @escaping @Sendable () -> View, desk: @escaping @Sendable (String) async throws -> NodeService,
             clock: MeshClock
         ) {
             self.view = view
@@ -36,22 +39,22 @@ package final class ClaimKeeper: Sendable {
         }
     }
 
-    /// What became of orders of this node that wanted to be alone, and what its home did.
+    /// The counters say how this node's requests for claims ended, and what the node did as a home.
     package struct Counts: Hashable, Sendable {
-        /// Built with the word of a home.
+        /// Steps that were built with a claim.
         package internal(set) var granted = 0
-        /// Built without one: it was silent, or took no more.
+        /// Steps that were built without a claim, because the home did not answer or was full.
         package internal(set) var unclaimed = 0
-        /// Orders that waited for another's.
+        /// Requests that waited for another build's claim.
         package internal(set) var waited = 0
-        /// Not built, as another had built it.
+        /// Steps that were not built, because another build had built them.
         package internal(set) var reused = 0
         package internal(set) var home = ClaimTableCounts()
     }
 
-    /// Between two looks at what is due.
+    /// The interval between checks for due refreshes, releases and expiries.
     static let tickInterval = Duration.milliseconds(250)
-    /// Until a home has answered what it needs not wait for.
+    /// The timeout of an RPC to a home, beyond the time of a long poll.
     static let answerTimeMax = Duration.seconds(2)
 
     let own: NodeName
@@ -60,7 +63,7 @@ package final class ClaimKeeper: Sendable {
     let wakes: AsyncStream<Void>
     let waker: AsyncStream<Void>.Continuation
 
-    /// - Parameter firstNumber: greater than the number of every order of an earlier run: Unix milliseconds are.
+    /// - Parameter firstNumber: above all request numbers of earlier runs, as Unix milliseconds are.
     package init(own: NodeName, firstNumber: UInt64, limits: ClaimLimits = ClaimLimits(), world: World) {
         self.own = own
         self.world = world
@@ -79,19 +82,19 @@ package final class ClaimKeeper: Sendable {
         }
     }
 
-    /// Claims, wishes and words under way: nothing, when nothing runs.
+    /// Counts the claims, long polls and unsent messages. It is 0 on an idle node.
     package var openCount: Int {
         state.withLock { $0.table.claimCount + $0.polls.count + ($0.held.isEmpty ? 0 : 1) }
     }
 
     // MARK: Orders of this node
 
-    /// The result of `build`, or that of another who builds the same now, when `take` can use it.
+    /// Returns the result of `build`, or the result of a concurrent build of the same step if `take` can use it.
     ///
     /// - Parameters:
     ///   - waits: called once, when it can't begin at once: because of a node, or of a home that is new.
     ///   - take: the result that a node has; nil when it has none, or it does not fit.
-    ///   - build: `isMade`: this node remembers the result. It is not begun after a cancellation.
+    ///   - build: `isMade` says that this node has cached the result. It is not called after a cancellation.
     ///   - follows: called whenever the home says that another build holds the claim.
     ///   - isMoved: whether the value of `build` means that the step moves to another node with its claim.
     package func once<Value: Sendable>(
@@ -131,7 +134,7 @@ package final class ClaimKeeper: Sendable {
         }
     }
 
-    /// What another node remembers of a step; nil also when it doesn't answer. The statement is not looked at.
+    /// Returns another node's record of a step, or nil if it has none or does not answer. The signature is not checked.
     package func remembered(
         _ digest: StageDigest, of partition: String, at node: String
     ) async -> StepRecord? {
@@ -140,7 +143,7 @@ package final class ClaimKeeper: Sendable {
         }
     }
 
-    /// Whether other nodes wait for a stage that this one makes; false when its home says nothing.
+    /// Whether other nodes wait for a step that this node builds. It is false when the home does not answer.
     package func isAwaited(_ key: ClaimKey) async -> Bool {
         look()
         let (claim, home) = state.withLock { ($0.held.claim(of: key), $0.homes.home(of: key.homeBytes)) }
@@ -191,7 +194,7 @@ package final class ClaimKeeper: Sendable {
     private func begin(_ order: inout PendingClaimRequest, isGranted: Bool) {
         note(order, isGranted ? \.granted : \.unclaimed)
         guard !order.isHeld else { return }
-        // Nobody granted it: its home is told, so that others wait.
+        // The claim was not granted, so the home is told of it in order that others wait.
         order.isHeld = true
         let claim = HeldClaim(number: order.number, want: order.want)
         change { $0.hold(.began(claim, isKnown: false)) }
@@ -211,7 +214,7 @@ package final class ClaimKeeper: Sendable {
         change { $0.hold(.ended(release)) }
     }
 
-    /// Changes the state; what is to be sent by that goes soon.
+    /// Changes the state, and wakes the background loop to send the resulting messages.
     func change(_ body: (inout ClaimKeeperState) -> Void) {
         state.withLock { state in
             state.now = max(state.now, world.clock.now())

@@ -1,13 +1,15 @@
-// What a keeper of claims knows: its machines, the questions that wait at it, and what is to be sent.
+// Defines the mutable state of a `ClaimKeeper`, and the state of one request for a claim.
 import Gossip
 import MeshProtocol
 
+/// The state joins the keeper's two state machines with its open long polls and its unsent messages. It is used under
+/// one lock, so its methods return continuations for the caller to resume outside that lock.
 struct ClaimKeeperState: Sendable {
-    /// A question that its home keeps until there is an answer.
+    /// A poll is a query that the home keeps open until it has a final answer or times out.
     struct Poll: Sendable {
         let number: UInt64
         var answers: [ClaimKey: ClaimAnswer] = [:]
-        /// Its time is over, or its caller is gone.
+        /// The poll timed out, or its caller is gone.
         var isOver = false
         var waiter: CheckedContinuation<Void, Never>?
     }
@@ -23,12 +25,6 @@ struct ClaimKeeperState: Sendable {
     var outbox: [HeldClaims.Effect] = []
     var now = Duration.zero
 
-    init(table: ClaimTable, held: HeldClaims, lastNumber: UInt64) {
-        self.table = table
-        self.held = held
-        self.lastNumber = lastNumber
-    }
-
     mutating func newNumber() -> UInt64 {
         lastNumber += 1
         return lastNumber
@@ -36,7 +32,7 @@ struct ClaimKeeperState: Sendable {
 
     mutating func hold(_ event: HeldClaims.Event) { outbox += held.step(event, at: now) }
 
-    /// Those to wake.
+    /// Applies the event to the table, and returns the polls that it has decided.
     mutating func tell(_ event: ClaimTable.Event) -> [CheckedContinuation<Void, Never>] {
         var woken: [CheckedContinuation<Void, Never>] = []
         for effect in table.step(event, at: now) {
@@ -49,7 +45,7 @@ struct ClaimKeeperState: Sendable {
 
     // MARK: Polls
 
-    /// Asks for all; the poll waits for answers from now on. One that the claimant has already is over.
+    /// Opens a poll for all claims of the query. An earlier poll of the same claimant ends.
     mutating func ask(_ query: ClaimQuery, _ claimant: Claimant) -> (number: UInt64, [CheckedContinuation<Void, Never>])
     {
         lastPoll += 1
@@ -59,7 +55,7 @@ struct ClaimKeeperState: Sendable {
         return (lastPoll, woken)
     }
 
-    /// Whether there is something to say to the poll, or nothing to wait for.
+    /// Whether the poll has an answer, timed out or was replaced.
     func isDecided(_ claimant: Claimant, _ number: UInt64) -> Bool {
         guard let poll = polls[claimant], poll.number == number else { return true }
         return poll.isOver || !poll.answers.isEmpty
@@ -77,12 +73,12 @@ struct ClaimKeeperState: Sendable {
     }
 }
 
-/// One order while it is on its way.
+/// This value tracks one request of this node for a claim, from its first query to its release.
 struct PendingClaimRequest: Sendable {
     let number: UInt64
     var want: ClaimWant
     var wait: ClaimWait
-    /// Homes may have it in their books.
+    /// A home may have recorded the request, so it must be released.
     var isOpen = false
     var isHeld = false
     var isMade = false
@@ -95,7 +91,8 @@ struct PendingClaimRequest: Sendable {
         wait = ClaimWait(at: now)
     }
 
-    /// Not nil the first time that it has to wait: for a node, if one is known.
+    /// Returns non-nil only the first time that the request has to wait. The inner value is the holder's node, if
+    /// known.
     mutating func noteWaiting(_ event: ClaimWait.Event) -> String?? {
         guard case .answered(let answer) = event, !answer.isFinal, !isWaiting else { return nil }
         isWaiting = true

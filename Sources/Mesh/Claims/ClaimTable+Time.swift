@@ -1,24 +1,24 @@
-// What passes by itself at a home: silence, standing still, and homes that move.
+// Handles time at a home: claims expire, the process is paused, and digests move to other homes.
 import Gossip
 import MeshProtocol
 
-/// Numbers of one home, for people who watch it.
+/// These counters are the metrics of one home. No decision depends on them.
 package struct ClaimTableCounts: Hashable, Sendable {
-    /// Claims that were given to one order alone.
+    /// Claims that were granted exclusively.
     package internal(set) var granted = 0
-    /// Given beside another: copies, and orders of one build.
+    /// Claims that were granted beside another holder: to copies, and to requests of the same build.
     package internal(set) var copies = 0
-    /// Orders that had to wait for another's.
+    /// Requests that had to wait for another holder.
     package internal(set) var waited = 0
-    /// Waiting orders that were told who has the result.
+    /// Waiting requests that were told which node has the result.
     package internal(set) var shared = 0
-    /// Holders that came forward after a change of homes.
+    /// Holders that registered with a refresh, as after a change of homes.
     package internal(set) var registered = 0
-    /// Of those, the ones that were not alone.
+    /// Registered holders that found the claim held by another build.
     package internal(set) var rivals = 0
-    /// Holders that were silent for too long.
+    /// Holders that expired.
     package internal(set) var died = 0
-    /// Refused, as there was too much.
+    /// Requests that were refused because a limit was reached.
     package internal(set) var full = 0
 
     package init() {}
@@ -29,14 +29,13 @@ extension ClaimTable {
 
     func isHome(of key: ClaimKey) -> Bool { views.last?.homes.home(of: key.homeBytes) == own }
 
-    /// Whether this node was the home all the time that a holder has to come forward. Nobody holds what it didn't hear of,
-    /// then.
+    /// Whether this node has been the key's home for `settleTime`. Only then can it assume that it knows all holders.
     func isSettled(_ key: ClaimKey) -> Bool {
         let bytes = key.homeBytes
         return views.allSatisfy { $0.homes.home(of: bytes) == own }
     }
 
-    /// Those who wait for what has another home now are sent there. Holders go by themselves.
+    /// Redirects the waiters of digests that have moved to another home. Their holders are left to expire.
     mutating func view(_ homes: Homes) -> [Effect] {
         views.append((now, homes))
         mergeViews()
@@ -64,8 +63,8 @@ extension ClaimTable {
 
     // MARK: Time
 
-    /// While this node stood still it heard nobody, and others may have taken over: nobody is dead by that, and it is as
-    /// new to all its digests.
+    /// A paused node received nothing, and other homes may have taken over. So the pause expires no claim, and the node
+    /// counts as a new home of all its digests.
     mutating func notePause(until time: Duration) {
         let gap = time - now
         guard gap > limits.pauseMax, let homes = views.last?.homes else { return }
@@ -76,7 +75,7 @@ extension ClaimTable {
         views = [(time, Homes.none), (time, homes)]
     }
 
-    /// Takes leave of the silent; what became free, or settled, goes to the next.
+    /// Drops expired holders and waiters, and grants each claim that is free and settled to its next waiter.
     mutating func expire(_ keys: [ClaimKey]) -> [Effect] {
         results.expire(at: now)
         ended.expire(at: now)

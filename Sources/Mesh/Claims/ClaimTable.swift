@@ -1,17 +1,18 @@
-// What a home knows of the digests that it is the home of: who builds which, and who waits for that.
+// Defines a home's table of claims: which request builds each digest, and which requests wait for it.
 package import Gossip
 package import MeshProtocol
 
-/// Soft: it lives in memory, and nothing goes wrong without it but that a stage is built twice.
+/// The table is a pure state machine with soft state: it lives in memory, and losing it at worst builds a step twice.
 ///
-/// One order holds a claim at a time, but for copies, which say that they are, orders of one build, and those that were
-/// granted elsewhere and come forward here. Time only goes on: what is told of an earlier one happens now.
+/// One request holds a claim at a time. The exceptions are declared copies, requests of the same build, and claims that
+/// another home granted. Time never goes back: an event with an earlier time counts as happening at the latest time
+/// seen.
 package struct ClaimTable: Sendable {
     package enum Event: Sendable {
-        /// Told at once what there is to tell; when that is not final, told again when it is. Asks again before it counts
-        /// as dead.
+        /// The claimant gets an answer at once, and another when that one was not final. It must ask again before it
+        /// expires.
         case asked(Claimant, ClaimWant)
-        /// A holder lives. One that this home does not know of comes forward.
+        /// A holder is alive. If this home does not know it, it is registered.
         case refreshed(Claimant, ClaimWant)
         case released(Claimant, ClaimKey, isMade: Bool)
         /// The holder's step moves to another node. A waiter that got the claim might be on a busy node, too.
@@ -40,11 +41,12 @@ package struct ClaimTable: Sendable {
     }
 
     struct Entry: Sendable {
-        /// Who was there first is first.
+        /// The earliest holder comes first.
         var holders: [Holder] = []
         var waiters: [Waiter] = []
     }
 
+    /// This key identifies a request that has ended, so that its late messages do not bring the claim back.
     struct Ended: Hashable, Sendable {
         let claimant: Claimant
         let key: ClaimKey
@@ -55,7 +57,7 @@ package struct ClaimTable: Sendable {
     var entries: [ClaimKey: Entry] = [:]
     var results: Recent<ClaimKey, String>
     var ended: Recent<Ended, Bool>
-    /// The homes of the last time, oldest first, each with when it began: see `isSettled`.
+    /// The recent views, oldest first, each with the time at which it began: see `isSettled`.
     var views: [(since: Duration, homes: Homes)]
     var now: Duration
     package internal(set) var counts = ClaimTableCounts()
@@ -101,7 +103,7 @@ package struct ClaimTable: Sendable {
         return !entry.waiters.isEmpty
     }
 
-    /// What one who waits is told now.
+    /// The current answer for a waiter.
     package func answer(of key: ClaimKey) -> ClaimAnswer {
         guard let first = entries[key]?.holders.first else { return .settling }
         return .held(by: first.claimant.node, build: first.build)
@@ -135,7 +137,7 @@ package struct ClaimTable: Sendable {
         return effects.isEmpty ? tell(answer(of: key)) : effects
     }
 
-    /// False when it can't be taken.
+    /// Returns false when a limit is reached.
     private mutating func hold(_ claimant: Claimant, _ want: ClaimWant, isCopy: Bool) -> Bool {
         let count = entries[want.key]?.holders.count ?? 0
         guard count < limits.holdersMax, entries[want.key] != nil || entries.count < limits.claimsMax else {
@@ -166,7 +168,7 @@ package struct ClaimTable: Sendable {
         return true
     }
 
-    /// Gives a claim that nobody holds to who waited longest.
+    /// Grants a free claim to the request that has waited longest.
     mutating func promote(_ key: ClaimKey) -> [Effect] {
         guard let entry = entries[key], entry.holders.isEmpty else { return [] }
         guard let first = entry.waiters.first else {

@@ -1,17 +1,18 @@
-// One order on its way to its claim, or to another's result: what to do after each answer. It always comes to an end.
+// Decides what a request for a claim does after each answer of its home.
 package import MeshProtocol
 
-/// Never waits for a home that is silent for long: then the stage is built without a claim.
+/// This pure state machine leads one request to a claim or to another build's result. It waits while the home reports a
+/// live holder, but every other wait is bounded: after a timeout the step is built without a claim.
 package struct ClaimWait: Sendable {
     package enum Event: Hashable, Sendable {
         case begin
         case answered(ClaimAnswer)
-        /// The home could not be reached, or said nothing. `isFinal`: it never will, as it knows no claims.
+        /// The home was unreachable or did not answer. `isFinal`: it does not support claims, so a retry is useless.
         case unanswered(isFinal: Bool)
-        /// Nobody listens where the home was: it was killed, and membership does not know yet.
+        /// Nothing listens at the home's address: the node was killed, and membership has yet to notice.
         case absent
         case waited
-        /// The result of `take` is not there, or does not fit. When it does, this is over.
+        /// The result of `take` is missing or does not fit. A result that fits ends the request without an event.
         case missed
     }
 
@@ -21,23 +22,23 @@ package struct ClaimWait: Sendable {
         case pause(Duration)
         /// Get the result that a node may have.
         case take(from: String)
-        /// Build it; `isGranted`: a home said so.
+        /// Build the step. `isGranted`: a home granted the claim.
         case build(isGranted: Bool)
     }
 
-    /// How long a home may keep a question that it can't answer yet.
+    /// The longest time of a long poll.
     package static let waitMax = Duration.seconds(3)
-    /// Between two tries to ask.
+    /// The pause before a retry.
     package static let pause = Duration.milliseconds(300)
-    /// A home that says nothing for so long is not waited for,
+    /// The timeout for a home that does not answer.
     package static let quietMax = Duration.seconds(3)
-    /// or for so long, when it is known that somebody builds the stage.
+    /// The same timeout when another node is known to build the step.
     package static let quietWhileHeldMax = Duration.seconds(10)
-    /// One that is no longer there is waited for until it was looked for so often: it may have begun anew.
+    /// An absent home is tried so many times, since it may be restarting.
     package static let absencesMax = 2
-    /// A home that is new again and again is not waited for.
+    /// The timeout for a home that keeps answering `settling`.
     package static let settlingMax = Duration.seconds(15)
-    /// Results that did not fit; then it is built without a claim.
+    /// After so many results that did not fit, the step is built without a claim.
     package static let misfitsMax = 3
 
     private enum Next: Sendable {
@@ -47,16 +48,16 @@ package struct ClaimWait: Sendable {
 
     private var heardAt: Duration
     private var settlingSince: Duration?
-    /// Who was said to build it, and was not asked for the result since.
+    /// The node that was last named as the holder, until it is asked for the result.
     private var holder: String?
     private var misfits = 0
     private var absences = 0
-    /// After a result that is not there or does not fit.
+    /// What to do when a result is missing or does not fit.
     private var next = Next.ask
 
     /// Whether results that a home knows of are of no use.
     package private(set) var refusesResults = false
-    /// Whether it waited for another's.
+    /// Whether the request waited for another holder.
     package private(set) var hasWaited = false
 
     package init(at now: Duration) { heardAt = now }
@@ -83,7 +84,9 @@ package struct ClaimWait: Sendable {
         case .full: return build(isGranted: false)
         case .granted: return build(isGranted: true)
         case .held(let node, _):
-            (heardAt, holder, hasWaited) = (now, node, true)
+            heardAt = now
+            holder = node
+            hasWaited = true
             return .ask(wait: Self.waitMax)
         case .settling:
             heardAt = now
@@ -92,7 +95,8 @@ package struct ClaimWait: Sendable {
             return now - since < Self.settlingMax ? .ask(wait: Self.waitMax) : build(isGranted: false)
         case .made(let node):
             heardAt = now
-            (holder, next) = (nil, .ask)
+            holder = nil
+            next = .ask
             return .take(from: node)
         }
     }
@@ -102,22 +106,24 @@ package struct ClaimWait: Sendable {
         return now - heardAt < max ? .pause(Self.pause) : build(isGranted: false)
     }
 
-    /// Who builds it, if anybody does, tells the next home: membership finds that within seconds.
+    /// A known holder registers with the next home, which membership finds within seconds.
     private mutating func miss(home now: Duration) -> Action {
         absences += 1
         return holder == nil && absences >= Self.absencesMax ? build(isGranted: false) : quiet(at: now)
     }
 
-    /// Whoever was building it may have come to an end, and only its home doesn't know.
+    /// Asks the last known holder for its result first: it may have finished without the home's knowledge.
     private mutating func build(isGranted: Bool) -> Action {
         guard let node = holder else { return .build(isGranted: isGranted) }
-        (holder, next) = (nil, .build(isGranted: isGranted))
+        holder = nil
+        next = .build(isGranted: isGranted)
         return .take(from: node)
     }
 
     private mutating func miss() -> Action {
         if case .build(let isGranted) = next { return .build(isGranted: isGranted) }
-        (misfits, refusesResults) = (misfits + 1, true)
+        misfits = misfits + 1
+        refusesResults = true
         return misfits < Self.misfitsMax ? .ask(wait: .zero) : .build(isGranted: false)
     }
 }

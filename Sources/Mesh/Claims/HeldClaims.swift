@@ -1,16 +1,18 @@
-// What this node holds or wished for: refreshed at the homes while it lasts, released when it ends; batched by home.
+// Refreshes the claims that this node holds, and releases them when their requests end.
 package import Gossip
 package import MeshProtocol
 
+/// This pure state machine decides which refreshes and releases are due, and batches them by home. A claim follows its
+/// digest to a new home, and a release is retried until a home acknowledges it or the claim has expired anyway.
 package struct HeldClaims: Sendable {
     package enum Event: Sendable {
-        /// An order runs from now on; `isKnown`: its home granted it just now.
+        /// A request begins to run. `isKnown`: its home has just granted the claim.
         case began(HeldClaim, isKnown: Bool)
-        /// An order ended, or does not wait any more. Homes are told until one has heard it.
+        /// A request ended or stopped waiting. The release is retried until a home acknowledges it.
         case ended(ClaimRelease)
         case viewed(Homes)
         case tick
-        /// What became of an effect.
+        /// A home acknowledged these releases.
         case released(home: NodeName, [ClaimRelease])
         case unheard(home: NodeName)
     }
@@ -22,7 +24,7 @@ package struct HeldClaims: Sendable {
 
     private struct Held: Sendable {
         let claim: HeldClaim
-        /// Where it was said last, and when; nil: nowhere.
+        /// The home and time of the last refresh, or nil if one is due.
         var said: (home: NodeName, at: Duration)?
     }
 
@@ -32,9 +34,9 @@ package struct HeldClaims: Sendable {
         var saidAt: Duration?
     }
 
-    /// Between two refreshes.
+    /// The interval between refreshes.
     package static let refreshInterval = Duration.seconds(2)
-    /// A release is said again after so long.
+    /// The interval between retries of a release.
     package static let releaseInterval = Duration.seconds(1)
     /// Claims of one message; those beyond go in another.
     package static let batchMax = ClaimQuery.batchMax
@@ -44,13 +46,12 @@ package struct HeldClaims: Sendable {
     private var held: [UInt64: Held] = [:]
     private var endings: [UInt64: Ending] = [:]
 
-    /// - Parameter deadAfter: as at the homes: later they don't need to be told.
+    /// - Parameter deadAfter: the homes' expiry time, after which a release is no longer needed.
     package init(deadAfter: Duration = ClaimLimits().deadAfter) { self.deadAfter = deadAfter }
 
     package var isEmpty: Bool { held.isEmpty && endings.isEmpty }
-    package var count: Int { held.count }
 
-    /// The first of this node's orders that makes the stage.
+    /// Returns the claim of this node's earliest request that builds the step.
     func claim(of key: ClaimKey) -> HeldClaim? {
         held.values.map(\.claim).filter { $0.want.key == key }.min { $0.number < $1.number }
     }
@@ -59,7 +60,7 @@ package struct HeldClaims: Sendable {
         switch event {
         case .began(let claim, let isKnown):
             held[claim.number] = Held(claim: claim, said: isKnown ? home(of: claim.want.key).map { ($0, now) } : nil)
-            // Nothing is due by that.
+            // A claim that was just granted needs no refresh yet.
             if isKnown { return [] }
         case .ended(let release):
             held[release.number] = nil
@@ -81,7 +82,7 @@ package struct HeldClaims: Sendable {
 
     // MARK: What is due
 
-    /// All of a home, when one is due there.
+    /// When one claim is due at a home, all claims of that home are refreshed together.
     private mutating func refreshes(at now: Duration) -> [Effect] {
         var byHome: [NodeName: [UInt64]] = [:]
         var due: Set<NodeName> = []
@@ -102,7 +103,7 @@ package struct HeldClaims: Sendable {
     private mutating func releases(at now: Duration) -> [Effect] {
         var byHome: [NodeName: [ClaimRelease]] = [:]
         for (number, ending) in endings {
-            // The home lets go of what it doesn't hear of.
+            // The home expires a claim that is not refreshed.
             guard now - ending.since < deadAfter, let home = home(of: ending.release.key) else {
                 endings[number] = nil
                 continue

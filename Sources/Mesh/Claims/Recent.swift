@@ -1,5 +1,7 @@
-// Keeps what was said last for a time, and so much of it at most: the oldest goes first.
+// Defines a small map whose entries expire.
 
+/// The map holds at most `max` keys and evicts the oldest first. An entry older than `time` stays until `expire` is
+/// called.
 struct Recent<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private struct Entry {
         let key: Key
@@ -7,7 +9,7 @@ struct Recent<Key: Hashable & Sendable, Value: Sendable>: Sendable {
         let number: UInt64
     }
 
-    /// Keys.
+    /// The most keys that the map holds.
     let max: Int
     let time: Duration
     private var values: [Key: (value: Value, number: UInt64)] = [:]
@@ -19,8 +21,6 @@ struct Recent<Key: Hashable & Sendable, Value: Sendable>: Sendable {
         self.max = max
         self.time = time
     }
-
-    var count: Int { values.count }
 
     subscript(key: Key) -> Value? { values[key]?.value }
 

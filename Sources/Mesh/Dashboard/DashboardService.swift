@@ -18,7 +18,9 @@ package struct DashboardService: HTTPService {
         let nextToken: String?
 
         package init(name: String, mesh: MeshQueries, nextToken: String? = nil) {
-            (self.name, self.mesh, self.nextToken) = (name, mesh, nextToken)
+            self.name = name
+            self.mesh = mesh
+            self.nextToken = nextToken
         }
     }
 
@@ -36,7 +38,9 @@ package struct DashboardService: HTTPService {
         hosts: Set<String>, refusals: Refusals,
         authenticate: @escaping @Sendable (_ token: String, Caller) async throws -> Viewer
     ) {
-        (self.hosts, self.refusals, self.authenticate) = (hosts, refusals, authenticate)
+        self.hosts = hosts
+        self.refusals = refusals
+        self.authenticate = authenticate
     }
 
     @concurrent package func answer(_ request: ServedRequest) async -> ServedResponse {

@@ -28,20 +28,24 @@ package struct MeshQueries: Sendable {
 
     private let system: MeshSystem
     private let members: @Sendable () async throws -> [MemberRow]
-    private let desk: @Sendable (NodePlace) async throws -> NodeDesk
+    private let desk: @Sendable (NodePlace) async throws -> NodeService
     private let records: RecordCall
 
     package init(
         _ system: MeshSystem, members: @escaping @Sendable () async throws -> [MemberRow],
-        desk: @escaping @Sendable (NodePlace) async throws -> NodeDesk, records: @escaping RecordCall
+        desk: @escaping @Sendable (NodePlace) async throws -> NodeService, records: @escaping RecordCall
     ) {
-        (self.system, self.members, self.desk, self.records) = (system, members, desk, records)
+        self.system = system
+        self.members = members
+        self.desk = desk
+        self.records = records
     }
 
     func nodes() async throws -> [Node] {
         try await mapBounded(try await members(), atOnce: Self.callsMax) { member in
             async let pendingUsage = ask(member) { try await $0.usage(UsageQuery()) }
-            let (card, usage) = await (ask(member) { try await $0.card() }, pendingUsage)
+            let card = await ask(member) { try await $0.card() }
+            let usage = await pendingUsage
             let status = NodeStatus(member, card, protocolVersion: system.protocolVersion(of: member.name))
             return Node(
                 status: status, health: card == nil ? status.state : status.summary, diskBytes: usage?.diskBytes,
@@ -103,7 +107,9 @@ package struct MeshQueries: Sendable {
         return RecordReader(nodes, call: records, clock: system.clock) { _ in }
     }
 
-    private func ask<Value: Sendable>(_ member: MemberRow, _ call: @escaping @Sendable (NodeDesk) async throws -> Value)
+    private func ask<Value: Sendable>(
+        _ member: MemberRow, _ call: @escaping @Sendable (NodeService) async throws -> Value
+    )
         async -> Value?
     {
         guard let place = NodePlace(member) else { return nil }

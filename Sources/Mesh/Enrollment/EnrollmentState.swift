@@ -20,7 +20,10 @@ package struct JoinGrant: Codable, Hashable, Sendable {
     package var classes: [String] { [buildClass] + (otherClasses ?? []) }
 
     package init(role: JoinRole, buildClass: String, name: String? = nil, certificateDays: Int? = nil) {
-        (self.role, self.buildClass, self.name, self.certificateDays) = (role, buildClass, name, certificateDays)
+        self.role = role
+        self.buildClass = buildClass
+        self.name = name
+        self.certificateDays = certificateDays
     }
 
     package static func pool(buildClass: String, forgetAfter: Duration? = nil) -> Self {
@@ -49,7 +52,9 @@ struct JoinRejection: Error, Equatable, CustomStringConvertible {
     let isTransient: Bool
 
     init(_ reason: Refusals.Reason, _ description: String, isTransient: Bool = false) {
-        (self.reason, self.description, self.isTransient) = (reason, description, isTransient)
+        self.reason = reason
+        self.description = description
+        self.isTransient = isTransient
     }
 }
 

@@ -33,13 +33,16 @@ package struct JoinClient {
 
     /// Fetches the CA certificate that the token pins. The token's secret is not sent.
     package init(_ node: PeerAddress, _ token: JoinToken) async throws {
-        (self.node, self.token) = (node, token)
+        self.node = node
+        self.token = token
         let found: AuthorityResponse = try await Self.post(
             AuthorityQuery(fingerprint: token.fingerprint), to: node, JoinPath.authority, trusting: nil)
         guard let authority = found.certificate(pinnedBy: token.fingerprint) else {
             throw UsageError("cannot join \(node): its CA is not the one that the token pins. The token was not sent")
         }
-        (self.authority, ownAddress, canProbe) = (authority, found.caller, found.probes == true)
+        self.authority = authority
+        ownAddress = found.caller
+        canProbe = found.probes == true
     }
 
     /// The ports of a planned node that the first node can't connect to; nil when that is too old to try.

@@ -30,7 +30,9 @@ package struct JoinService: HTTPService {
         enroller = Enroller(
             directory: directory, authority: try directory.files.authority(), policy: policy, view: view,
             denied: denied)
-        (self.peers, self.refusals, self.logger) = (peers, refusals, logger)
+        self.peers = peers
+        self.refusals = refusals
+        self.logger = logger
     }
 
     package func answer(_ request: ServedRequest) async -> ServedResponse {

@@ -23,7 +23,8 @@ package struct JoinToken: Sendable {
     private let secret: String
 
     init(role: JoinRole, fingerprint: String) {
-        (self.role, self.fingerprint) = (role, fingerprint)
+        self.role = role
+        self.fingerprint = fingerprint
         secret = Hexadecimal.text((0..<Self.secretBytes).map { _ in UInt8.random(in: .min ... .max) })
     }
 
@@ -38,7 +39,9 @@ package struct JoinToken: Sendable {
                 "the join token is malformed or truncated: copy the whole of weft-ROLE-…, as printed by "
                     + "`weft mesh init` or `weft mesh token create`")
         }
-        (self.role, fingerprint, secret) = (role, parts[2], parts[3])
+        self.role = role
+        fingerprint = parts[2]
+        secret = parts[3]
     }
 
     package var text: String { "weft-\(role.rawValue)-\(fingerprint)-\(secret)" }

@@ -30,7 +30,8 @@ enum PortProbe {
         on endpoints: [Endpoint], as host: HostAddress, _ body: (String) async throws -> ProbeResponse
     ) async throws -> ProbeResponse {
         // Backdated, so that a wrong clock is not reported as a closed port.
-        let (key, start) = (NodeKey(), Clock.seconds - certificateSeconds / 2)
+        let key = NodeKey()
+        let start = Clock.seconds - certificateSeconds / 2
         let authority = try MeshAuthority.create(name: "probe", now: start)
         let issued = try authority.issue(
             CertificateSubject(name: "probe", role: .node, addresses: [host]), to: key.publicKey,

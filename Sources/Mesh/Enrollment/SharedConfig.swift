@@ -31,7 +31,8 @@ package enum SharedConfig {
         if !uploads.isEmpty { values["uploads"] = uploads.joined() }
         if let cache = settings.cache, cache.dockerConfig == nil {
             values["cache.repo"] = "'\(cache.repository)'"
-            (values["cache.plainHTTP"], values["cache.mounts"]) = ("\(cache.allowsPlainHTTP)", "\(cache.hasMounts)")
+            values["cache.plainHTTP"] = "\(cache.allowsPlainHTTP)"
+            values["cache.mounts"] = "\(cache.hasMounts)"
         }
         return values
     }

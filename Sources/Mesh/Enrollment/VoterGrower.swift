@@ -19,7 +19,10 @@ package struct VoterGrower: Sendable {
     private let logger: Logger
 
     package init(_ directory: EnrollmentDirectory, _ view: MeshView, _ logger: Logger, ask: @escaping Asking) {
-        (self.directory, self.view, self.ask, self.logger) = (directory, view, ask, logger)
+        self.directory = directory
+        self.view = view
+        self.ask = ask
+        self.logger = logger
     }
 
     /// Peer addresses of nodes that joined.

@@ -1,4 +1,4 @@
-// A ledger's errors and records between module Ledgers and the messages in which they travel.
+// Converts the errors and records of the module Ledgers to and from their RPC messages.
 import Digests
 import Ledgers
 package import MeshProtocol
@@ -27,7 +27,7 @@ extension LedgerFailure {
         }
     }
 
-    /// What the asker throws.
+    /// The error that the client throws.
     package var error: any Error {
         switch kind {
         case .tooOld: ListingTooOld()
@@ -87,7 +87,7 @@ extension Publication.State {
 }
 
 extension LedgerRecords {
-    /// Throws where they are more than an answer holds.
+    /// Throws if the records exceed the size limit of one response.
     init(
         _ publications: [Publication], version: PublicationList.Version, next: LedgerPlace? = nil
     ) throws(LedgerError) {

@@ -4,7 +4,7 @@ import Ledgers
 import MeshProtocol
 
 extension LedgerService {
-    /// Where a voter caches configs by their digest. A failure is a cache miss.
+    /// A voter caches image configs here by their digest. A failure is a cache miss.
     package struct ConfigCache: Sendable {
         let read: @Sendable (BlobDigest) -> [UInt8]?
         let write: @Sendable ([UInt8]) -> Void

@@ -1,9 +1,11 @@
-// What a node says of the voters, and what an administrator may have it do with them.
+// Serves the RPCs that report on the voters, change them, and initialize or restore the ledger.
 package import Ledgers
 package import MeshProtocol
 package import RPC
 
 extension LedgerService {
+    /// These are the administrative operations of a voter. They check no rights: `LedgerService` does that before it
+    /// calls them.
     package struct Administration: Sendable {
         /// The node's config names administrators.
         package let isNamed: Bool
@@ -35,12 +37,12 @@ extension LedgerService {
         }
     }
 
-    /// Nil for a question about records.
+    /// Returns nil for a request about records.
     func administer(_ query: LedgerQuery, _ peer: PeerIdentity) async throws -> LedgerAnswer? {
         switch query.question {
         case .voters: return .voters(world.voters())
         case .initialise:
-            // While an administrator restores the ledger, one that somebody else made would be in the way.
+            // A ledger that somebody else initializes would block an administrator's restore.
             if world.administration.isNamed { try requireAdministrator(peer) }
             return .epoch(try await world.initialise([query.epoch]))
         case .keys: return .keys(try await world.administration.keys())

@@ -1,30 +1,32 @@
-// What a voter does for builds: it records what they propose, if they may, and says what was recorded.
+// Serves a voter's ledger RPCs: it checks the caller's rights, records proposals and returns records.
 import Digests
 package import Ledgers
 package import MeshProtocol
 package import RPC
 package import Transport
 
-/// Who proposes, and for which class, is taken from the link's certificate and never from the proposal (Security.md).
+/// The service answers the ledger RPCs of one voter. A publication's author is taken from the link's certificate, and
+/// its class must be one that the certificate has. Neither is taken from the proposed record (Security.md).
 package struct LedgerService: Sendable {
-    /// Unix milliseconds that a publication may be ahead of this node's clock: whoever publishes into the future displaces
-    /// what comes later.
+    /// Milliseconds by which a publication may be ahead of this node's clock. One with a future timestamp would
+    /// displace later ones.
     private static let aheadMax: Int64 = 10 * 60 * 1_000
 
+    /// These are the service's dependencies on the node: its ledger, its policy and its clock.
     package struct World: Sendable {
         package let voters: @Sendable () -> [LedgerVoter]
-        /// Throws `LedgerError` while there is none to ask, as on a node that is no voter.
+        /// Throws `LedgerError` while no ledger is open, as on a node that is no voter.
         package let ledger: @Sendable () async throws -> MeshLedger
-        /// Makes the ledger where there is none, with its epoch's key and those of its predecessors; gives the epoch that it
-        /// has then.
+        /// Creates the ledger if there is none, with its epoch's key and those of its predecessors. Returns the current
+        /// epoch.
         package let initialise: @Sendable (_ keys: [String]) async throws -> String
-        /// All names of a repo that builds call by several, for rights.
+        /// Returns all aliases of a repo. A right under any of them counts.
         package let names: @Sendable (_ repo: String) -> [String]
         package let mayPublish: @Sendable (_ class: String, _ repo: String, _ peer: PeerIdentity) -> Bool
         package let administration: Administration
-        /// Where callers without a right are noted.
+        /// Records the callers that lack a right.
         package let refusals: Refusals
-        /// Hears what became of each proposal.
+        /// Called with the outcome of each proposal.
         package let proposed: @Sendable (ProposalEnd) -> Void
         /// Unix milliseconds.
         package let now: @Sendable () -> Int64
@@ -89,7 +91,7 @@ package struct LedgerService: Sendable {
             return try await propose(record, on: .init(version), query, peer, ledger)
         case .mark(let id, let manifest, let state, let unlessTagged):
             try requireRight(query, peer)
-            // Whoever gives up more than what had no tag has seen the tag.
+            // A caller that rejects even a tagged publication has seen its tag.
             let seen = state == .rejected && !unlessTagged ? Publication.State.tagged : .won
             return .marked(.init(try await repo(query, ledger).mark(id, manifest, seen: seen, as: .init(state))))
         case .forget(let stages):
@@ -110,7 +112,7 @@ package struct LedgerService: Sendable {
         return ledger.repo(named: query.repo)
     }
 
-    /// For who lacks a right: the node's log and numbers have it, too.
+    /// Returns the error for a caller that lacks a right, and notes it in the node's log and metrics.
     func refusal(of peer: PeerIdentity, _ reason: String) -> LedgerError {
         world.refusals.note(.rights, of: peer.name, reason)
         return .refused(reason)
@@ -135,7 +137,7 @@ package struct LedgerService: Sendable {
                 throw LedgerError.refused("\(peer.name) may not read the records of \(query.repo)")
             }
             return
-        // Of a build that has yet to publish: it hears now what it would hear then.
+        // A readiness check gets the refusal that the build's first publication would get.
         case .epoch where !query.repo.isEmpty: return try requireRight(query, peer)
         default: return
         }
@@ -147,7 +149,7 @@ package struct LedgerService: Sendable {
                 + "; check `classes` in the mesh's policy or the voters' configs")
     }
 
-    /// All or none: who saves the ledger must not take a part for the whole.
+    /// Returns all repos or throws, so that a backup never takes a part of the ledger for the whole.
     private func repos(of ledger: MeshLedger, for peer: PeerIdentity) async throws -> [String] {
         let names = try await ledger.repos()
         guard names.allSatisfy({ mayRead($0, peer) }) else {
@@ -179,7 +181,7 @@ package struct LedgerService: Sendable {
         _ ledger: MeshLedger
     ) async throws -> LedgerAnswer {
         let proposed = try record.publication()
-        // Who read the tag may have another clock than this voter.
+        // The host that read the tag may have another clock than this voter.
         let aheadMax = proposed.origin == .tag ? 2 * Self.aheadMax : Self.aheadMax
         guard proposed.id.timestamp <= world.now() + aheadMax, StageID(tag: proposed.id.description) != nil else {
             throw LedgerError.refused(
@@ -196,14 +198,14 @@ package struct LedgerService: Sendable {
     }
 }
 
-/// What became of a proposal, for the node's numbers.
+/// This is the outcome of a proposal, as the node's metrics count it.
 package enum ProposalEnd: String, Sendable, CaseIterable {
     case won
     /// Another build was faster.
     case lost
     case parentChanged = "parent_changed"
     case refused
-    /// The voters did not agree in time, or nobody knows whether they did.
+    /// The voters had no quorum in time, or the outcome is unknown.
     case failed
 
     init(_ answer: LedgerAnswer) {

@@ -1,9 +1,9 @@
-// All records of a ledger as the questions that would bring them back.
+// The RPCs with which a client saves a ledger's records and restores them.
 import Ledgers
 package import MeshProtocol
 
 extension LedgerVoters {
-    /// Bytes of the records of one question, and how many they are: etcd takes them in one transaction.
+    /// The most bytes and records of one restore request: etcd takes them in one transaction.
     private static let partBytesMax = 512 << 10
     private static let partRecordsMax = 400
 
@@ -36,12 +36,12 @@ extension LedgerVoters {
         return parts.map { LedgerQuery(.restore($0), repo: repo) }
     }
 
-    /// Has voters whose ledger is yet to be made write down what a copy holds.
+    /// Writes saved records to voters whose ledger is not initialized yet.
     package func restore(_ query: LedgerQuery) async throws {
         guard case .restored = try await heard(query) else { throw Self.nonsense }
     }
 
-    /// Makes the ledger of what was restored; gives its epoch.
+    /// Initializes the ledger from the restored records, and returns its epoch.
     package func succeed(_ keys: [String]) async throws -> String {
         guard case .epoch(let epoch) = try await heard(LedgerQuery(.succeed(keys: keys))) else { throw Self.nonsense }
         return epoch

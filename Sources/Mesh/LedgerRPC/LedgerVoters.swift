@@ -1,4 +1,4 @@
-// The voters of a mesh as a build sees them: found through any node, asked one after the other until one answers.
+// Finds a mesh's voters through any node, and sends each RPC to one voter after another until one answers.
 import Ledgers
 package import MeshProtocol
 package import NodeState
@@ -7,12 +7,15 @@ import RPC
 import Synchronization
 import Tasks
 
+/// This is the RPC client for a mesh's voters. It tries the voter that answered last first, and fails over to the
+/// others. A request that is not repeatable is never sent again once a voter may have received it.
 package final class LedgerVoters: Sendable {
+    /// This is the result of asking nodes for the voters.
     package enum Found: Hashable, Sendable {
         case voters
         /// The mesh has no ledger.
         case none
-        /// No node answers; why, a line each.
+        /// No node answers. Each line has one node's reason.
         case silence([String])
     }
 
@@ -48,10 +51,10 @@ package final class LedgerVoters: Sendable {
         return (voters.isEmpty ? .none : .voters, nil)
     }
 
-    /// The first answer of a voter that is more than "the others can't be reached".
+    /// Returns the first answer of a voter other than `unavailable`.
     ///
-    /// Throws `LedgerError.unavailable` when certainly nothing was done, and `Unsure` when a question that must not be asked
-    /// twice may have been heard.
+    /// Throws `LedgerError.unavailable` when no voter answered, and `Unsure` when a request that is not repeatable may
+    /// have been carried out.
     func ask(_ query: LedgerQuery, isRepeatable: Bool = true) async throws -> LedgerAnswer {
         var reasons: [String] = []
         for address in order.withLock({ $0 }) {
@@ -82,7 +85,7 @@ package final class LedgerVoters: Sendable {
                 + (reasons.isEmpty ? ["no voters are known"] : reasons).joined(separator: "\n  "))
     }
 
-    /// The same, with a voter's failure thrown.
+    /// Like `ask`, but throws the failure that a voter answers with.
     func heard(_ query: LedgerQuery, isRepeatable: Bool = true) async throws -> LedgerAnswer {
         let answer = try await ask(query, isRepeatable: isRepeatable)
         if case .failed(let failure) = answer { throw failure.error }
@@ -91,7 +94,7 @@ package final class LedgerVoters: Sendable {
 
     static let nonsense = LedgerError.unavailable("unexpected response from a voter")
 
-    /// Makes the ledger where there is none, with an epoch of that key; gives the epoch that it has then.
+    /// Creates the ledger with the epoch of that key if there is none. Returns the current epoch.
     package func initialise(_ key: String) async throws -> String {
         guard case .epoch(let found) = try await heard(LedgerQuery(.initialise, epoch: key)) else {
             throw Self.nonsense
@@ -110,7 +113,7 @@ package final class LedgerVoters: Sendable {
         throw LedgerError.unavailable("no node is reachable")
     }
 
-    /// Has a voter change who the voters are; throws `LedgerError`.
+    /// Asks a voter to change the membership. Throws `LedgerError`.
     package func administer(_ question: LedgerQuery.Question) async throws -> VoterStatus {
         guard case .status(let status) = try await heard(LedgerQuery(question)) else { throw Self.nonsense }
         return status
@@ -122,19 +125,21 @@ package final class LedgerVoters: Sendable {
         return names
     }
 
-    /// What was asked may have been done.
+    /// The RPC failed, but the voter may have carried out the request.
     struct Unsure: Error, CustomStringConvertible {
         let reason: String
 
         var description: String { "\(reason); the outcome is unknown" }
     }
 
-    /// Nothing was done.
+    /// The RPC failed, and it is safe to send the request to another voter.
     private struct Unheard: Error {
         let reason: String
     }
 
-    private static func ask(_ desk: NodeDesk, _ query: LedgerQuery, _ isRepeatable: Bool) async throws -> LedgerAnswer {
+    private static func ask(_ desk: NodeService, _ query: LedgerQuery, _ isRepeatable: Bool) async throws
+        -> LedgerAnswer
+    {
         do {
             return try await desk.ledger(query)
         } catch is CancellationError {

@@ -1,18 +1,21 @@
-// The mesh's ledger as a build sees it: every question goes to a voter, over a link whose certificate says who asks.
+// Lets a build use the mesh's ledger through RPCs to the voters.
 package import Digests
 package import Ledgers
 import MeshProtocol
 import Synchronization
 
+/// This is one repo's ledger as a build sees it. Each request goes to a voter over a link whose certificate identifies
+/// the caller. Once a voter has confirmed the epoch, requests carry it, so a ledger that is recreated or restored
+/// during the build refuses them.
 package final class LinkLedger: ListedLedger {
     private let voters: LedgerVoters
     private let repo: String
     private let buildClass: String
     private struct Known {
         var epoch: String
-        /// A voter has answered for it. A ledger that was made anew or restored after that is another one.
+        /// A voter has confirmed the epoch. A ledger that is recreated or restored after that is another one.
         var isConfirmed = false
-        /// Its keys, once somebody asked whose successor it is.
+        /// The ledger's epoch keys, cached by the first call of `succeeds`.
         var keys: [String]?
     }
 
@@ -21,8 +24,8 @@ package final class LinkLedger: ListedLedger {
 
     /// - Parameters:
     ///   - repo: its canonical name.
-    ///   - epoch: that this host knows; empty: none yet.
-    ///   - learned: hears of the epoch when it was not known.
+    ///   - epoch: the epoch that this host knows, or empty if it knows none.
+    ///   - learned: called with the epoch when it differs from the known one.
     package init(
         _ voters: LedgerVoters, repo: String, buildClass: String = "", epoch: String = "",
         learned: @escaping @Sendable (String) throws -> Void = { _ in }
@@ -46,7 +49,7 @@ package final class LinkLedger: ListedLedger {
         guard !known.isConfirmed else { return known.epoch }
         guard case .epoch(let found) = try await voters.heard(LedgerQuery(.epoch)) else { throw Self.nonsense }
         if found != known.epoch {
-            // Restored since this host last used it, or another one.
+            // The ledger was restored since this host last used it, or is a different one.
             if !known.epoch.isEmpty, try await !succeeds(known.epoch) {
                 throw LedgerError.otherEpoch(known: known.epoch, found: found)
             }
@@ -54,7 +57,10 @@ package final class LinkLedger: ListedLedger {
         }
         return self.known.withLock { known in
             // Of concurrent callers the first decides.
-            if !known.isConfirmed { (known.epoch, known.isConfirmed) = (found, true) }
+            if !known.isConfirmed {
+                known.epoch = found
+                known.isConfirmed = true
+            }
             return known.epoch
         }
     }
@@ -108,7 +114,7 @@ package final class LinkLedger: ListedLedger {
         do {
             guard case .forgotten = try await ask(.forget(stages)) else { throw Self.nonsense }
         } catch LedgerError.refused {
-            // Voters of older releases can't read the question: they forget nothing.
+            // Voters of older releases refuse this request, and forget nothing.
         }
     }
 

@@ -1,9 +1,11 @@
-// Who keeps the ledger and how each is, as one look found them; and whether one of them may go.
+// Checks whether a voter can be added or removed without losing quorum.
 package import MeshProtocol
 
+/// The roll is a snapshot of the ledger's voters and their health. Its checks make no RPC, so they are only as recent
+/// as the snapshot.
 package struct VoterRoll: Hashable, Sendable {
     package struct Row: Hashable, Sendable {
-        /// The node's.
+        /// The node's name.
         package let name: String
         /// Nil for one that is named only by configs.
         package let member: LedgerMember?
@@ -11,7 +13,9 @@ package struct VoterRoll: Hashable, Sendable {
         package let status: VoterStatus?
 
         package init(name: String, member: LedgerMember?, status: VoterStatus?) {
-            (self.name, self.member, self.status) = (name, member, status)
+            self.name = name
+            self.member = member
+            self.status = status
         }
 
         var agrees: Bool { status?.agrees ?? false }
@@ -26,7 +30,7 @@ package struct VoterRoll: Hashable, Sendable {
 
     package var names: [String] { rows.map(\.name) }
 
-    /// Why a voter may not go; nil when the others can agree without it.
+    /// Returns why the voter must not be removed, or nil if the others keep quorum without it.
     package func refusal(toRemove name: String) -> String? {
         guard rows.contains(where: { $0.member != nil }) else {
             return "no ledger voter is reachable: \(names.joined(separator: ", "))"
@@ -48,7 +52,7 @@ package struct VoterRoll: Hashable, Sendable {
             + "failed voters back first"
     }
 
-    /// Why nobody can be taken in: etcd wants all voters to be well. Nil when they are.
+    /// Why no voter can be added, or nil if one can. etcd requires all voters to be healthy for that.
     package var refusalToAdd: String? {
         let silent = rows.filter { $0.hasVote && !$0.agrees }.map(\.name)
         guard let first = silent.first else { return nil }
@@ -78,7 +82,7 @@ package struct VoterRoll: Hashable, Sendable {
         ]
     }
 
-    /// What is to be said of their number; nil for 1, 3, 5 and 7.
+    /// A warning about an even number of voters, or nil.
     package var advice: String? {
         let count = rows.count { $0.hasVote }
         guard count > 0, count.isMultiple(of: 2) else { return nil }

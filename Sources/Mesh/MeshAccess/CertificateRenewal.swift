@@ -54,7 +54,8 @@ package struct CertificateRenewal {
             try MeshAuthority(certificate: FilePath(tls.authority), key: FilePath($0))
         }
         clients = tls.renews
-        (self.denied, self.logger) = (denied, logger)
+        self.denied = denied
+        self.logger = logger
     }
 
     // MARK: For others
@@ -101,9 +102,11 @@ package struct CertificateRenewal {
     package func renew(from peers: [NodePlace], _ ask: @escaping Asking) async throws -> Outcome {
         try settle()
         let pair = try files.readPair()
-        let (file, key) = (pair.certificate, NodeKey())
+        let file = pair.certificate
+        let key = NodeKey()
         guard file.leaf.needsRenewal(Clock.seconds) else { return .notDue }
-        let (subject, request) = (file.leaf.subject, try CertificateRequest(file.leaf.subject, key: key))
+        let subject = file.leaf.subject
+        let request = try CertificateRequest(file.leaf.subject, key: key)
         let query = CertificateQuery(
             request: request.der, certificate: file.leafDER, signature: try request.proof(by: pair.key))
         @Sendable func given(_ answer: CertificateAnswer, by giver: String) throws -> Given {

@@ -66,6 +66,12 @@ package struct MeshClient: Sendable {
         denials = DenialNews(denied, links) { join }
     }
 
+    /// Whether a client that is opened now would have the same config and identity. Throws if it could not be opened with the
+    /// certificate, such as after its expiry.
+    package func isCurrent(for settings: ClientSettings) throws -> Bool {
+        try settings == self.settings && files.read(for: settings).peer == own
+    }
+
     package var join: [PeerAddress] { Self.join(settings) }
 
     private static func join(_ settings: ClientSettings) -> [PeerAddress] {
@@ -130,7 +136,7 @@ package struct MeshClient: Sendable {
     }
 
     /// What a node says of itself; nil when it says nothing in time.
-    package func card(at address: PeerAddress) async -> NodeCard? { await answer(of: address) { try await $0.card() } }
+    package func card(at address: PeerAddress) async -> NodeInfo? { await answer(of: address) { try await $0.card() } }
 
     /// What a node says of its part in the ledger; nil when it says nothing in time.
     package func voterStatus(at address: PeerAddress) async -> VoterStatus? {
@@ -143,7 +149,7 @@ package struct MeshClient: Sendable {
     /// Nil when there is none in time.
     package func answer<Value: Sendable>(
         of address: PeerAddress, within timeout: Duration = answerTimeMax,
-        _ question: @escaping @Sendable (NodeDesk) async throws -> Value?
+        _ question: @escaping @Sendable (NodeService) async throws -> Value?
     ) async -> Value? {
         try? await Deadline.within(timeout, otherwise: CancellationError()) { [links] in
             try await question(links.node(at: address).desk)
@@ -153,7 +159,7 @@ package struct MeshClient: Sendable {
     package static let answerTimeMax = Duration.seconds(2)
 
     /// The first node of the config that answers.
-    package func desk() async throws -> NodeDesk {
+    package func desk() async throws -> NodeService {
         let (desk, failures) = try await firstAnswer(of: join) { [links] in try await links.node(at: $0).desk }
         if let desk { return desk }
         if let outage = MeshOutage.rejection(in: failures).map(MeshOutage.rejected) {

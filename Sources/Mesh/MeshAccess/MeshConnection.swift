@@ -31,7 +31,7 @@ package struct MeshConnection: Sendable {
     /// The answers that come in time from the nodes of `MeshNodes.keepers`, which are asked at once.
     package func askKeepers<Value: Sendable>(
         of name: String, since version: UInt32, within timeout: Duration = MeshClient.answerTimeMax,
-        _ question: @escaping @Sendable (NodeDesk) async throws -> Value
+        _ question: @escaping @Sendable (NodeService) async throws -> Value
     ) async -> [Value] {
         let keepers = nodes.keepers(of: name, since: version)
         let answers: [Value?]? = try? await mapBounded(keepers, atOnce: max(keepers.count, 1)) { address -> Value? in

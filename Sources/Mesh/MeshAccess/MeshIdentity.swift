@@ -23,7 +23,9 @@ package struct MeshIdentity: Codable {
     package let join: [String]
 
     package init(certificate: String, key: String, join: [String]) {
-        (self.certificate, self.key, self.join) = (certificate, key, join)
+        self.certificate = certificate
+        self.key = key
+        self.join = join
     }
 
     /// Only characters that CI systems can mask in logs.
@@ -90,7 +92,7 @@ package struct MeshIdentity: Codable {
                 "the certificate of \(file.leaf.name) has expired, at \(Clock.text(file.leaf.notAfter)); "
                     + Self.advice(file.leaf))
         }
-        let files = try [certificate, key, authority].map { try Kernel.memoryFile(holding: Array($0.utf8)) }
+        let files = try [certificate, key, authority].map { try ChildIO.memoryFile(holding: Array($0.utf8)) }
         let paths = files.map { "/proc/self/fd/\($0.raw)" }
         let tls = TLSFiles(certificate: paths[0], key: paths[1], authority: paths[2])
         return (ClientSettings.Identity(files: tls, join: nodes, buildClass: buildClass), files)

@@ -33,14 +33,22 @@ package struct NodeStatus: Encodable, Sendable {
     package let unenforced: [String]
 
     /// - Parameter card: nil for a node that did not answer.
-    package init(_ member: MemberRow, _ card: NodeCard?, isLedgerShort: Bool = false, protocolVersion: UInt32?) {
-        (name, address, zone) = (member.name, member.peerAddress, member.zone)
+    package init(_ member: MemberRow, _ card: NodeInfo?, isLedgerShort: Bool = false, protocolVersion: UInt32?) {
+        name = member.name
+        address = member.peerAddress
+        zone = member.zone
         state = card == nil && member.state == .alive ? "silent" : "\(member.state)"
-        (registry, version) = (card?.registryAddress ?? "", card?.version ?? "")
+        registry = card?.registryAddress ?? ""
+        version = card?.version ?? ""
         self.protocolVersion = card == nil ? 0 : protocolVersion ?? 0
-        (slots, running, waiting) = (card?.slots ?? member.slots, card?.running ?? 0, card?.waiting ?? 0)
-        (draining, full, fault) = (card?.isDraining ?? member.isDraining, card?.isFull ?? false, card?.fault ?? "")
-        (ledger, ledgerShort) = (card?.ledger ?? "", isLedgerShort)
+        slots = card?.slots ?? member.slots
+        running = card?.running ?? 0
+        waiting = card?.waiting ?? 0
+        draining = card?.isDraining ?? member.isDraining
+        full = card?.isFull ?? false
+        fault = card?.fault ?? ""
+        ledger = card?.ledger ?? ""
+        ledgerShort = isLedgerShort
         platform = card?.platforms?.host.description ?? ""
         nativePlatforms = card?.platforms?.withoutEmulation.all.map(\.description) ?? []
         emulatedPlatforms = card?.platforms?.emulated.map(\.description) ?? []

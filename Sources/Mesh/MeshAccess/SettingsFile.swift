@@ -104,7 +104,8 @@ package enum SettingsFile {
         _ path: String,
         exists: @escaping @Sendable (String) -> Bool = { FileManager.default.isReadableFile(atPath: $0) }
     ) -> SettingsSource {
-        let (host, limits) = (ProcessInfo.processInfo, CgroupLimits.own)
+        let host = ProcessInfo.processInfo
+        let limits = CgroupLimits.own
         return SettingsSource(
             file: path, folder: FilePath(path).removingLastComponent().string,
             cores: min(host.activeProcessorCount, limits.cores ?? .max),

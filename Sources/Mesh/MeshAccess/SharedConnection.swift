@@ -1,7 +1,6 @@
 // Lets the builds of a server share one connection to the mesh for each class.
 package import Logging
 import NodeState
-import PKI
 package import Settings
 import Synchronization
 import Tasks
@@ -37,10 +36,9 @@ package final class SharedConnection: Sendable {
 
         /// After a failure the next build starts afresh, as the certificate may have been replaced.
         func accepts(_ settings: ClientSettings) -> Bool {
-            guard settings == connection.client.settings, openedAt.duration(to: .now) < SharedConnection.lifetime else {
-                return false
-            }
-            guard (try? connection.client.files.read().peer) == connection.client.own else { return false }
+            guard openedAt.duration(to: .now) < SharedConnection.lifetime,
+                (try? connection.client.isCurrent(for: settings)) == true
+            else { return false }
             return isReady.current == nil || !connection.nodes.holders.isEmpty
         }
     }

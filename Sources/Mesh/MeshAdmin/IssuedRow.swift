@@ -43,7 +43,8 @@ package struct IssuedRow: Encodable {
         let details = rows.map(\.detail)
         let columns = [titles, details].map { $0.map(\.count).max() ?? 0 }
         return zip(rows, zip(titles, details)).map { row, words in
-            let (title, detail) = (words.0.padded(to: columns[0]), words.1.padded(to: columns[1]))
+            let title = words.0.padded(to: columns[0])
+            let detail = words.1.padded(to: columns[1])
             let ledger = row.ledgerNotAfter.map { ", voter until \($0)" } ?? ""
             return "\(title)  \(detail)  until \(row.notAfter)\(ledger)" + (row.problem.map { "  \($0)" } ?? "")
         }

@@ -31,7 +31,8 @@ package struct MeshPlan {
         self.nodes = try nodes.map { try PeerOperand($0) }
         self.clients = try clients.map { try PeerOperand($0) }
         self.port = port
-        (self.renewer, self.nodeClasses) = (renewer, nodeClasses)
+        self.renewer = renewer
+        self.nodeClasses = nodeClasses
         let count = voters ?? (nodes.count >= Self.usualVoters ? Self.usualVoters : 0)
         guard Self.voterCounts.contains(count), count <= nodes.count else {
             throw UsageError(

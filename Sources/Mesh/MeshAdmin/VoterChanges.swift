@@ -23,7 +23,7 @@ package struct VoterChanges {
     /// Nodes that are asked at the same time.
     private static let asksMax = 16
 
-    package init(_ client: MeshClient, _ desk: NodeDesk, limit: Duration) async throws {
+    package init(_ client: MeshClient, _ desk: NodeService, limit: Duration) async throws {
         self.client = client
         self.limit = limit
         nodes = try await desk.members().rows

@@ -40,7 +40,8 @@ package struct VoterEviction: Sendable {
 
     /// Reads the voters before the revocation: afterwards a revoked node is not asked.
     init(_ links: PeerLinks, nodes: [String: PeerAddress]) async {
-        (self.links, self.nodes) = (links, nodes)
+        self.links = links
+        self.nodes = nodes
         before = Self.voters(await Self.statuses(links, Array(nodes.values))) ?? []
     }
 

@@ -11,25 +11,29 @@ package struct NodePolicy: Sendable {
     let signed: SignedPolicy?
     /// Nil while the config's own keys are in force.
     private(set) var applied: Policy?
+    /// What `objection` last said. It can end while the policy stays, when a missing file is added.
+    var lastObjection: String?
+    var otherProblems: [String] = []
+
     /// Why the node does less than the policy says.
-    var problems: [String] = []
+    var problems: [String] { [lastObjection].compactMap(\.self) + otherProblems }
 
     /// It fails closed: a node that can't read the policy keeps neither its classes nor its logins.
     init(_ config: NodeSettings, _ signed: SignedPolicy?) {
         self.signed = signed
         settings = config
         guard let signed, let yaml = signed.yaml, config.policyMode != .ignored else {
-            if config.policyMode == .required { problems = ["it takes no work until the mesh has a policy"] }
+            if config.policyMode == .required { otherProblems = ["it takes no work until the mesh has a policy"] }
             return
         }
         var policy = Policy.closed
         do { policy = try SettingsFile.policy(yaml, at: signed.source) } catch {
-            problems.append("it takes no work, since it cannot read the policy: \(error)")
+            otherProblems.append("it takes no work, since it cannot read the policy: \(error)")
         }
         applied = policy
         settings = config.applying(policy)
         guard let error = Self.objection(of: config, to: yaml, at: signed.source), policy != .closed else { return }
-        problems.append("\(error)")
+        lastObjection = "\(error)"
         if policy.login?.ambiguity(among: config.principals, file: signed.source) != nil {
             settings = settings.withoutLogin
         }
@@ -45,7 +49,7 @@ package struct NodePolicy: Sendable {
         guard signed == nil, let file = files.first, config.policyMode != .ignored else { return }
         applied = .closed
         settings = config.applying(.closed)
-        problems = [
+        otherProblems = [
             "it takes no work, since \(file) is damaged or of another CA: run `weft mesh policy apply` or `reset`"
         ]
     }
@@ -64,7 +68,7 @@ package struct NodePolicy: Sendable {
         do {
             try CertificateFiles.write(signed.text, to: Self.file(of: settings), isSecret: true, replaces: true)
         } catch {
-            problems.append("it cannot save the policy for its next start: \(error)")
+            otherProblems.append("it cannot save the policy for its next start: \(error)")
         }
     }
 

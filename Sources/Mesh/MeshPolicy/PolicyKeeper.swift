@@ -48,7 +48,7 @@ package final class PolicyKeeper: Sendable {
         }
         if let error = errors.first, !isApplied { throw error }
         let problems = errors.map { "\($0)" }
-        state.withLock { $0.problems += problems }
+        state.withLock { $0.otherProblems += problems }
         problems.forEach(warn)
     }
 
@@ -67,7 +67,7 @@ package final class PolicyKeeper: Sendable {
             if let signed, signed.version >= next.version { return false }
             var policy = NodePolicy(config, next)
             policy.save()
-            for follower in followers { policy.problems += follower(policy.settings).map { "\($0)" } }
+            for follower in followers { policy.otherProblems += follower(policy.settings).map { "\($0)" } }
             state.withLock { [policy] in $0 = policy }
             log(policy)
             return true
@@ -76,11 +76,20 @@ package final class PolicyKeeper: Sendable {
     }
 
     func status(checking draft: PolicyDraft?) -> PolicyStatus {
+        recheckFiles()
         let policy = state.withLock { $0 }
         return PolicyStatus(
             signed: policy.signed?.text, mode: config.policyMode, text: PolicyText.of(policy.applied ?? config.policy),
             acceptsLogins: policy.settings.login != nil, problems: policy.problems,
             objection: draft.flatMap { NodePolicy.objection(of: config, to: $0.yaml, at: $0.source)?.description })
+    }
+
+    /// Logins read the policy's files anew, so a missing one stops being a problem when it is added. Blocks on the disk.
+    private func recheckFiles() {
+        let policy = state.withLock { $0 }
+        guard policy.lastObjection != nil, let signed = policy.signed, let yaml = signed.yaml else { return }
+        let objection = NodePolicy.objection(of: config, to: yaml, at: signed.source)?.description
+        state.withLock { if $0.signed?.version == signed.version { $0.lastObjection = objection } }
     }
 
     private func log(_ policy: NodePolicy) {

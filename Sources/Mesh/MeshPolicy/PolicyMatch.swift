@@ -71,7 +71,8 @@ package struct GivenClaims: Sendable {
                 // The text is not repeated: it may be a token.
                 throw UsageError("write each claim as NAME=VALUE, and pass a token's file with --claims")
             }
-            let (name, value) = (String(text[..<sign]), String(text[sign...].dropFirst()))
+            let name = String(text[..<sign])
+            let value = String(text[sign...].dropFirst())
             // Rules have short names for these two, which tokens do not.
             let long = ["namespace": "kubernetes.io.namespace", "serviceaccount": "kubernetes.io.serviceaccount.name"]
             claims[long[name] ?? name] = value

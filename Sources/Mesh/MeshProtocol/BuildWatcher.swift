@@ -12,7 +12,7 @@ package distributed actor BuildWatcher {
     package typealias Shell = (node: String, terminal: TerminalExchange)
 
     /// The lookup in the client's `--cache-from`, and the one node that may use it.
-    package typealias Imports = (node: String, answer: @Sendable (StepQuery) async throws -> RememberedSteps)
+    package typealias Imports = (node: String, answer: @Sendable (StepQuery) async throws -> CachedSteps)
 
     private let hear: @Sendable (BuildEvent) -> Void
     private let began: @Sendable (StageTitle) -> Void
@@ -38,7 +38,7 @@ package distributed actor BuildWatcher {
         self.actorSystem = actorSystem
     }
 
-    /// The watcher that orders name as `ShippedOrder.watcher`: `[a-z0-9-]`, 1 to 64 bytes. Any node that the order went
+    /// The watcher that orders name as `ShippedRequest.watcher`: `[a-z0-9-]`, 1 to 64 bytes. Any node that the order went
     /// to can speak to it; so it is one for each order, or its name is one that can't be guessed.
     ///
     /// - Parameter made: hears of each stage of a shard that goes on with another.
@@ -73,7 +73,7 @@ package distributed actor BuildWatcher {
         return try await shell.terminal(request)
     }
 
-    package distributed func imported(_ query: StepQuery) async throws -> RememberedSteps {
+    package distributed func imported(_ query: StepQuery) async throws -> CachedSteps {
         guard let imports, imports.node == IncomingCall.current?.peer.name else {
             throw CallError.refused(peer: id.node, reason: "the caller was not offered a cache")
         }
@@ -97,8 +97,8 @@ extension BuildWatcher {
             callers: [.node], timeout: .seconds(60)),
         CallTarget(
             "build.imported/1", of: BuildWatcher.self,
-            symbol: "$s12MeshProtocol12BuildWatcherC8importedyAA15RememberedStepsVAA9StepQueryVYaKFTE",
-            callers: [.node], timeout: NodeDesk.layersTime),
+            symbol: "$s12MeshProtocol12BuildWatcherC8importedyAA11CachedStepsVAA9StepQueryVYaKFTE",
+            callers: [.node], timeout: NodeService.layersTime),
         // Longer than the client waits for its agent.
         CallTarget(
             "build.ssh/1", of: BuildWatcher.self,

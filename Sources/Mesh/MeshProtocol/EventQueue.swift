@@ -49,7 +49,8 @@ package final class EventQueue: Sendable {
     private let state = Mutex(State())
 
     package init(of title: StageTitle, sshAgents: ForwardedAgents? = nil) {
-        (self.title, self.sshAgents) = (title, sshAgents)
+        self.title = title
+        self.sshAgents = sshAgents
     }
 
     package func add(_ event: BuildEvent) {
@@ -117,7 +118,7 @@ package final class EventQueue: Sendable {
     }
 
     /// Looks steps up in the `--cache-from` of the client that watches.
-    package func askImports(_ query: StepQuery) async throws -> RememberedSteps? {
+    package func askImports(_ query: StepQuery) async throws -> CachedSteps? {
         try await sshAgents?.callBack { try await $0.imported(query) }
     }
 
@@ -141,7 +142,9 @@ package final class EventQueue: Sendable {
             } catch {
                 return state.withLock { state in
                     state.isDeaf = true
-                    (state.events, state.made, state.byteCount) = ([], [], 0)
+                    state.events = []
+                    state.made = []
+                    state.byteCount = 0
                 }
             }
         }
@@ -182,7 +185,8 @@ package final class EventQueue: Sendable {
             // The gap comes after all that was kept.
             note(&state)
             batch += state.events
-            (state.events, state.byteCount) = ([], 0)
+            state.events = []
+            state.byteCount = 0
             defer { state.made = [] }
             return StageEvents(batch, made: state.made, wait: state.wait.take())
         }

@@ -4,7 +4,7 @@ import Stages
 
 extension CallTarget {
     /// Everything that nodes and coordinators ask of each other.
-    package static let all: [CallTarget] = NodeDesk.targets + BuildWatcher.targets + SlotTaker.targets
+    package static let all: [CallTarget] = NodeService.targets + BuildWatcher.targets + SlotTaker.targets
 }
 
 extension MeshSystem {

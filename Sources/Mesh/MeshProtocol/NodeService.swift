@@ -4,8 +4,8 @@ package import RPC
 import Reports
 import Stages
 
-/// Every node has one, named `NodeDesk.name`.
-package distributed actor NodeDesk {
+/// Every node has one, named `NodeService.name`.
+package distributed actor NodeService {
     package typealias ActorSystem = MeshSystem
 
     package static let name = MeshAddress.nodeActor
@@ -20,16 +20,16 @@ package distributed actor NodeDesk {
     }
 
     /// The desk of this node under its well-known name. It is reached as long as somebody holds it.
-    package static func open(_ services: any NodeServices, on system: MeshSystem) -> NodeDesk {
-        MeshSystem.$actorName.withValue(name) { NodeDesk(services: services, actorSystem: system) }
+    package static func open(_ services: any NodeServices, on system: MeshSystem) -> NodeService {
+        MeshSystem.$actorName.withValue(name) { NodeService(services: services, actorSystem: system) }
     }
 
     /// The desk of another node, over the link to it.
-    package static func at(_ node: String, from system: MeshSystem) throws -> NodeDesk {
+    package static func at(_ node: String, from system: MeshSystem) throws -> NodeService {
         try resolve(id: MeshAddress(node: node, actor: name), using: system)
     }
 
-    package distributed func card() async -> NodeCard { await services.card() }
+    package distributed func card() async -> NodeInfo { await services.card() }
 
     package distributed func report(_ demand: BuildDemand) async -> BuildSlots { await services.report(demand) }
 
@@ -52,7 +52,7 @@ package distributed actor NodeDesk {
         await services.availability(query)
     }
 
-    package distributed func remembered(_ query: StepQuery) async -> RememberedSteps {
+    package distributed func remembered(_ query: StepQuery) async -> CachedSteps {
         await services.remembered(query)
     }
 
@@ -124,7 +124,7 @@ package distributed actor NodeDesk {
     }
 
     /// Runs a shard. All that it says was heard by the order's watcher, or lost for good, before this answers.
-    package distributed func perform(_ order: ShippedOrder) async throws -> ShardOutcome {
+    package distributed func perform(_ order: ShippedRequest) async throws -> ShardOutcome {
         let caller = IncomingCall.current?.peer.name ?? id.node
         let watcher = try BuildWatcher.resolve(
             id: MeshAddress(node: caller, actor: order.watcher), using: actorSystem)
@@ -167,25 +167,25 @@ package distributed actor NodeDesk {
     private static let busyPause = Duration.milliseconds(200)
 }
 
-extension NodeDesk {
+extension NodeService {
     /// For fetching and packing layers: enough for large ones, and a node that hangs is given up.
     package static let layersTime = Duration.seconds(15 * 60)
 
     /// The symbols are the compiler's: a test calls each function over a link, and so finds one that isn't right any more.
     static let targets = [
-        target("node.card/1", "C4cardAA0C4CardVyYaKFTE", [.node, .client], .seconds(10))
-            .inlined(on: NodeDesk.self) { desk, _ in try await desk.card() },
+        target("node.card/1", "C4cardAA0C4InfoVyYaKFTE", [.node, .client], .seconds(10))
+            .inlined(on: NodeService.self) { desk, _ in try await desk.card() },
         target("node.report/1", "C6reportyAA10BuildSlotsVAA0F6DemandVYaKFTE", [.node, .client], .seconds(10))
-            .inlined(on: NodeDesk.self) { try await $0.report($1.decodeNextArgument()) },
+            .inlined(on: NodeService.self) { try await $0.report($1.decodeNextArgument()) },
         target("node.members/1", "C7membersAA10MemberRowsVyYaKFTE", [.node, .client], .seconds(10))
-            .inlined(on: NodeDesk.self) { desk, _ in try await desk.members() },
+            .inlined(on: NodeService.self) { desk, _ in try await desk.members() },
         target("node.gossip/1", "C6gossipyAA12GossipPacketVAFYaKFTE", [.node], .seconds(10))
-            .inlined(on: NodeDesk.self) { try await $0.gossip($1.decodeNextArgument()) },
+            .inlined(on: NodeService.self) { try await $0.gossip($1.decodeNextArgument()) },
         target(
             "node.availability/1", "C12availabilityyAA18AvailabilityAnswerVAA0F5QueryVYaKFTE", [.node, .client],
             .seconds(10)),
         target(
-            "node.remembered/1", "C10rememberedyAA15RememberedStepsVAA9StepQueryVYaKFTE", [.node, .client],
+            "node.remembered/1", "C10rememberedyAA11CachedStepsVAA9StepQueryVYaKFTE", [.node, .client],
             .seconds(30)),
         target("node.lacking/1", "C7lackingyAA7LackingVAA10NeedsQueryVYaKFTE", [.node, .client], layersTime),
         target("node.layerBlobs/1", "C10layerBlobsyAA05LayerF0VAA0G5QueryVYaKFTE", [.node, .client], layersTime),
@@ -195,19 +195,19 @@ extension NodeDesk {
         target(
             "node.patchConflict/1", "C13patchConflictyAA11PatchAnswerOAA0G5QueryVYaKFTE", [.node, .client], layersTime),
         target(
-            "node.perform/1", "C7performyAA12ShardOutcomeVAA12ShippedOrderVYaKFTE", [.node, .client],
+            "node.perform/1", "C7performyAA12ShardOutcomeVAA14ShippedRequestVYaKFTE", [.node, .client],
             .seconds(24 * 60 * 60)),
         target("node.recall/1", "C6recallyyAA13RecallRequestVYaKFTE", [.node, .client], .seconds(30)),
         target("node.offerSlot/1", "C9offerSlotyyAA0F7RequestVYaKFTE", [.node, .client], .seconds(24 * 60 * 60)),
         target("node.claim/1", "C5claimyAA12ClaimAnswersVAA0F5QueryVYaKFTE", [.node], .seconds(10))
-            .inlined(on: NodeDesk.self) { try await $0.claim($1.decodeNextArgument()) },
+            .inlined(on: NodeService.self) { try await $0.claim($1.decodeNextArgument()) },
         target("node.refreshClaims/1", "C13refreshClaimsyyAA12ClaimRefreshVYaKFTE", [.node], .seconds(10))
-            .inlined(on: NodeDesk.self) {
+            .inlined(on: NodeService.self) {
                 try await $0.refreshClaims($1.decodeNextArgument())
                 return nil
             },
         target("node.releaseClaims/1", "C13releaseClaimsyyAA13ClaimReleasesVYaKFTE", [.node], .seconds(10))
-            .inlined(on: NodeDesk.self) {
+            .inlined(on: NodeService.self) {
                 try await $0.releaseClaims($1.decodeNextArgument())
                 return nil
             },
@@ -232,6 +232,7 @@ extension NodeDesk {
         _ name: String, _ symbol: String, _ callers: Set<PeerIdentity.Role>, _ timeout: Duration
     ) -> CallTarget {
         CallTarget(
-            name, of: NodeDesk.self, symbol: "$s12MeshProtocol8NodeDesk" + symbol, callers: callers, timeout: timeout)
+            name, of: NodeService.self, symbol: "$s12MeshProtocol11NodeService" + symbol, callers: callers,
+            timeout: timeout)
     }
 }

@@ -40,7 +40,7 @@ package struct ForwardedAgents: Sendable {
 
     func callBack<Value>(_ body: (BuildWatcher) async throws -> Value) async throws -> Value {
         try await IncomingCall.$current.withValue(call) {
-            try await NodeDesk.whenNotBusy(watcher.actorSystem.clock) { try await body(watcher) }
+            try await NodeService.whenNotBusy(watcher.actorSystem.clock) { try await body(watcher) }
         }
     }
 

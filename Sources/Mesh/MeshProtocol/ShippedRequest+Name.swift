@@ -2,7 +2,7 @@
 import Digests
 import Stages
 
-extension ShippedOrder {
+extension ShippedRequest {
     /// Why the result can't be kept under the order's digest; nil when it can, or is not to be kept.
     ///
     /// Contexts count with the names that came with them: whoever writes their files checks these against the bytes.
@@ -20,12 +20,14 @@ extension ShippedOrder {
     /// The order of a stage that is published, under a name that its node finds again: the stage's own digest says what
     /// werf says, and nothing of the bytes below. So nodes keep the result, give it to each other, and make it once for all
     /// builds. The same order where it has such a name, can't have one, or is to have none.
-    package var findable: ShippedOrder {
+    package var findable: ShippedRequest {
         guard !order.isRemembered, order.digest != nil, let origins = order.contentOrigins,
             let digest = try? order.key(by: origins, files: name)
         else { return self }
         var keyed = order
-        (keyed.digest, keyed.isRemembered, keyed.origins) = (digest, true, origins)
+        keyed.digest = digest
+        keyed.isRemembered = true
+        keyed.origins = origins
         return replacing(keyed)
     }
 
@@ -43,7 +45,7 @@ extension ShippedOrder {
     }
 }
 
-extension ShippedOrder {
+extension ShippedRequest {
     /// Nil for what no other build could use, what must not take another build's result, and what may end in a shell.
     package var want: ClaimWant? {
         guard order.isRemembered, !order.ignoresCache, order.introspection == nil, let digest = order.digest else {

@@ -2,15 +2,15 @@
 package import RPC
 package import Stages
 
-extension ShippedOrder {
+extension ShippedRequest {
     /// The same as `ExecRequest.filled(by:)`; the orders that follow it stay away.
-    package func filled(by made: [StageIndex: LayerID?]) -> ShippedOrder { replacing(order.filled(by: made)) }
+    package func filled(by made: [StageIndex: LayerID?]) -> ShippedRequest { replacing(order.filled(by: made)) }
 
     package var buildClass: String { CachePartition(name: partition).buildClass }
 
     /// The same shipment for another form of its order.
-    package func replacing(_ order: ExecRequest) -> ShippedOrder {
-        var replaced = ShippedOrder(
+    package func replacing(_ order: ExecRequest) -> ShippedRequest {
+        var replaced = ShippedRequest(
             build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
             partition: partition, groups: groups)
         replaced.caller = caller
@@ -24,7 +24,7 @@ extension ShippedOrder {
     /// A client can only narrow the audience. One that hides the taint of its inputs gives away nothing but its own results.
     ///
     /// - Parameter inputs: the taints of the shard's earlier steps that this one is built on or reads.
-    package func admitted(for peer: PeerIdentity, after inputs: [StepTaint]) -> ShippedOrder? {
+    package func admitted(for peer: PeerIdentity, after inputs: [StepTaint]) -> ShippedRequest? {
         guard let own = peer.partition(named: partition) else { return nil }
         var audience = secrets.isEmpty && order.introspection == nil ? order.work.audience : .scope
         if own.isScoped, order.ignoresCache || order.refreshedAt > 0 { audience = min(audience, .repository) }
@@ -41,14 +41,14 @@ extension ShippedOrder {
     /// A node's name for a group of a client. Names of groups can be guessed, and no client may charge slots to another's.
     package static func group(_ name: String, of client: String) -> String { client + "/" + name }
 
-    package func scopingGroups(to client: String) -> ShippedOrder {
+    package func scopingGroups(to client: String) -> ShippedRequest {
         var scoped = self
         scoped.groups = groups.map { Self.group($0, of: client) }
         return scoped
     }
 
     /// Handed over together with the next orders of its shard.
-    package func followed(by following: [ShippedOrder]) -> ShippedOrder {
+    package func followed(by following: [ShippedRequest]) -> ShippedRequest {
         var first = self
         first.following = following
         return first

@@ -22,7 +22,8 @@ package struct AddressChange: Error, CustomStringConvertible {
         let problem: String
         preventsStart = Self.isGone(peers.listen)
         if preventsStart {
-            let (old, found) = (peers.listen.host, try? HostNetwork.defaultAddress())
+            let old = peers.listen.host
+            let found = try? HostNetwork.defaultAddress()
             let new = found?.description ?? "NEW_ADDRESS"
             problem =
                 "cannot listen on \(peers.listen) (`peers.listen`): this host does not have that address. If it has "

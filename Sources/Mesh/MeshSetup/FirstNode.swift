@@ -33,7 +33,8 @@ package struct FirstNode {
         guard let path = settings.tls?.enrollment, let peers = settings.peers else {
             throw UsageError("the node of \(config) does not issue join tokens: \(advice)")
         }
-        (enrollment, address) = (EnrollmentDirectory(FilePath(path)), peers.advertise.description)
+        enrollment = EnrollmentDirectory(FilePath(path))
+        address = peers.advertise.description
     }
 
     /// The CA's directory: `directory` itself if that is an offline CA's, or else the one of the first node there.
@@ -80,7 +81,7 @@ package struct FirstNode {
     /// Returns when the node runs and the ledger is open. A failure removes what was written, so that it can be retried.
     package static func create(
         _ options: NodeOptions, meshName: String, buildClass: String
-    ) async throws -> (node: FirstNode, service: NodeService) {
+    ) async throws -> (node: FirstNode, service: InstalledService) {
         let name = options.name ?? HostNetwork.hostName
         let node = try NodeInstallation(
             options.forCaller, host: options.address.map(HostAddress.init) ?? HostNetwork.defaultAddress())
@@ -131,7 +132,8 @@ package struct FirstNode {
         _ node: NodeInstallation, _ text: String, _ subject: CertificateSubject, _ authority: MeshAuthority,
         _ meshName: String
     ) throws {
-        let (now, key) = (Clock.seconds, NodeKey())
+        let now = Clock.seconds
+        let key = NodeKey()
         let enrollment = EnrollmentDirectory(node.directory.appending(NodeInstallation.authorityName))
         try authority.write(to: enrollment.files.path, replaces: false)
         try CertificateFiles.write(DenyList.heading, to: enrollment.files.denied, isSecret: false, replaces: false)

@@ -5,7 +5,7 @@ import Linux
 import PKI
 import SystemPackage
 
-package struct NodeService: Sendable {
+package struct InstalledService: Sendable {
     package enum Kind: String, CaseIterable, Sendable {
         case systemd
         case process

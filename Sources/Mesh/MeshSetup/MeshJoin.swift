@@ -72,11 +72,12 @@ package struct MeshJoin {
     /// Returns when the first node has it as a member, unless the service is manual.
     package func asNode(
         _ options: NodeOptions
-    ) async throws -> (peer: CertifiedPeer, address: String, service: NodeService) {
+    ) async throws -> (peer: CertifiedPeer, address: String, service: InstalledService) {
         let given = try options.address.map(HostAddress.init)
         let client = try await JoinClient(node, token)
         let host = try NodeInstallation(options.forCaller, host: given ?? Self.ownAddress(seenAs: client.ownAddress))
-        let (wanted, isVoter) = (options.name ?? HostNetwork.hostName, token.role == .voter)
+        let wanted = options.name ?? HostNetwork.hostName
+        let isVoter = token.role == .voter
         let planned = try await host.check(host.configText(name: wanted, isVoter: isVoter, [:]))
         try await requireReachable(host, planned, client)
         try ClientConfig.prepare(host.directory)

@@ -20,7 +20,7 @@ package struct NodeOptions {
     package var store: String?
     /// A file whose top-level keys are added to the config.
     package var extraConfig: String?
-    package var service: NodeService.Kind?
+    package var service: InstalledService.Kind?
 
     package init() {}
 
@@ -45,18 +45,19 @@ struct NodeInstallation {
     let directory: FilePath
     let host: HostAddress
     let port: Int
-    let service: NodeService
+    let service: InstalledService
     private let store: FilePath?
     private let isAddressGiven: Bool
     private let extra: ExtraConfig?
 
     init(_ options: NodeOptions, host: HostAddress) throws {
         directory = options.directory.map(Self.absolute) ?? Self.defaultDirectory
-        (self.host, port) = (host, options.port ?? MeshPorts.peers)
+        self.host = host
+        port = options.port ?? MeshPorts.peers
         store = options.store.map(Self.absolute)
         isAddressGiven = options.address != nil
         extra = try options.extraConfig.map(ExtraConfig.init)
-        service = try NodeService(options.service, config: directory.appending(Self.configName))
+        service = try InstalledService(options.service, config: directory.appending(Self.configName))
         guard host != .ip([0, 0, 0, 0]), host != .ip(Array(repeating: 0, count: 16)) else {
             throw UsageError("--address=\(host): peers cannot connect to that; pass one address of this host")
         }

@@ -20,14 +20,15 @@ struct NodeStartup: Sendable {
         return logger
     }
 
-    let service: NodeService
+    let service: InstalledService
     let directory: FilePath
     /// Where the node is reached; it is in the node's certificate.
     let address: PeerAddress
     private let deadline = ContinuousClock.now + timeout
 
-    init(_ service: NodeService, _ node: NodeInstallation) {
-        (self.service, directory) = (service, node.directory)
+    init(_ service: InstalledService, _ node: NodeInstallation) {
+        self.service = service
+        directory = node.directory
         address = PeerAddress(host: node.host.description, port: node.port)
     }
 

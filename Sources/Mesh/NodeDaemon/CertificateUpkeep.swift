@@ -23,9 +23,9 @@ struct CertificateUpkeep {
 
     init(of node: NodeProcess) {
         trust = node.trust
-        links = node.links
-        view = node.view
-        gossip = node.gossip
+        links = node.peering.links
+        view = node.peering.view
+        gossip = node.peering.gossip
         ownRegistry = node.transfers.registry
         dashboard = node.dashboard
         logger = node.logger

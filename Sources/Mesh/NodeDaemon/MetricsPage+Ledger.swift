@@ -9,7 +9,8 @@ import VoterSupervisor
 extension MetricsPage {
     /// Nothing on a node that is no voter.
     mutating func add(_ ledger: NodeLedger) {
-        let (health, proposals) = (ledger.health, ledger.proposals)
+        let health = ledger.health
+        let proposals = ledger.proposals
         guard ledger.voter == nil || ![.none, .removed].contains(health.part) else { return }
         gauge("weft_ledger_leader", "1 if this node is the etcd leader.", health.isLeader ? 1 : 0)
         gauge(

@@ -20,6 +20,7 @@ extension StoreEvictor {
     }
 }
 
+/// `NodeCleaning` runs one garbage collection and logs its result. It warns at most once a minute.
 private final class NodeCleaning: Sendable {
     /// A full disk is looked at every second.
     private static let warningInterval = Duration.seconds(60)
@@ -28,7 +29,10 @@ private final class NodeCleaning: Sendable {
     private let logger: Logger
     private let warnedAt = Mutex<ContinuousClock.Instant?>(nil)
 
-    init(_ cleaning: StoreCleaning, _ logger: Logger) { (self.cleaning, self.logger) = (cleaning, logger) }
+    init(_ cleaning: StoreCleaning, _ logger: Logger) {
+        self.cleaning = cleaning
+        self.logger = logger
+    }
 
     func clean(_ request: CleaningRequest) throws -> CleaningReport? {
         do {

@@ -21,10 +21,11 @@ struct NodeDashboard {
     private let logger: Logger
 
     init(
-        _ settings: DashboardSettings, _ trust: NodeTrust, _ host: NodeHost, _ desk: NodeDesk, _ links: PeerLinks,
+        _ settings: DashboardSettings, _ trust: NodeTrust, _ host: NodeHost, _ desk: NodeService, _ links: PeerLinks,
         _ logger: Logger
     ) throws {
-        (self.settings, self.logger) = (settings, logger)
+        self.settings = settings
+        self.logger = logger
         tls = try settings.tls.map { try CurrentTLSContext(NodeRegistry.tls($0, nil)) }
         refusals = Refusals(at: "dashboard", logger: logger)
         let own = host.card().name

@@ -1,4 +1,4 @@
-// What a node's host needs of the other parts: who it is, how it runs steps, and whom it asks and tells.
+// Assembles the part of a node that answers RPCs and runs steps.
 import BlobExchange
 import BlobStore
 import BuildRecords
@@ -21,6 +21,7 @@ import NodeState
 import PeerConnections
 import RPC
 import Registry
+import RemoteCaching
 import RemoteExecution
 import Settings
 import Stages
@@ -28,41 +29,52 @@ import SystemPackage
 import Transport
 import VoterSupervisor
 
-extension NodeProcess {
-    static let program = "weft-" + Program.version
+/// `NodeExecution` owns a node's `NodeHost`, with its runner, and the exchange of cache mounts. A drain that was in force
+/// before the start is restored before the first RPC can arrive.
+struct NodeExecution {
+    let host: NodeHost
+    let caches: CacheMountExchange
+    /// This reference keeps the actor alive: the system holds its actors weakly.
+    let desk: NodeService
 
-    /// What the node says of itself to all.
-    static func card(_ settings: NodeSettings, _ peers: PeerSettings, _ leaf: [UInt8]) -> MemberInfo {
-        var card = MemberInfo(peerAddress: peers.advertise.description, key: leaf)
-        card.registryAddress = settings.registry.advertise.description
-        card.zone = settings.zone
-        card.slots = UInt32(clamping: settings.capacity.slots)
-        card.transfers = UInt32(clamping: settings.capacity.transfers)
-        card.memoryBytes = UInt64(clamping: settings.capacity.memory)
-        card.version = program
-        // Builds that ask another node first must hear of the ledger, too.
-        if case .etcd = settings.ledger { card.isVoter = true }
-        return card
+    init(
+        _ settings: NodeSettings, _ facts: NodeHost.Facts, store: Store, threads: BlockingThreads, trust: NodeTrust,
+        peering: NodePeering, transfers: NodeTransfers, bounds: StepBounds, ledger: NodeLedger, logger: Logger
+    ) {
+        let view = peering.view
+        let fetcher = CacheMountFetcher(links: peering.links, logger: logger) { view.nearest }
+        var runner = Self.runner(store, transfers.bases, threads, transfers.layers, fetcher, trust.verdicts, logger)
+        var surroundings = Self.surroundings(
+            settings, view, peering.gossip, trust, bounds, peering.claims, ledger, peering.refusals, store)
+        surroundings.viewer = { try await trust.viewer($0) }
+        surroundings.classSlots = { bounds.classSlots }
+        surroundings.given = transfers.blobs.given
+        surroundings.remoteCache = NodeRemoteCache(
+            settings.cache, runner, store, threads, transfers.upstreams, trust.verdicts, logger)
+        surroundings.connect(&runner)
+        host = NodeHost(
+            facts, store: store, runner: runner, layers: transfers.layers,
+            contexts: PeerContexts(store: store, links: peering.links, nodes: { view.nearest }),
+            access: transfers.access, threads: threads,
+            health: NodeHealth.of(runner, bounds, logger), records: Self.records(trust.policy, store),
+            surroundings: surroundings, logger: logger)
+        host.drainState.restore()
+        caches = CacheMountExchange(host, links: peering.links) { view.nearest }
+        desk = NodeService.open(host, on: peering.links.system)
     }
 
-    static func facts(_ settings: NodeSettings, _ peers: PeerSettings) throws -> NodeHost.Facts {
-        let capacity = settings.capacity
-        return NodeHost.Facts(
-            name: settings.name, version: program, zone: settings.zone, peerAddress: peers.advertise.description,
-            registryAddress: settings.registry.advertise.description, slots: capacity.slots,
-            transfers: capacity.transfers, memoryBytes: Int64(capacity.memory),
-            locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "",
-            platforms: try NodeRequirements.platforms(settings.platforms), dashboardURL: settings.dashboard?.url ?? "")
+    /// Adds the tasks that run until the group is cancelled.
+    func start(in group: inout DiscardingTaskGroup) {
+        group.addTask { await caches.run() }
+        group.addTask { await host.surroundings.remoteCache?.writer.run() }
+        group.addTask { await host.lasting.run() }
+        group.addTask { await host.demands.run() }
+        group.addTask { await host.recordStore.run() }
+        group.addTask { await host.expireClients() }
+        group.addTask { await host.health.run() }
     }
 
-    static func claims(_ name: NodeName, _ links: PeerLinks, _ view: MeshView) -> ClaimKeeper {
-        let world = ClaimKeeper.World(
-            view: { view.homes }, desk: { try await links.desk(of: $0, in: view) },
-            clock: .ofNode)
-        return ClaimKeeper(own: name, firstNumber: UInt64(clamping: Clock.milliseconds()), world: world)
-    }
-
-    static func runner(
+    private static func runner(
         _ store: Store, _ registry: RegistryClient, _ threads: BlockingThreads, _ layers: PeerLayers,
         _ caches: CacheMountFetcher, _ verdicts: StepVerdicts, _ logger: Logger
     ) -> NodeRunner {
@@ -77,7 +89,7 @@ extension NodeProcess {
             shared: NodeRunner.Shared(store: store, peers: caches))
     }
 
-    static func records(_ policy: PolicyKeeper, _ store: Store) -> RecordStore {
+    private static func records(_ policy: PolicyKeeper, _ store: Store) -> RecordStore {
         let kept = policy.settings.records
         let limits = RecordLimits(bytes: kept.bytes(onDiskOf: store.diskBytes), age: kept.age)
         return RecordStore(at: store.root.appending("builds"), limits: limits, now: Clock.milliseconds) { name in
@@ -85,7 +97,7 @@ extension NodeProcess {
         }
     }
 
-    static func surroundings(
+    private static func surroundings(
         _ settings: NodeSettings, _ view: MeshView, _ gossip: NodeGossip, _ trust: NodeTrust, _ bounds: StepBounds,
         _ claims: ClaimKeeper, _ ledger: NodeLedger, _ refusals: Refusals, _ store: Store
     ) -> NodeHost.Surroundings {
@@ -140,7 +152,7 @@ extension NodeHealth {
     }
 }
 
-/// Orders bring their own.
+/// A node has no inputs of its own: each request brings them, so every access here fails or finds nothing.
 private struct NoInputs: StageInputs {
     func snapshot(of stage: StageIndex, _ key: ContextKey) throws -> ContextSnapshot {
         throw UsageError("a node has no build context of its own")

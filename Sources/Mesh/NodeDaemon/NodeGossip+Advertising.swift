@@ -1,4 +1,4 @@
-// Advertises what comes to a node's store and what leaves it.
+// Advertises what enters a node's store and what leaves it.
 import BlobExchange
 import BlobStore
 import Gossip

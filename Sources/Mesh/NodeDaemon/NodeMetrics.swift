@@ -121,7 +121,7 @@ struct NodeMetrics: HTTPService {
         }
         page.histogram(
             "weft_stage_seconds", "Duration of stages built on this node.",
-            counts: Array(zip(WorkCounts.Values.bounds, values.counts)), sum: values.seconds)
+            counts: values.durations.buckets, sum: values.durations.sum)
     }
 
     private func addMembers(to page: inout MetricsPage) async {

@@ -1,4 +1,4 @@
-// What the node with `tls.enrollment` does beyond the others: it adds voters and forgets workers.
+// Runs the extra duties of the node with `tls.enrollment`: it adds voters and forgets workers.
 import Enrollment
 import Gossip
 import MeshProtocol
@@ -16,13 +16,15 @@ extension NodeProcess {
     func runEnrollment() async {
         guard let enrollment else { return }
         let own = PeerIdentity(name: settings.name, role: .node, classes: [])
-        let grower = VoterGrower(enrollment, view, logger) { [host, links, view] name, query in
+        let grower = VoterGrower(enrollment, peering.view, logger) { [host = execution.host, peering] name, query in
             if name == own.name { return await host.ledger(query, from: own) }
-            guard let address = view.address(of: name) else { throw TransientNodeError("\(name) is not a member of the mesh") }
-            return try await links.node(at: address).desk.ledger(query)
+            guard let address = peering.view.address(of: name) else {
+                throw TransientNodeError("\(name) is not a member of the mesh")
+            }
+            return try await peering.links.node(at: address).desk.ledger(query)
         }
-        gossip.member.tell(.join(grower.seeds))
-        async let _: Void = WorkerExpiry.run(enrollment, view, logger)
+        peering.gossip.member.tell(.join(grower.seeds))
+        async let _: Void = WorkerExpiry.run(enrollment, peering.view, logger)
         await grower.run()
     }
 }

@@ -1,12 +1,9 @@
-// A node while it runs: its store, its links, its view of the mesh, and the listeners; joined here and nowhere else.
+// Assembles a node from its parts.
 import BlobExchange
 import BlobStore
-import Claims
 import CommandSupport
-import Digests
 import Executor
 import Gossip
-import Images
 import Ledgers
 import Linux
 package import Logging
@@ -15,39 +12,31 @@ import MeshProtocol
 import NodeState
 import PKI
 import PeerConnections
-import RPC
-import RemoteCaching
 import RemoteExecution
 import Reports
 import Sandbox
 package import Settings
 import SystemPackage
-import TLS
-import Transport
 import VoterSupervisor
 
+/// `NodeProcess` is a running mesh node. Its initializer opens the store and connects the parts, and `run` binds the
+/// listeners and starts the parts.
 package struct NodeProcess {
+    static let program = "weft-" + Program.version
+
     let settings: NodeSettings
     let peers: PeerSettings
     let logger: Logger
     let trust: NodeTrust
     let store: Store
     let threads: BlockingThreads
-    let links: PeerLinks
-    let view: MeshView
-    let gossip: NodeGossip
-    let claims: ClaimKeeper
+    let peering: NodePeering
     let transfers: NodeTransfers
     let cleaning: StoreEvictor
     let bounds: StepBounds
     let ledger: NodeLedger
-    let host: NodeHost
-    let caches: CacheMountExchange
-    /// Held: the system knows its actors weakly.
-    private let desk: NodeDesk
-    /// Of the peers listener.
-    let refusals: Refusals
-    /// Nil where the config names no address for them.
+    let execution: NodeExecution
+    /// This is nil if the config gives no address for the locks.
     let locks: NodeLocks?
     let dashboard: NodeDashboard?
 
@@ -56,64 +45,50 @@ package struct NodeProcess {
             throw UsageError(
                 "the config has only one of `tls` and `peers`: a mesh node needs both, a standalone registry neither")
         }
-        (self.settings, self.peers, self.logger) = (settings, peers, logger)
+        self.settings = settings
+        self.peers = peers
+        self.logger = logger
         if settings.runsSteps { try HostProbes.requireForSteps(store: settings.store) }
         var facts = try Self.facts(settings, peers)
         facts.unpacksLayers = HostMounts.hasOwnNamespace
         store = try NodeStore.open(settings.store, logger)
-        let trust = try NodeTrust(settings, tls, logger)
-        self.trust = trust
+        trust = try NodeTrust(settings, tls, logger)
         threads = BlockingThreads()
         if settings.runsSteps { try RuntimeState.makeDirectory() }
         try RuntimeState.reapDead(of: store) { event in
             if case .warning(let text) = event { logger.warning("\(text)") }
         }
 
-        let refusals = Refusals(at: "peers", logger: logger)
-        self.refusals = refusals
-        let system = MeshSystem(
-            name: settings.name, program: Self.program,
-            clock: .ofNode,
-            refused: { refusals.note(.role, of: $0.name, $1) })
-        let view = MeshView(own: settings.name, denied: trust.denied)
-        self.view = view
-        links = PeerLinks(
-            system: system, context: trust.client, denied: trust.denied, logger: logger, measured: view.note)
-        gossip = try NodeGossip(settings, Self.card(settings, peers, trust.leaf), trust, links, view, logger)
-        claims = Self.claims(gossip.name, links, view)
-
+        peering = try NodePeering(settings, peers, trust, logger)
         transfers = try NodeTransfers(
-            settings, authority: tls.authority, beliefs: GossipLocator(gossip.availability),
+            settings, authority: tls.authority, beliefs: GossipLocator(peering.gossip.availability),
             in: .init(
-                store: store, threads: threads, links: links, view: view, trust: trust, refusals: refusals,
-                logger: logger))
+                store: store, threads: threads, links: peering.links, view: peering.view, trust: trust,
+                refusals: peering.refusals, logger: logger))
 
         cleaning = StoreEvictor.ofNode(store, settings, logger)
         bounds = try StepBounds(trust.policy, store, threads, cleaning, logger)
         facts.unenforced = bounds.unenforced.keys
-        let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
+        let world = NodeVoter.World(peering.view, peering.links) { [card = peering.gossip.card] votes in
+            card.change { $0.isVoter = votes }
+        }
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
-        let fetcher = CacheMountFetcher(links: links, logger: logger) { view.nearest }
-        var runner = Self.runner(store, transfers.bases, threads, transfers.layers, fetcher, trust.verdicts, logger)
-        var surroundings = Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store)
-        surroundings.viewer = { try await trust.viewer($0) }
-        surroundings.classSlots = { [bounds] in bounds.classSlots }
-        surroundings.given = transfers.blobs.given
-        surroundings.remoteCache = NodeRemoteCache(
-            settings.cache, runner, store, threads, transfers.upstreams, trust.verdicts, logger)
-        surroundings.connect(&runner)
-        host = NodeHost(
-            facts, store: store, runner: runner, layers: transfers.layers,
-            contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), access: transfers.access,
-            threads: threads,
-            health: NodeHealth.of(runner, bounds, logger), records: Self.records(trust.policy, store),
-            surroundings: surroundings, logger: logger)
-        host.restoreDrain()
-        caches = CacheMountExchange(host, links: links) { view.nearest }
-        desk = NodeDesk.open(host, on: system)
-        dashboard = try settings.dashboard.map { [host, desk, links] in
-            try NodeDashboard($0, trust, host, desk, links, logger)
+        execution = NodeExecution(
+            settings, facts, store: store, threads: threads, trust: trust, peering: peering, transfers: transfers,
+            bounds: bounds, ledger: ledger, logger: logger)
+        dashboard = try settings.dashboard.map { [trust, execution, peering] in
+            try NodeDashboard($0, trust, execution.host, execution.desk, peering.links, logger)
         }
+    }
+
+    private static func facts(_ settings: NodeSettings, _ peers: PeerSettings) throws -> NodeHost.Facts {
+        let capacity = settings.capacity
+        return NodeHost.Facts(
+            name: settings.name, version: program, zone: settings.zone, peerAddress: peers.advertise.description,
+            registryAddress: settings.registry.advertise.description, slots: capacity.slots,
+            transfers: capacity.transfers, memoryBytes: Int64(capacity.memory),
+            locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "",
+            platforms: try NodeRequirements.platforms(settings.platforms), dashboardURL: settings.dashboard?.url ?? "")
     }
 }

@@ -36,7 +36,8 @@ struct NodeRegistry {
         members: @escaping @Sendable () -> [String] = { [] }, store: Store, threads: BlockingThreads,
         missing: any MissingContents, logger: Logger
     ) throws {
-        (self.authority, self.settings) = (authority, settings)
+        self.authority = authority
+        self.settings = settings
         tls = try settings.tls.map { try CurrentTLSContext(Self.tls($0, authority)) }
         let contents = StoredContents(store: store, cores: Self.compressionCores)
         rights = SettingsRights(try Self.rights(settings)) { refusal($0) == nil ? Self.names(in: $0) : [] }

@@ -1,4 +1,4 @@
-// How a node ends: it finishes its running stages, hands its steps and cache mounts to peers, and waits for downloads.
+// Stops a node: it finishes running stages, hands steps and cache mounts to peers, and waits for downloads.
 import BlobExchange
 import Gossip
 import MeshProtocol
@@ -8,16 +8,6 @@ import RPC
 import RemoteExecution
 import Settings
 import Transport
-
-struct NodeListeners {
-    let peers: Listener
-    let registry: Listener
-    let locks: Listener?
-    var metrics: Listener?
-    var dashboard: Listener?
-
-    var all: [Listener] { [peers, registry] + [locks, metrics, dashboard].compactMap(\.self) }
-}
 
 struct NodeShutdown {
     /// The time between two checks for running stages and downloads.
@@ -41,12 +31,12 @@ struct NodeShutdown {
     private let drainTimeout: Duration
 
     init(of node: NodeProcess) {
-        host = node.host
-        links = node.links
-        view = node.view
-        gossip = node.gossip
+        host = node.execution.host
+        links = node.peering.links
+        view = node.peering.view
+        gossip = node.peering.gossip
         blobs = node.transfers.blobs
-        caches = node.caches
+        caches = node.execution.caches
         drainTimeout = node.settings.drainTimeout
     }
 
@@ -75,7 +65,7 @@ struct NodeShutdown {
 
     /// The shutdown takes at most `drainTimeout`, plus 20 s for the handover and for leaving the mesh.
     func run(closing listeners: NodeListeners, drains: Bool) async {
-        host.end("it is shutting down")
+        host.drainState.end("it is shutting down")
         let deadline = ContinuousClock.now.advanced(by: drains ? drainTimeout : .zero)
         if drains { await drain(until: deadline) }
         gossip.member.tell(.leave)

@@ -1,4 +1,4 @@
-// Opens a node's store, which for a rootless node belongs to a subordinate ID.
+// Opens a node's store.
 import BlobStore
 import FoundationEssentials
 import Linux
@@ -6,6 +6,7 @@ import Logging
 import PKI
 import SystemPackage
 
+/// `NodeStore` creates the store if necessary. For a rootless node it gives the top directories to a subordinate ID.
 enum NodeStore {
     static func open(_ path: String, _ logger: Logger) throws -> Store {
         let user = Rootless.fileOwner

@@ -42,8 +42,12 @@ struct NodeTransfers {
     let bases: RegistryClient
 
     init(_ settings: NodeSettings, authority: String, beliefs: GossipLocator, in world: World) throws {
-        let (store, threads, links, logger) = (world.store, world.threads, world.links, world.logger)
-        let (view, trust) = (world.view, world.trust)
+        let store = world.store
+        let threads = world.threads
+        let links = world.links
+        let logger = world.logger
+        let view = world.view
+        let trust = world.trust
         let ofNode = try RegistryConfiguration.ofNode(settings, logger)
         let configuration = ofNode.forConfiguredRegistries
         upstreams = RegistryClient(configuration)

@@ -1,4 +1,4 @@
-// A node's identity and whom it trusts: its certificates, the mesh's revocations and policy, and the keys of results.
+// Loads a node's identity and decides whom it trusts.
 import BlobExchange
 import CommandSupport
 import Dashboard
@@ -15,6 +15,8 @@ import Synchronization
 import SystemPackage
 import TLS
 
+/// `NodeTrust` holds the node's certificates, the mesh's revocations and policy, and the key that signs results. A
+/// reload applies to new connections and new results.
 struct NodeTrust {
     let files: MeshFiles
     let certificates: CertificateRenewal
@@ -54,7 +56,8 @@ struct NodeTrust {
         let read = try files.read(ofNode: settings.name)
         server = try CurrentTLSContext(read.settings(.server))
         client = try CurrentTLSContext(read.settings(.client))
-        (leaf, key) = (read.leaf, read.key)
+        leaf = read.leaf
+        key = read.key
         verdicts = try StepVerdicts(
             files, signer: try files.signer(read), denials: { denied.current }, logger)
         distrust = PeerPenalties(logger: logger)

@@ -46,7 +46,8 @@ package struct SoleNode {
         let metrics = try await numbers(of: listener)
         // Before it is said to be up: who reads that may send a signal at once.
         let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
+        let signals = StopSignals(hangsUp: false)
+        let reloads = ReloadSignals()
         signals.call { stop.finish() }
         logger.notice(
             "weft node \(settings.name) is up as a standalone registry: set `tls` and `peers` to join a mesh",

@@ -46,7 +46,8 @@ final class StepBounds: Sendable {
         if let warning = unenforced.warning { logger.warning("\(warning)") }
         var group: StepsGroup?
         do {
-            let (root, bytes) = (RuntimeState.root(of: store.work.path), Int64(config.capacity.memory))
+            let root = RuntimeState.root(of: store.work.path)
+            let bytes = Int64(config.capacity.memory)
             if config.runsSteps, !unenforced.lacksMemory { group = try StepsGroup(stateRoot: root, memory: bytes) }
         } catch { logger.warning("cannot enforce `capacity.memory` across stages", metadata: ["reason": "\(error)"]) }
         memory = group

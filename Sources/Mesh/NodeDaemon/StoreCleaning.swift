@@ -1,4 +1,4 @@
-// Cleaning of this host's store, with all that says what must stay: of the command, and of a node now and then.
+// Runs the garbage collection of this host's store, for the command line and for a node.
 package import BlobStore
 import CommandSupport
 import Executor
@@ -10,13 +10,18 @@ package import Settings
 import Stages
 package import SystemPackage
 
+/// `StoreCleaning` gives the cleaner everything that keeps content alive: tags, the images in the node's registry, and
+/// the layers of step records.
 package struct StoreCleaning: Sendable {
     private let store: Store
     /// Repos of the node's registry whose images can be had again.
     private let caches: [RepoPattern]
     private let manifests = ManifestParts()
 
-    package init(_ store: Store, caches: [RepoPattern]) { (self.store, self.caches) = (store, caches) }
+    package init(_ store: Store, caches: [RepoPattern]) {
+        self.store = store
+        self.caches = caches
+    }
 
     /// A folder that is none of a store is not made into one. What killed processes left is cleared away first, unless
     /// one only looks.

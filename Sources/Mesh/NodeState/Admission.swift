@@ -1,4 +1,4 @@
-// The slots of a node as tasks see them: they wait for one, and give it back.
+// Lets tasks wait for the slots of a node.
 package import MeshProtocol
 package import RPC
 import Scheduling
@@ -7,7 +7,10 @@ package import Stages
 import Synchronization
 import Tasks
 
+/// `Admission` runs work once its `SlotQueue` grants a slot, and releases the slot however the work ends. While it is
+/// closed, it refuses all waiting work.
 package final class Admission: Sendable {
+    /// `Turn` is the decision for one waiter.
     private enum Turn: Sendable { case granted, refused, recalled }
 
     private struct State {

@@ -1,9 +1,11 @@
-// The actor that keeps what nodes say they hold: feeds the machine of availability and sends what it asks for.
+// Runs the gossip about which nodes hold which steps, layers and blobs.
 package import Gossip
 package import MeshProtocol
 
+/// `AvailabilityKeeper` feeds events to the `Holdings` state machine, and sends the packets that it emits. Events from
+/// peers may be dropped under load, but changes of the own store never are.
 package actor AvailabilityKeeper {
-    /// What availability needs of the world.
+    /// `World` holds the network, the clock and the distances, which a simulation replaces.
     package struct World: Sendable {
         /// Fails silently: what does not arrive is made up for by a later exchange.
         package let send: @Sendable (AvailabilityPacket, NodeName) async -> Void

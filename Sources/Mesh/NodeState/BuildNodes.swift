@@ -1,8 +1,10 @@
-// The nodes of a mesh as one build sees them: with its own workers, and with this process standing in for missing ones.
+// Presents the nodes of a mesh to one build.
 package import Scheduling
 package import Solver
 import Synchronization
 
+/// `BuildNodes` gives a build a worker for each node, and tells it in order which nodes join and leave. It offers this
+/// process for work that no node can take.
 package final class BuildNodes: Sendable {
     private struct State {
         var makeWorker: (@Sendable (NodePlace) -> any WorkerLink)?
@@ -12,7 +14,7 @@ package final class BuildNodes: Sendable {
     }
 
     let build: String
-    /// As `ShippedOrder.groups`.
+    /// As `ShippedRequest.groups`.
     package let groups: [String]
     private let mesh: MeshNodes
     private let state = Mutex(State())

@@ -1,4 +1,4 @@
-// Runs a step under its claim, and tells its client while another build has that.
+// Runs a step under its claim, and tells its client while another build holds the claim.
 package import Claims
 package import MeshProtocol
 import Scheduling

@@ -1,7 +1,8 @@
-// What a client tells each node: a share of its backlog, and how many slots its build has on the others.
+// Computes what a client reports to each node about its demand.
 package import MeshProtocol
 
-/// A process with several builds reports their sum, under the name of the oldest.
+/// `DemandShares` tells each node its share of the backlog, and how many slots the build has on the others. A process
+/// with several builds reports their sum, under the name of the oldest.
 package struct DemandShares: Sendable {
     private static let skipsMax = 9
 

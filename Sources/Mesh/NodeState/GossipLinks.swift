@@ -1,7 +1,8 @@
-// Carries packets of membership and availability: each is one call to the node that it is for.
+// Sends the packets of membership and availability.
 package import Gossip
 package import MeshProtocol
 
+/// `GossipLinks` sends each packet as one RPC to its node. It ignores failures, since gossip tolerates lost packets.
 package struct GossipLinks: Sendable {
     private let links: any NodeLinks
 
@@ -14,7 +15,7 @@ package struct GossipLinks: Sendable {
             guard let address = PeerAddress(address), let (_, desk) = try? await links.node(at: address) else { return }
             _ = try? await desk.gossip(message)
         case .stranger(let name):
-            guard let desk = try? NodeDesk.at(name.text, from: links.system) else { return }
+            guard let desk = try? NodeService.at(name.text, from: links.system) else { return }
             _ = try? await desk.gossip(message)
         }
     }

@@ -2,6 +2,7 @@
 
 package import MeshProtocol
 
+/// `GroupDemands` reports only the largest groups, and withdraws the report of a group that is no longer among them.
 package struct GroupDemands: Sendable {
     /// Each costs an RPC to every node a second. Smaller groups count only with their slots on the node that decides.
     private static let groupsMax = 8

@@ -1,9 +1,11 @@
-// What a client last heard of one node.
+// Keeps what a client last heard of one node.
 import MeshProtocol
 import Scheduling
 import Solver
 import Stages
 
+/// `KnownNode` is a node's latest card, as it applies to the client's class. The node keeps its number when it leaves
+/// and returns.
 struct KnownNode {
     let number: Scheduler.NodeID
     let name: String
@@ -30,7 +32,8 @@ struct KnownNode {
     mutating func update(
         from answer: NodeDiscovery.Answer, for buildClass: String, isScoped: Bool, allowsEmulation: Bool
     ) -> Bool {
-        let (card, before) = (answer.card, self)
+        let card = answer.card
+        let before = self
         address = answer.address
         isPresent = true
         let isTooOld = isScoped && answer.version < ProtocolVersion.scopes

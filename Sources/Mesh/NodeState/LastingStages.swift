@@ -1,20 +1,21 @@
-// The stages of a node that outlive their calls: a caller whose link broke finds them going on when it orders them again.
+// Keeps a node's stages running while their client reconnects.
 package import MeshProtocol
 package import RPC
 import Stages
 import Synchronization
 import Tasks
 
-/// A stage that has begun goes on for `absenceMax` without a link to whoever ordered it. It ends at once when its caller
-/// wants that, when its caller is denied, and when nobody could find it again because it has no name. One that others wait
-/// for is not given up: they would begin anew.
+/// `LastingStages` lets a client whose link broke rejoin a running stage by repeating its request. A stage that has
+/// begun goes on for `absenceMax` without its client. It ends at once if the client cancels it or is revoked, or if it
+/// has no digest to be found by. A stage that other builds wait for is not abandoned, since they would have to start
+/// over.
 package final class LastingStages: Sendable {
     package typealias Make = @Sendable (StageLogBroadcaster) async -> StageOutcome
     private typealias Work = @Sendable () async -> Void
 
     package static let absenceMax = Duration.seconds(30)
 
-    /// What makes two orders ask for one thing: who asks, with what rights, the name, and what it is made on and from.
+    /// `Key` is equal for requests that ask for the same stage: the same caller, partition, claim and input layers.
     private struct Key: Hashable, Sendable {
         let caller: PeerIdentity
         let partition: String
@@ -22,11 +23,13 @@ package final class LastingStages: Sendable {
         let ground: StepRecord
     }
 
+    /// `Waiter` is an RPC that waits for the outcome of a stage.
     private struct Waiter: Sendable {
         let call: IncomingCall
         let answer: CheckedContinuation<StageOutcome, Never>
     }
 
+    /// `Running` holds the handles of a stage's task.
     private struct Running: Sendable {
         /// Of the order that it was begun for.
         let number: UInt64
@@ -34,6 +37,7 @@ package final class LastingStages: Sendable {
         let stopper = JobStopper()
     }
 
+    /// `Stage` is a running stage that requests may join.
     private struct Stage: Sendable {
         let running: Running
         let key: Key
@@ -59,7 +63,8 @@ package final class LastingStages: Sendable {
         }
     }
 
-    private enum Fate: Sendable {
+    /// `Resolution` says what happens to a stage when a waiter leaves.
+    private enum Resolution: Sendable {
         case goesOn
         /// For a while.
         case isLeft(Running, ClaimKey)
@@ -93,9 +98,10 @@ package final class LastingStages: Sendable {
             return (running, true, [])
         }
 
-        mutating func leave(_ number: UInt64, isCutOff: Bool) -> (Waiter?, Fate) {
+        mutating func leave(_ number: UInt64, isCutOff: Bool) -> (Waiter?, Resolution) {
             guard let place = stages.firstIndex(where: { $0.waiters[number] != nil }) else { return (nil, .goesOn) }
-            let (waiter, running) = (stages[place].waiters.removeValue(forKey: number), stages[place].running)
+            let waiter = stages[place].waiters.removeValue(forKey: number)
+            let running = stages[place].running
             running.voice.close(to: number)
             guard stages[place].waiters.isEmpty else { return (waiter, .goesOn) }
             // What has not begun loses nothing.
@@ -156,16 +162,15 @@ package final class LastingStages: Sendable {
     /// The outcome of `make`, or that of an earlier order for the same; `.stopped` for a call that has ended. Only `make`
     /// holds the order, with its secrets: both go when it returns.
     package func perform(
-        _ order: ShippedOrder, for call: IncomingCall, _ events: EventQueue, _ make: @escaping Make
+        _ order: ShippedRequest, for call: IncomingCall, _ events: EventQueue, _ make: @escaping Make
     ) async -> StageOutcome {
         let number = state.withLock { $0.newNumber() }
         let listener = StageLogBroadcaster.Listener(number: number, title: order.order.title, events: events)
         guard let claim = order.want?.key, let ground = order.order.step(making: nil) else {
             return await make(StageLogBroadcaster(listener))
         }
-        let (key, build) = (
-            Key(caller: call.peer, partition: order.partition, claim: claim, ground: ground), order.build
-        )
+        let key = Key(caller: call.peer, partition: order.partition, claim: claim, ground: ground)
+        let build = order.build
         return await withTaskCancellationHandler {
             await withCheckedContinuation { answer in
                 enter(listener, key, build, Waiter(call: call, answer: answer), make)

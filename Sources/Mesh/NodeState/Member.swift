@@ -1,8 +1,10 @@
-// The actor that keeps a node's view of the mesh: feeds the machine of membership and sends what it asks for.
+// Runs the membership protocol of a node.
 package import Gossip
 
+/// `Member` feeds events to the `Swim` state machine in order, and sends the packets that it emits. Under load it drops
+/// the oldest events.
 package actor Member {
-    /// What membership needs of the world.
+    /// `World` holds the network and the clock, which a simulation replaces.
     package struct World: Sendable {
         /// Fails silently: a packet that does not arrive is what probes are for.
         package let send: @Sendable (Packet, Swim.Destination) async -> Void
@@ -45,7 +47,6 @@ package actor Member {
     /// Tells the machine; in the order of the calls.
     package nonisolated func tell(_ event: Swim.Event) { sender.yield(event) }
 
-    package var rows: [Swim.Row] { swim.rows }
     /// Gives them to `body` in order with all that `hear` is told.
     package func show(_ body: @Sendable ([Swim.Row]) -> Void) { body(swim.rows) }
     package var counts: Swim.Counts { swim.counts }

@@ -1,5 +1,7 @@
-// How much memory a node reserves for a step: learned from its earlier runs, and more after each kill.
+// Decides how much memory a node reserves for a step.
 
+/// `MemoryPeaks` learns a step's need from its earlier runs, and raises the reservation after each kill. No reservation
+/// exceeds the node's total.
 package struct MemoryPeaks<Key: Hashable & Sendable>: Sendable {
     /// Steps that are remembered; the half that ran longest ago is forgotten first.
     package static var entriesMax: Int { 8_192 }
@@ -17,7 +19,10 @@ package struct MemoryPeaks<Key: Hashable & Sendable>: Sendable {
     package mutating func record(_ key: Key, peak: Int64) {
         guard peak > 0 else { return }
         let known = recent[key] ?? older[key] ?? 0
-        if recent[key] == nil, recent.count >= Self.entriesMax / 2 { (older, recent) = (recent, [:]) }
+        if recent[key] == nil, recent.count >= Self.entriesMax / 2 {
+            older = recent
+            recent = [:]
+        }
         recent[key] = max(peak, known - (known - peak) / 4)
     }
 

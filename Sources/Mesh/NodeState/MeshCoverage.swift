@@ -1,9 +1,10 @@
-// Which work the nodes of a mesh can take between them, and what that leaves to the client.
+// Decides which work the nodes of a mesh leave to the client.
 import Images
 import Scheduling
 import Solver
 import Stages
 
+/// `MeshCoverage` combines the protocol versions, interpreters and platforms of the nodes that accept work.
 struct MeshCoverage: Equatable {
     /// Of the protocol; 0 when no node takes work.
     private var newestVersion: UInt32 = 0

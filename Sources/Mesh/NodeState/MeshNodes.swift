@@ -1,4 +1,4 @@
-// The nodes of a client's mesh: found through any of them, and polled once for all builds of the process.
+// Tracks the nodes of a client's mesh.
 import Digests
 import MeshProtocol
 import RPC
@@ -7,7 +7,8 @@ import Solver
 import Stages
 import Synchronization
 
-/// Numbers the nodes, and tells each `BuildNodes` which join and leave. It does so under its lock, to keep the order.
+/// `MeshNodes` finds all nodes through any one of them, and polls them once for all builds of the process. It numbers
+/// the nodes, and tells each `BuildNodes` which join and leave. It does so under its lock, to keep the order.
 package final class MeshNodes: Sendable {
     private struct State {
         var nodes: [String: KnownNode] = [:]

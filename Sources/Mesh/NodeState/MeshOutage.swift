@@ -1,5 +1,6 @@
-// Why no node of a mesh works for a client.
+// Explains why no node of a mesh works for a client.
 
+/// `MeshOutage` is the reason that a client shows. There is none while any node accepts its work.
 package enum MeshOutage: Hashable, Sendable {
     /// Nodes reject the client's certificate, for this reason.
     case rejected(String)
@@ -10,7 +11,7 @@ package enum MeshOutage: Hashable, Sendable {
     /// A line for each node.
     case noCapacity([String])
 
-    /// A node that answers.
+    /// `Node` describes a node that answers.
     package struct Node: Sendable {
         let name: String
         /// Nil when it accepts the client's work.
@@ -19,7 +20,9 @@ package enum MeshOutage: Hashable, Sendable {
         let classes: [String]
 
         package init(name: String, refusal: String?, classes: [String]) {
-            (self.name, self.refusal, self.classes) = (name, refusal, classes)
+            self.name = name
+            self.refusal = refusal
+            self.classes = classes
         }
     }
 

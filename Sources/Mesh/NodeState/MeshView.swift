@@ -1,10 +1,10 @@
-// The mesh as one node sees it now: what its membership says, for everybody in the process who asks.
+// Keeps a node's current view of the mesh.
 package import Claims
 package import Gossip
 package import MeshProtocol
 import Synchronization
 
-/// Who has no place in the mesh any more.
+/// `DeniedNodes` tells which nodes are revoked.
 package protocol DeniedNodes: Sendable {
     /// Why the certificate (DER) of a node is refused; nil when it is not.
     func refusal(of certificate: [UInt8]) -> String?
@@ -12,6 +12,8 @@ package protocol DeniedNodes: Sendable {
     func hear(_ listener: @escaping @Sendable () -> Void)
 }
 
+/// `MeshView` is a copy of the membership that any thread can read without waiting for gossip. A revoked node leaves
+/// its lists as soon as the revocation is known.
 package final class MeshView: Sendable {
     private struct State {
         /// All that membership knows; whoever is denied is nobody for others.
@@ -29,12 +31,17 @@ package final class MeshView: Sendable {
 
         func seen(_ name: String) -> Swim.Row? { denied.contains(name) ? nil : rows[name] }
 
-        mutating func moveHomes() { (number, homes, peers) = (number + 1, nil, nil) }
+        mutating func moveHomes() {
+            number = number + 1
+            homes = nil
+            peers = nil
+        }
 
         /// Round trips within the own zone, and behind them those to others.
         func distance(to row: Swim.Row, from own: String) -> Int {
             let isNear = rows[own].map { $0.card.zone == row.card.zone } ?? true
-            let (probed, dialed) = (row.roundTripMicroseconds, dialed[row.name.text])
+            let probed = row.roundTripMicroseconds
+            let dialed = dialed[row.name.text]
             let measured = neighbors.contains(row.name.text) ? probed ?? dialed : dialed ?? probed
             let time = min(measured ?? MeshView.unmeasured, MeshView.farthest)
             return isNear ? time : MeshView.farthest + 1 + time
@@ -52,7 +59,8 @@ package final class MeshView: Sendable {
 
     /// - Parameter denied: who falls out of this view, as soon as that is known.
     package init(own: String, denied: (any DeniedNodes)? = nil) {
-        (self.own, self.denied) = (own, denied)
+        self.own = own
+        self.denied = denied
         denied?.hear { [weak self] in self?.leaveOutDenied() }
     }
 
@@ -72,7 +80,8 @@ package final class MeshView: Sendable {
         state.withLock { state in
             state.rows = Dictionary(rows.map { ($0.name.text, $0) }) { $1 }
             state.denied = state.denied.filter { state.rows[$0] != nil }
-            (state.dialed, state.peers) = (state.dialed.filter { state.rows[$0.key] != nil }, nil)
+            state.dialed = state.dialed.filter { state.rows[$0.key] != nil }
+            state.peers = nil
         }
     }
 

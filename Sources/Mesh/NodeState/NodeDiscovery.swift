@@ -4,12 +4,15 @@ import RPC
 import Stages
 import Synchronization
 
+/// `NodeDiscovery` decides which addresses are polled next. It bounds the polls in flight, and never polls one address
+/// twice at once.
 final class NodeDiscovery: Sendable {
+    /// `Answer` is what one poll learned about a node.
     struct Answer {
         let name: String
         let address: PeerAddress
-        let desk: NodeDesk
-        let card: NodeCard
+        let desk: NodeService
+        let card: NodeInfo
         let version: UInt32
         /// The live members, if the node was asked for them.
         let others: [PeerAddress]
@@ -62,6 +65,7 @@ final class NodeDiscovery: Sendable {
 
     func endPoll(of address: PeerAddress) { state.withLock { _ = $0.polling.remove(address) } }
 
+    /// `News` is an event of the first round of polls.
     private enum News {
         case answer(Answer?)
         /// The timeout that began at this number of answers has passed.
@@ -80,7 +84,10 @@ final class NodeDiscovery: Sendable {
     func firstAnswers(_ ask: @escaping @Sendable (PeerAddress, _ listsMembers: Bool) async -> Answer?) async -> [Answer]
     {
         await withTaskGroup(of: News.self) { group in
-            var (answers, waiting, met, open) = ([Answer](), join, Set(join), 0)
+            var answers = [Answer]()
+            var waiting = join
+            var met = Set(join)
+            var open = 0
             func askNext() {
                 while open < Self.asksMax, !waiting.isEmpty {
                     let address = waiting.removeFirst()

@@ -1,9 +1,10 @@
-// Whether a node's host can run steps, as trial steps show (Nodes.md#unhealthy-nodes).
+// Decides by trial steps whether a node's host can run steps (Nodes.md#unhealthy-nodes).
 package import RPC
 import Synchronization
 import Tasks
 
-/// What the results of trials amount to. Only trials count, so no failure of a build's step takes a node out.
+/// `TrialHistory` derives a node's health from its trials: two failures in a row make it unhealthy. Only trials count,
+/// so no failure of a build's step takes a node out.
 package struct TrialHistory: Sendable {
     private static let healthyInterval = Duration.seconds(300)
     private static let retryIntervalMax = Duration.seconds(16)
@@ -22,17 +23,23 @@ package struct TrialHistory: Sendable {
 
     package mutating func record(failure: String?, now: Duration) {
         guard let failure else {
-            (fault, retryInterval, nextTrialAt) = (nil, .zero, now + Self.healthyInterval)
+            fault = nil
+            retryInterval = .zero
+            nextTrialAt = now + Self.healthyInterval
             return
         }
         if retryInterval > .zero { fault = failure }
-        (failureCount, lastFailure) = (failureCount + 1, failure)
+        failureCount = failureCount + 1
+        lastFailure = failure
         retryInterval = min(max(retryInterval * 2, .seconds(1)), Self.retryIntervalMax)
         nextTrialAt = now + retryInterval
     }
 }
 
+/// `NodeHealth` runs trials periodically and after a step has failed. Only one trial runs at a time, and each has a
+/// timeout.
 package final class NodeHealth: Sendable {
+    /// `World` holds the trial and the clock, which tests replace.
     package struct World: Sendable {
         let clock: MeshClock
         /// Throws why the host cannot run a step.
@@ -46,7 +53,10 @@ package final class NodeHealth: Sendable {
             clock: MeshClock, trial: @escaping @Sendable () async throws -> Void,
             suspectsFault: @escaping @Sendable () async -> Bool, changed: @escaping @Sendable (String?) -> Void
         ) {
-            (self.clock, self.trial, self.suspectsFault, self.changed) = (clock, trial, suspectsFault, changed)
+            self.clock = clock
+            self.trial = trial
+            self.suspectsFault = suspectsFault
+            self.changed = changed
         }
     }
 
@@ -123,7 +133,8 @@ package final class NodeHealth: Sendable {
             }
         } catch { failure = "\(error)".split(whereSeparator: \.isNewline).joined(separator: " ") }
         try Task.checkCancellation()
-        let (before, now) = (history.fault, world.clock.now())
+        let before = history.fault
+        let now = world.clock.now()
         state.withLock { $0.history.record(failure: failure, now: now) }
         if (before == nil) != (history.fault == nil) { world.changed(history.fault) }
     }

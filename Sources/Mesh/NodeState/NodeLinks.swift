@@ -1,10 +1,10 @@
-// The ways from this process to nodes, whoever makes them: over sockets, or in a simulation.
+// Defines how a process reaches nodes, over sockets or in a simulation.
 package import MeshProtocol
 package import RPC
 import Solver
 import Stages
 
-/// A node as it is asked.
+/// `NodePlace` is the name of a node and the address at which it is dialled.
 package struct NodePlace: Hashable, Sendable {
     package let name: String
     package let address: PeerAddress
@@ -26,7 +26,7 @@ package struct NodePlace: Hashable, Sendable {
     }
 }
 
-/// Who was reached, and how the link to it ended.
+/// `EndedLink` names the node of a link that has ended, and the reason.
 package struct EndedLink: Sendable {
     package let name: String
     package let reason: String
@@ -37,10 +37,11 @@ package struct EndedLink: Sendable {
     }
 }
 
+/// `NodeLinks` gives the RPC interface of the node at an address, and dials it if there is no link.
 package protocol NodeLinks: Sendable {
     var system: MeshSystem { get }
     /// The node behind `address`, with a link to it that is made when there is none. Throws `TransientNodeError`.
-    func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk)
+    func node(at address: PeerAddress) async throws -> (name: String, desk: NodeService)
     /// The node's own address, where `address` is that of a load balancer or another alias. Throws `TransientNodeError`.
     func resolve(_ address: PeerAddress) async throws -> PeerAddress
     /// From now on `listener` hears of links that ended, and nobody else does; it returns at once.
@@ -51,7 +52,7 @@ extension NodeLinks {
     package func resolve(_ address: PeerAddress) async throws -> PeerAddress { address }
 
     /// The desk of the node `name`, as far as `view` knows it. Throws `TransientNodeError`.
-    package func desk(of name: String, in view: MeshView) async throws -> NodeDesk {
+    package func desk(of name: String, in view: MeshView) async throws -> NodeService {
         // Who is dead is not called: its silence would take its time.
         guard view.isPresent(name), let address = view.address(of: name) else {
             throw TransientNodeError("node \(name) not found")
@@ -60,7 +61,7 @@ extension NodeLinks {
     }
 }
 
-/// A node could not be reached, or broke off: another try, or another node, may do.
+/// `TransientNodeError` says that a node could not be reached or broke off. A retry or another node may succeed.
 package struct TransientNodeError: RetryableFailure, UnreachedNode, CustomStringConvertible {
     package let description: String
     package let isAbsent: Bool

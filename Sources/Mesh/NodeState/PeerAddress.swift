@@ -1,5 +1,6 @@
-// Where a node is reached, and how people and configs write that.
+// Parses and prints the address of a node.
 
+/// `PeerAddress` is a host and a port. Its text has an IPv6 address in brackets.
 package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     package let host: String
     package let port: Int

@@ -1,15 +1,18 @@
-// The steps and layers of a node that running builds rely on, and so what the node hands over when it stops.
+// Records the steps and layers of a node that running builds rely on.
 package import Digests
 
-/// `Client` identifies one connection. Times are since any fixed moment.
+/// `ResultsInUse` lists what a node hands over when it stops, up to a limit for each client and class. `Client`
+/// identifies one connection. Times are since any fixed moment.
 package struct ResultsInUse<Client: Hashable & Sendable>: Sendable {
+    /// `Results` is a set of steps and layers.
     package struct Results: Equatable, Sendable {
         package var steps: Set<StageDigest> = []
         /// Uncompressed sizes by diff id.
         package var layers: [BlobDigest: Int64] = [:]
 
         package init(steps: Set<StageDigest> = [], layers: [BlobDigest: Int64] = [:]) {
-            (self.steps, self.layers) = (steps, layers)
+            self.steps = steps
+            self.layers = layers
         }
 
         /// Beyond the limit, results are built again if they are needed after the node has stopped.

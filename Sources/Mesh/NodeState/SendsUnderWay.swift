@@ -1,5 +1,7 @@
-// How many packets are under way to each destination: beyond a bound more are dropped, as a network would.
+// Limits the packets in flight to each destination.
 
+/// `SendsUnderWay` counts the sends in flight. The caller drops a packet beyond the limit, so a slow peer cannot pile
+/// up tasks.
 struct SendsUnderWay<Destination: Hashable & Sendable>: Sendable {
     /// To one destination.
     private static var sendsMax: Int { 4 }

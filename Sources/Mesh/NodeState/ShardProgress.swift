@@ -1,4 +1,4 @@
-// How far a shard is that another node works on: what is made, and what the next stages stand on.
+// Tracks a shard that another node builds.
 package import MeshProtocol
 package import Reports
 package import Scheduling
@@ -6,7 +6,8 @@ package import Solver
 package import Stages
 import Synchronization
 
-/// Results come one by one while the node goes on, and once more with its answer: each counts once.
+/// `ShardProgress` knows which stages of a shard are built, and gives the next ones their input layers. Results arrive
+/// one by one and again with the node's response, but each counts once.
 package final class ShardProgress: Sendable {
     private struct State {
         var layers: [StageIndex: LayerID?] = [:]
@@ -52,11 +53,11 @@ package final class ShardProgress: Sendable {
     }
 
     /// What the node is given next: the first stages of `open`, as they were sent.
-    package func part(_ orders: [ShippedOrder]) -> Part {
+    package func part(_ orders: [ShippedRequest]) -> Part {
         Part(progress: self, first: state.withLock { $0.count }, orders: orders)
     }
 
-    private func take(_ result: StageResult, _ number: Int, _ order: ShippedOrder) throws {
+    private func take(_ result: StageResult, _ number: Int, _ order: ShippedRequest) throws {
         try state.withLock { state in
             guard number == state.count else { return }
             let order = order.order.filled(by: state.layers)
@@ -68,10 +69,11 @@ package final class ShardProgress: Sendable {
         }
     }
 
+    /// `Part` takes the results of the stages that were sent in one request.
     package struct Part: Sendable {
         fileprivate let progress: ShardProgress
         fileprivate let first: Int
-        fileprivate let orders: [ShippedOrder]
+        fileprivate let orders: [ShippedRequest]
 
         /// The result of the next stage, while the node goes on.
         package func take(_ result: StageResult) throws {

@@ -1,6 +1,9 @@
-// The clients that wait for an idle slot of a node, and the slots that are offered to them.
+// Keeps the requests of clients for an idle slot of a node.
 
+/// `SlotOffers` holds the requests that wait and those that were offered a slot. The build with the fewest slots gets
+/// the next offer.
 struct SlotOffers: Sendable {
+    /// `Request` is one client's request for a slot.
     struct Request: Sendable {
         let ticket: SlotQueue.Ticket
         /// Slots that its build has in the mesh.

@@ -1,22 +1,27 @@
-// Who may run on a node next: a value, fair between builds.
+// Decides which step runs next on a node.
 import Digests
 import MeshProtocol
 import Scheduling
 
-/// At most `slots` run at once, with no more memory together than there is; one alone always may. Of those that wait, one of
-/// the build with the fewest running in the mesh goes next; within a build, and between equals, the one that came first. Nobody overtakes
-/// it while its memory is not free: many small ones would keep it waiting for ever.
+/// `SlotQueue` is a state machine that shares a node's slots fairly between builds. At most `slots` steps run at once,
+/// and together they reserve no more memory than the node has, but a single step may always run. The next step is one
+/// of the build with the fewest slots in the mesh. Within a build, and between equal builds, the earliest goes first.
+/// No step overtakes it while its memory is not free, since many small steps would starve it.
 ///
-/// Builds may belong to nested groups. The same rule then picks the group first, and groups with equally many take turns.
+/// Builds may belong to nested groups. The same rule then picks the group first, and groups with equally many take
+/// turns.
 ///
-/// A build's next step arrives a moment after its last one ended, when a large build already waits. So a freed slot is held
-/// for its build for `Scheduler.slotHold`, against builds that have more slots and against no others. After a step
-/// that only copies files it is held against all for half that time: the next step would queue again, or move its new layer.
+/// A build's next step arrives a moment after its last one ended, when a large build already waits. So a freed slot is
+/// held for its build for `Scheduler.slotHold`, against builds that have more slots and against no others. After a step
+/// that only copies files it is held against all for half that time: the next step would queue again, or move its new
+/// layer.
 ///
-/// A slot that no step here waits for is offered to a client whose step is queued elsewhere (MeshInternals.md#slot-offers).
+/// A slot that no step here waits for is offered to a client whose step is queued elsewhere
+/// (MeshInternals.md#slot-offers).
 package struct SlotQueue: Sendable {
     package typealias Ticket = UInt64
 
+    /// `Waiter` is a step that waits or runs.
     private struct Waiter: Sendable {
         let ticket: Ticket
         let build: String
@@ -30,6 +35,7 @@ package struct SlotQueue: Sendable {
         let isCopy: Bool
     }
 
+    /// `Hold` keeps a freed slot for the next step of its build.
     private struct Hold: Sendable {
         let build: String
         let path: [String]
@@ -56,7 +62,7 @@ package struct SlotQueue: Sendable {
     package static let tickInterval = Duration.nanoseconds(Scheduler.slotHold) / holdTicks
 
     /// Orders that may wait; more are refused.
-    package static let waitersMax = NodeCard.waitersMax
+    package static let waitersMax = NodeInfo.waitersMax
 
     /// - Parameters:
     ///   - memory: bytes.
@@ -144,7 +150,8 @@ package struct SlotQueue: Sendable {
     }
 
     private func nextWaiter(_ counts: [String: Int]) -> Int? {
-        var (candidates, level) = (Array(waiters.indices), 0)
+        var candidates = Array(waiters.indices)
+        var level = 0
         func rank(_ index: Int) -> (Int, Ticket) {
             (counts[waiters[index].path[level]] ?? 0, waiters[index].places[level])
         }

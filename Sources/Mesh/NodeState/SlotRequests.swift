@@ -6,10 +6,12 @@ import Solver
 import Synchronization
 import Tasks
 
-/// Each node that some build wants has one open request, however many builds there are.
+/// `SlotRequests` keeps one open request to each node that some build wants, however many builds there are. An offer
+/// goes to the build with the fewest slots.
 final class SlotRequests: Sendable {
     typealias Inbox = AsyncStream<NodeChange>.Continuation
 
+    /// `Want` lists the nodes on which one build would take a slot.
     private struct Want {
         let build: String
         let inbox: Inbox
@@ -20,6 +22,7 @@ final class SlotRequests: Sendable {
         let since: Int
     }
 
+    /// `Request` is an open request to one node.
     private struct Request: Sendable {
         let number: Int
         let node: Scheduler.NodeID
@@ -61,7 +64,8 @@ final class SlotRequests: Sendable {
         let changed = state.withLock { state in
             let before = state.wants[build]
             state.counter += 1
-            let (path, growth) = (groups + [build], demand.running - state.running[build, default: 0])
+            let path = groups + [build]
+            let growth = demand.running - state.running[build, default: 0]
             for name in path {
                 let count = state.running[name, default: 0] + growth
                 state.running[name] = count > 0 ? count : nil
@@ -117,7 +121,7 @@ final class SlotRequests: Sendable {
         defer { withExtendedLifetime(taker) {} }
         let running =
             state.withLock { state in state.neediest(for: request.node).flatMap { state.running[$0.path[0]] } } ?? 0
-        try await NodeDesk.at(node, from: system).offerSlot(
+        try await NodeService.at(node, from: system).offerSlot(
             SlotRequest(taker: name, buildClass: buildClass, running: running))
     }
 

@@ -1,11 +1,14 @@
-// Sends a stage's events to all requests that wait for it, each under that request's title.
+// Sends a stage's events to all requests that wait for it.
 package import MeshProtocol
 package import Reports
 package import Scheduling
 import Stages
 import Synchronization
 
+/// `StageLogBroadcaster` reports each event under the title of the request that receives it. A client that reconnects gets the
+/// last lines that it missed.
 package final class StageLogBroadcaster: Sendable {
+    /// `Listener` is a request that receives the events.
     struct Listener: Sendable {
         /// Of its order.
         let number: UInt64
@@ -13,6 +16,7 @@ package final class StageLogBroadcaster: Sendable {
         let events: EventQueue
     }
 
+    /// `Hearing` tracks which lines one listener has received.
     private struct Hearing {
         let listener: Listener
         /// The first line that it is told.
@@ -80,7 +84,7 @@ package final class StageLogBroadcaster: Sendable {
     }
 
     /// Asks the same client as `askSSHAgent`. Nil if it does not answer.
-    package func askImports(_ query: StepQuery) async -> RememberedSteps? {
+    package func askImports(_ query: StepQuery) async -> CachedSteps? {
         try? await state.withLock { $0.hearings.last?.listener }?.events.askImports(query)
     }
 
@@ -110,7 +114,7 @@ package final class StageLogBroadcaster: Sendable {
     }
 }
 
-/// The last lines of a stage, for whoever comes back.
+/// `LastLines` buffers a bounded number of a stage's last lines for a client that reconnects.
 private struct LastLines {
     static let linesMax = 1_000
     static let bytesMax = 1 << 20

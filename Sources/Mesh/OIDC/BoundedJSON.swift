@@ -13,7 +13,10 @@ enum BoundedJSON {
     }
 
     private static func isWithinLimits(_ bytes: [UInt8]) -> Bool {
-        var (depth, values, isInString, isEscaped) = (0, 0, false, false)
+        var depth = 0
+        var values = 0
+        var isInString = false
+        var isEscaped = false
         for byte in bytes {
             switch Unicode.Scalar(byte) {
             // JSONDecoder would take it for UTF-16, in which this loop can't tell strings.
@@ -21,7 +24,9 @@ enum BoundedJSON {
             case _ where isEscaped: isEscaped = false
             case "\"": isInString.toggle()
             case let other where isInString: isEscaped = other == "\\"
-            case "[", "{": (depth, values) = (depth + 1, values + 1)
+            case "[", "{":
+                depth = depth + 1
+                values = values + 1
             case "]", "}": depth -= 1
             case ",": values += 1
             default: break

@@ -33,8 +33,11 @@ package struct IDToken: Sendable {
             throw LoginRefusal("the token's \(header.described("alg")), and must be one of \(known)")
         }
         guard header.values("crit").isEmpty else { throw LoginRefusal("the token's `crit` names an unknown extension") }
-        (self.claims, self.algorithm, keyID) = (claims, algorithm, header["kid"])
-        (signed, signature) = (Array(text.utf8.prefix(parts[1].endIndex)), decoded[2])
+        self.claims = claims
+        self.algorithm = algorithm
+        keyID = header["kid"]
+        signed = Array(text.utf8.prefix(parts[1].endIndex))
+        signature = decoded[2]
     }
 
     static func base64URL(_ text: ArraySlice<UInt8>) -> [UInt8]? {

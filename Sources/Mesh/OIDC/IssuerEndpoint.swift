@@ -24,7 +24,10 @@ struct IssuerEndpoint: Hashable, Sendable {
     init(_ settings: IssuerSettings, environment: [String: String]) throws {
         self.environment = environment
         if let url = settings.url {
-            (self.url, keysURL, authority, tokenFile) = (url, settings.keysURL, settings.authority, settings.tokenFile)
+            self.url = url
+            keysURL = settings.keysURL
+            authority = settings.authority
+            tokenFile = settings.tokenFile
             return
         }
         guard let pod = PodAccount(environment),
@@ -34,9 +37,11 @@ struct IssuerEndpoint: Hashable, Sendable {
                 "a Kubernetes issuer in `login` needs `url`: this is not a pod with a service account token")
         }
         // The API server has the keys also where the issuer's URL is outside the cluster.
-        (url, keysURL) = (issuer, settings.keysURL ?? pod.server + "/openid/v1/jwks")
+        url = issuer
+        keysURL = settings.keysURL ?? pod.server + "/openid/v1/jwks"
         let own = settings.keysURL == nil ? pod : nil
-        (authority, tokenFile) = (settings.authority ?? own?.authorityFile, settings.tokenFile ?? own?.tokenFile)
+        authority = settings.authority ?? own?.authorityFile
+        tokenFile = settings.tokenFile ?? own?.tokenFile
     }
 
     /// Reads the CA and the token anew, since both may be replaced.
@@ -70,7 +75,12 @@ struct IssuerEndpoint: Hashable, Sendable {
         if let tokenFile, WebAddress(keysURL ?? url)?.isSameOrigin(as: address) == true {
             headers[.authorization] = "Bearer " + (try TokenSource.read(file: tokenFile))
         }
-        let response = try await client.send(.get, address.text, headers)
+        let response: APIResponse
+        do {
+            response = try await client.send(.get, address.text, headers)
+        } catch let failure as APIFailure where failure.isUntrusted {
+            throw UsageError("\(failure): if it has a private CA, name that CA's file in the issuer's `authority`")
+        }
         guard response.status == 200 else {
             let advice = [401, 403].contains(response.status) ? ": check `tokenFile` and `keysURL`" : ""
             throw UsageError("\(address) answers with HTTP \(response.status)\(advice)")

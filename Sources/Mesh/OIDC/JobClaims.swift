@@ -13,7 +13,8 @@ struct JobClaims {
     private let kind: IssuerSettings.Kind
 
     init(_ claims: TokenClaims, _ kind: IssuerSettings.Kind) {
-        (self.claims, self.kind) = (claims, kind)
+        self.claims = claims
+        self.kind = kind
         guard kind == .kubernetes else { return }
         self.claims["namespace"] = claims["kubernetes.io.namespace"]
         self.claims["serviceaccount"] = claims["kubernetes.io.serviceaccount.name"]

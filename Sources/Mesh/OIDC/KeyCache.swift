@@ -25,7 +25,8 @@ struct KeyCache {
 
     /// - Parameter keys: nil after a failure.
     mutating func record(_ keys: KeySet?, now: Duration) {
-        (attemptedAt, hasLastFetchFailed) = (now, keys == nil)
+        attemptedAt = now
+        hasLastFetchFailed = keys == nil
         if let keys { fetched = (keys, now) }
     }
 

@@ -9,7 +9,8 @@ package struct LoginRefusal: Error, Equatable, CustomStringConvertible {
     package let isTransient: Bool
 
     package init(_ description: String, isTransient: Bool = false) {
-        (self.description, self.isTransient) = (description, isTransient)
+        self.description = description
+        self.isTransient = isTransient
     }
 
     /// A caller's text, short and without control characters.

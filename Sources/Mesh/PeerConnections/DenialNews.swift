@@ -15,7 +15,9 @@ package struct DenialNews: Sendable {
 
     /// - Parameter nodes: those that may be asked.
     package init(_ denied: DeniedPeers, _ links: PeerLinks, nodes: @escaping @Sendable () -> [PeerAddress]) {
-        (self.denied, self.links, self.nodes) = (denied, links, nodes)
+        self.denied = denied
+        self.links = links
+        self.nodes = nodes
     }
 
     private var spreading: AntiEntropy { AntiEntropy(nodes: nodes) { await compare(with: $0) } }
@@ -45,7 +47,8 @@ package struct DenialNews: Sendable {
         let digest: String?
 
         init(_ fields: HTTPFields) {
-            (number, digest) = (fields[.denialNumber].flatMap { Int64($0) } ?? 0, fields[.denialDigest])
+            number = fields[.denialNumber].flatMap { Int64($0) } ?? 0
+            digest = fields[.denialDigest]
         }
 
         static func write(_ own: Revocations, to fields: inout HTTPFields) {

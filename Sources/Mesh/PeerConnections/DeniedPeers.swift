@@ -28,7 +28,9 @@ package final class DeniedPeers: DeniedNodes {
 
     /// - Parameter memory: where the newest list of the mesh lies for the next start; nil: nowhere.
     package init(_ authority: AuthorityCertificate, memory: FilePath?, logger: Logger) {
-        (self.authority, self.memory, self.logger) = (authority, memory, logger)
+        self.authority = authority
+        self.memory = memory
+        self.logger = logger
         guard let memory else { return }
         let texts = [memory, Self.earlier(memory)].compactMap { try? CertificateFiles.readIfPresent($0) }
         state.withLock { state in for text in texts { state.signed.merge(text, by: authority) } }

@@ -91,7 +91,9 @@ struct NodeConnector: Sendable {
                 throw TransientNodeError("\(address) presented no certificate")
             }
             let peer = try PeerIdentity(certificate: certificate)
-            guard peer.role == .node else { throw TransientNodeError("\(address) is \(peer.name), which is not a node") }
+            guard peer.role == .node else {
+                throw TransientNodeError("\(address) is \(peer.name), which is not a node")
+            }
             if let reason = denied.refusal(of: certificate) {
                 throw TransientNodeError("not connecting to \(address): \(reason)")
             }

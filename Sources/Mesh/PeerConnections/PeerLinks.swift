@@ -1,4 +1,4 @@
-// Connections to other nodes: one for calls and one for bytes each, made when first asked for, made anew when they end.
+// Gives a process its connections to other nodes.
 package import HTTPMessages
 package import HTTPTypes
 package import Logging
@@ -10,95 +10,70 @@ package import TLS
 import Tasks
 package import Transport
 
+/// `PeerLinks` keeps one connection for calls and one for bytes to each node. It dials them on first use and again after
+/// they have ended, and closes them as soon as their node is revoked.
 package final class PeerLinks: NodeLinks {
-    /// A peer that says nothing for so long is gone.
+    /// A peer that is silent for this long counts as gone.
     private static let silenceMax = Duration.seconds(6)
-    /// HTTP requests beside the calls on one connection. Cancelling them all stays far below the peer's limit on resets.
+    /// At most this many HTTP requests share the connection for calls. Cancelling them all stays far below the peer's
+    /// limit on resets.
     private static let sharedExchangesMax = 64
-    /// The first version of the protocol in which a node prefers the link that it dialed.
-    private static let idleVersion: UInt32 = 8
 
-    /// By the address that was dialled: one node may be reached at several.
-    struct State {
-        var calls: [PeerAddress: Linked] = [:]
-        var streams: [PeerAddress: (connection: PeerConnection, idle: IdleTimer)] = [:]
-        /// Dials that failed since one at that address did not.
-        var failures: [PeerAddress: (count: Int, last: TransientNodeError)] = [:]
-        var listener: (@Sendable (EndedLink) -> Void)?
-    }
-
-    struct Linked: Sendable {
-        let link: BodyLink
-        let connection: PeerConnection
-        let time: PeerTime?
-        let madeAt = ContinuousClock.now
-        var idle = IdleTimer()
-
-        var name: String { link.peer.name }
-    }
-
-    struct Dialled: Sendable {
-        let address: PeerAddress
-        let link: BodyLink
-        let connection: PeerConnection
-        let time: PeerTime?
-        let isReady: @Sendable (LinkEnd?) -> Void
-    }
+    /// A request is retried at most this many times because its link broke.
+    package static let returnsMax = 10
+    /// After this time the end of a link is known everywhere, so a caller that asks for its node waits for the recovery.
+    package static let noticeTime = Duration.milliseconds(100)
 
     package let system: MeshSystem
-    let router: PeerRouter
     package let denied: DeniedPeers
     private let logger: Logger
-    private let dialled: AsyncStream<Dialled>
-    private let dialler: AsyncStream<Dialled>.Continuation
-    /// One caller at a time dials an address; who comes second finds what the first made.
-    let gate = SingleFlight<PeerAddress>()
+    private let dialer: LinkDialer
+    private let recovery: LinkRecovery
+    private let table = LinkTable()
+    /// One caller at a time dials an address, and the next one finds the connection of the first.
+    private let gate = SingleFlight<PeerAddress>()
     private let streamGate = SingleFlight<PeerAddress>()
-    let absenceMax: Duration
-    private let measured: @Sendable (_ roundTrip: Duration, _ node: String) -> Void
-    let state = Mutex(State())
+    private let listener = Mutex<(@Sendable (EndedLink) -> Void)?>(nil)
 
     /// - Parameters:
-    ///   - denied: who is not called, and whose links end as soon as that is known.
+    ///   - denied: the revoked peers. They are not dialled, and their links are closed.
     ///   - entries: a client's configured addresses. Any node may answer at one, and relays to the others.
-    ///   - absenceMax: for a host that may lose its network for a while: how long it looks for all of its nodes then.
+    ///   - absenceMax: how long a host that has lost all its nodes at once keeps dialling them.
     package init(
         system: MeshSystem, context: CurrentTLSContext, denied: DeniedPeers, limits: LinkLimits = .peers,
         entries: [PeerAddress] = [], absenceMax: Duration = .zero, logger: Logger,
         measured: @escaping @Sendable (_ roundTrip: Duration, _ node: String) -> Void = { _, _ in }
     ) {
-        self.measured = measured
         self.system = system
         self.denied = denied
         var limits = limits
         limits.silenceTimeMax = Self.silenceMax
-        router = PeerRouter(
-            NodeConnector(context: context, denied: denied, limits: limits, logger: logger), entries: entries)
-        self.absenceMax = absenceMax
+        dialer = LinkDialer(
+            PeerRouter(
+                NodeConnector(context: context, denied: denied, limits: limits, logger: logger), entries: entries),
+            measured: measured)
+        recovery = LinkRecovery(table: table, dialer: dialer, gate: gate, system: system, absenceMax: absenceMax)
         self.logger = logger
-        // As many as there are nodes; each is taken at once.
-        (dialled, dialler) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
         denied.hear { [weak self] in self?.closeDenied() }
     }
 
-    /// From now on `listener` hears of links that ended and did not come back, and nobody else does; it returns at once.
-    package func hear(_ listener: @escaping @Sendable (EndedLink) -> Void) { state.withLock { $0.listener = listener } }
+    /// Replaces the listener for links that ended and were not recovered. It must not block.
+    package func hear(_ listener: @escaping @Sendable (EndedLink) -> Void) { self.listener.withLock { $0 = listener } }
 
     /// Runs the links that were dialled; ends when the task is cancelled. Called once: what is dialled later gets no link.
     package func run() async {
         await withDiscardingTaskGroup { group in
-            for await link in dialled { group.addTask { await self.run(link) } }
+            for await link in dialer.dialled { group.addTask { await self.run(link) } }
             group.cancelAll()
         }
     }
 
-    private func run(_ dialled: Dialled) async {
-        let (name, connection) = (dialled.link.peer.name, dialled.connection)
-        // Known before anybody is told of it, and forgotten after its end: nobody finds a link that is no more.
+    private func run(_ dialled: LinkDialer.Dialled) async {
+        let name = dialled.link.peer.name
+        let connection = dialled.connection
+        // The link enters the table before its dial returns, and leaves it after its end.
         let end = await system.serve(dialled.link) { _ in
-            state.withLock {
-                $0.calls[dialled.address] = Linked(link: dialled.link, connection: connection, time: dialled.time)
-            }
+            table.add(dialled)
             dialled.isReady(nil)
             closeIfDenied(connection)
         }
@@ -107,77 +82,45 @@ package final class PeerLinks: NodeLinks {
         let refusal = connection.certificate.flatMap { denied.refusal(of: $0) }
         let reason = refusal ?? "\(end)"
         logger.info("connection closed", metadata: ["peer": "\(name)", "reason": "\(reason)"])
-        if refusal == nil, end.isAccident, await comesBack(dialled) { return }
-        forget(dialled)
-        state.withLock { $0.listener }?(EndedLink(name: name, reason: reason))
-    }
-
-    /// Bytes from there end, too. The address is dialled anew when it is next asked for.
-    func forget(_ dialled: Dialled) {
-        state.withLock { state in
-            guard state.calls[dialled.address]?.connection === dialled.connection else { return }
-            state.calls[dialled.address] = nil
-            state.streams.removeValue(forKey: dialled.address)?.connection.close()
-        }
+        if refusal == nil, end.isAccident, await recovery.comesBack(dialled) { return }
+        table.remove(dialled)
+        listener.withLock { $0 }?(EndedLink(name: name, reason: reason))
     }
 
     /// Closes connections that are unused for `time`, until the task is cancelled. For nodes only: a client that closes its
     /// link has ended its builds. The default is longer than gossip takes to return to a neighbor.
     package func closeIdle(after time: Duration = .seconds(20)) async {
-        while await Ticks.next(time / IdleTimer.samples) {
-            state.withLock { state in for link in removeIdle(from: &state) { system.leave(link, "idle") } }
-        }
+        while await Ticks.next(time / IdleTimer.samples) { table.closeIdle(of: system) }
     }
 
-    private func removeIdle(from state: inout State) -> [BodyLink] {
-        state.streams = state.streams.compactMapValues { connection, idle in
-            var idle = idle
-            let traffic = connection.traffic
-            // A connection closes with its last reference.
-            return idle.isIdle(requests: traffic.openExchanges == 0 ? traffic.exchanges : nil)
-                ? nil : (connection, idle)
-        }
-        return state.calls.compactMap { address, linked in
-            // An older node also calls over links that it did not dial.
-            guard state.calls[address]?.idle.isIdle(requests: system.finishedCalls(on: linked.link)) == true,
-                system.protocolVersion(of: linked.name) ?? 0 >= Self.idleVersion
-            else { return nil }
-            return state.calls.removeValue(forKey: address)?.link
-        }
-    }
-
-    /// Ends what goes on with nodes that are denied by now.
+    /// Closes the connections to revoked nodes.
     private func closeDenied() {
-        for connection in state.withLock({ $0.calls.values.map(\.connection) + $0.streams.values.map(\.connection) }) {
-            closeIfDenied(connection)
-        }
+        for connection in table.connections { closeIfDenied(connection) }
     }
 
-    /// Asked once more when others can find the connection: from then on `closeDenied` does.
+    /// This check is repeated once a connection is in the table. From then on `closeDenied` covers it.
     private func closeIfDenied(_ connection: PeerConnection) {
         if let certificate = connection.certificate, denied.refusal(of: certificate) != nil { connection.close() }
     }
 
     // MARK: Calls
 
-    /// The node behind `address`, with a link to it. Throws `TransientNodeError`.
-    package func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
+    /// Returns the node at `address`, and dials it if there is no link. Throws `TransientNodeError`.
+    package func node(at address: PeerAddress) async throws -> (name: String, desk: NodeService) {
         let address = try await resolve(address)
-        let failed = failedDials(address)
+        let failed = dialer.failedDials(address)
         return try await gate.run(address) {
-            state.withLock { $0.calls[address]?.idle.reset() }
-            if let name = state.withLock({ $0.calls[address]?.name }) {
-                return (name, try NodeDesk.at(name, from: system))
-            }
-            let name = try await dial(address, since: failed)
-            return (name, try NodeDesk.at(name, from: system))
+            if let name = table.useLink(at: address)?.name { return (name, try NodeService.at(name, from: system)) }
+            let name = try await dialer.dial(address, since: failed)
+            return (name, try NodeService.at(name, from: system))
         }
     }
 
-    /// For HTTP requests with small bodies: the connection for calls if there is one, to save a handshake. Throws `TransientNodeError`.
+    /// Returns a connection for HTTP requests with small bodies: the one for calls if possible, to save a handshake.
+    /// Throws `TransientNodeError`.
     package func connection(to address: PeerAddress) async throws -> PeerConnection {
         let address = try await resolve(address)
-        let open = state.withLock { $0.calls[address]?.connection } ?? router.resolvedConnection(to: address)
+        let open = table.link(at: address)?.connection ?? dialer.router.resolvedConnection(to: address)
         if let open, open.isUsable, open.traffic.openExchanges < Self.sharedExchangesMax,
             open.certificate.flatMap(denied.refusal) == nil
         {
@@ -186,106 +129,52 @@ package final class PeerLinks: NodeLinks {
         return try await stream(to: address)
     }
 
-    /// When the link to the address was made that works; nil when none does.
+    /// Returns when the link to the address was dialled, or nil if it has no usable link.
     package func linkedAt(_ address: PeerAddress) -> ContinuousClock.Instant? {
-        state.withLock { $0.calls[address].flatMap { $0.connection.isUsable ? $0.madeAt : nil } }
+        table.link(at: address).flatMap { $0.connection.isUsable ? $0.madeAt : nil }
     }
 
-    func failedDials(_ address: PeerAddress) -> Int { state.withLock { $0.failures[address]?.count ?? 0 } }
-
-    func dial(_ address: PeerAddress, since failed: Int) async throws -> String {
-        do {
-            let node = try await attempt(address, since: failed) { try await router.connect(to: address, for: .calls) }
-            let (connection, peer) = (node.connection, node.peer)
-            let outgoing = Body()
-            let asked = ContinuousClock.now
-            let (head, incoming) = try await connection.exchange(.peer(.post, PeerPath.calls), body: outgoing)
-            guard head.status == .ok else {
-                let reason = await Self.text(of: incoming, head)
-                throw TransientNodeError("\(address) refused: \(reason)", rejection: head.status == .forbidden ? reason : nil)
-            }
-            measured(asked.duration(to: .now), peer.name)
-            let time = PeerTime(head, asked: asked)
-            let link = BodyLink(
-                peer: peer, incoming: incoming, outgoing: outgoing, executor: connection.executor, isDialed: true)
-            if let end = await greet(link, at: address, over: connection, time) {
-                connection.close()
-                throw TransientNodeError("no connection to \(address): \(end)")
-            }
-            return peer.name
-        } catch let trouble as TransientNodeError {
-            throw trouble
-        } catch is CancellationError {
-            throw CancellationError()
-        } catch {
-            throw TransientNodeError("no connection to \(address): \(error)")
-        }
+    /// Returns the milliseconds by which this host's clock is certainly ahead of each linked node's, or behind if negative.
+    ///
+    /// - Parameter now: reads this host's clock, in Unix milliseconds.
+    package func clockOffsets(now: () -> Int64) -> [String: Int64] {
+        // A node may be linked at several addresses.
+        let times = Dictionary(table.links.map { ($0.name, $0.time) }) { first, _ in first }
+        return times.compactMapValues { $0?.offset(now: now) }
     }
 
-    /// Nil when both have said hello.
-    private func greet(
-        _ link: BodyLink, at address: PeerAddress, over connection: PeerConnection, _ time: PeerTime?
-    ) async -> LinkEnd? {
-        let once = OnceAnswer<LinkEnd?>()
-        let yielded = dialler.yield(
-            Dialled(address: address, link: link, connection: connection, time: time) { once.give($0) })
-        if case .terminated = yielded { return .left("shutting down") }
-        return await once.value(ifCancelled: .left("it was cancelled"))
-    }
-
-    /// A caller that waited while another's dial failed does not try again: each try to a dead host takes a whole timeout.
-    private func attempt<Value>(
-        _ address: PeerAddress, since failed: Int, _ connect: () async throws -> Value
-    ) async throws -> Value {
-        if let known = state.withLock({ $0.failures[address] }), known.count > failed { throw known.last }
-        do {
-            let value = try await connect()
-            state.withLock { $0.failures[address] = nil }
-            return value
-        } catch {
-            try Task.checkCancellation()
-            let trouble = TransientNodeError(connecting: address, error)
-            // A `TransientNodeError` is about a peer that was reached.
-            state.withLock {
-                $0.failures[address] = error is TransientNodeError ? nil : (($0.failures[address]?.count ?? 0) + 1, trouble)
-            }
-            throw trouble
-        }
-    }
-
-    /// Known after `resolve` of an entry address, two round trips before an RPC can list the members.
-    package var announcedMembers: [PeerAddress] { router.announced }
+    /// These are known after `resolve` of an entry address, two round trips before an RPC can list the members.
+    package var announcedMembers: [PeerAddress] { dialer.router.announced }
 
     package func resolve(_ address: PeerAddress) async throws -> PeerAddress {
-        if let known = router.resolved(address) { return known }
-        let failed = failedDials(address)
+        if let known = dialer.router.resolved(address) { return known }
+        let failed = dialer.failedDials(address)
         return try await gate.run(address) {
-            if let known = router.resolved(address) { return known }
-            return try await attempt(address, since: failed) { try await router.resolve(address) }
+            if let known = dialer.router.resolved(address) { return known }
+            return try await dialer.attempt(address, since: failed) { try await dialer.router.resolve(address) }
         }
     }
 
     // MARK: Bytes
 
-    /// A connection for blobs and files, apart from calls, which they would hold up. Throws `TransientNodeError`.
+    /// Returns a connection for blobs and files. It is separate so that they do not delay calls. Throws `TransientNodeError`.
     package func stream(to address: PeerAddress) async throws -> PeerConnection {
         let address = try await resolve(address)
-        let failed = failedDials(address)
+        let failed = dialer.failedDials(address)
         // The caller waits while a lost link is dialed again, but calls do not wait for this handshake.
         try await gate.run(address) {}
         return try await streamGate.run(address) {
-            state.withLock { $0.streams[address]?.idle.reset() }
-            if let known = state.withLock({ $0.streams[address]?.connection }), known.isUsable { return known }
-            let made = try await attempt(address, since: failed) {
-                try await router.connect(to: address, for: .bytes).connection
+            if let known = table.useStream(at: address), known.isUsable { return known }
+            let made = try await dialer.attempt(address, since: failed) {
+                try await dialer.router.connect(to: address, for: .bytes).connection
             }
-            state.withLock { $0.streams[address] = (made, IdleTimer()) }
+            table.add(stream: made, at: address)
             closeIfDenied(made)
             return made
         }
     }
 
-    /// What a peer says about a refusal.
+    /// Returns the first line of a peer's refusal, or its status.
     package static func text(of body: Body, _ head: HTTPResponse) async -> String {
         let bytes = (try? await body.bytes(atMost: 4_096)) ?? []
         let text = String(decoding: bytes, as: UTF8.self).split(separator: "\n").first.map(String.init) ?? ""

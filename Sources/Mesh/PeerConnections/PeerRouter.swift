@@ -43,7 +43,9 @@ final class PeerRouter: Sendable {
 
     /// - Parameter entries: empty: every connection is direct.
     init(_ connector: NodeConnector, entries: [PeerAddress]) {
-        (self.connector, self.entries, relays) = (connector, entries, RelayPool(connector, entries: entries))
+        self.connector = connector
+        self.entries = entries
+        relays = RelayPool(connector, entries: entries)
     }
 
     /// Nil for an entry address that needs `resolve`.
@@ -70,7 +72,8 @@ final class PeerRouter: Sendable {
             try await connector.enter(at: entry, connected: $0)
         }
         state.withLock { state in
-            (state.aliases[entry], state.aliases[node.address]) = (node.address, node.address)
+            state.aliases[entry] = node.address
+            state.aliases[node.address] = node.address
             state.spares[node.address] = node
             if !node.members.isEmpty { state.announced = Array(node.members.prefix(RelayService.announcedMax)) }
             state.opened[node.address] = WeakConnection(connection: node.connection)
@@ -105,7 +108,8 @@ final class PeerRouter: Sendable {
         to address: PeerAddress, for kind: TrafficKind,
         direct: @escaping @Sendable (_ connected: @Sendable () -> Void) async throws -> NodeConnection
     ) async throws -> NodeConnection {
-        let (wasIndirect, start) = (isIndirect(address), ContinuousClock.now)
+        let wasIndirect = isIndirect(address)
+        let start = ContinuousClock.now
         let isInHandshake = Mutex(false)
         let routes: [Route] = entries == [address] ? [.direct] : [.direct, .relay]
         let (first, failures) = try await firstAnswer(

@@ -57,7 +57,9 @@ final class RelayPool: Sendable {
         }
         guard let found else {
             let reasons = failures.map { "\($0)" }.joined(separator: "; ")
-            if let rejection = MeshOutage.rejection(in: failures) { throw TransientNodeError(reasons, rejection: rejection) }
+            if let rejection = MeshOutage.rejection(in: failures) {
+                throw TransientNodeError(reasons, rejection: rejection)
+            }
             throw TransportFailure.unreachable("no relay: " + reasons)
         }
         state.withLock { $0.current[kind] = (found, 1) }

@@ -37,7 +37,10 @@ package final class RelayService: Sendable {
 
     /// - Parameter tunnelsMax: one identity may have half of them.
     package init(own: PeerAddress, tunnelsMax: Int = 8_192, view: MeshView? = nil, isMember: @escaping MemberCheck) {
-        (self.own, self.tunnelsMax, self.view, self.isMember) = (own, tunnelsMax, view, isMember)
+        self.own = own
+        self.tunnelsMax = tunnelsMax
+        self.view = view
+        self.isMember = isMember
     }
 
     /// A member can advertise any address, so its certificate must have answered there before a client's bytes follow.

@@ -1,23 +1,21 @@
-// The registry that every node is: answers requests of the OCI distribution-spec 1.1 out of the node's store.
+// The registry of a node: it answers requests of the OCI distribution-spec 1.1 from the node's store.
 import BlobStore
 package import HTTPMessages
 import HTTPTypes
 
+/// `RegistryService` routes each request to its handler, limits concurrent requests, and turns every error into a response.
 package struct RegistryService: HTTPService {
-    let contents: any RegistryContents
-    let rights: any RegistryRights
-    let limits: RegistryLimits
-    let parts: PullThrough
-    let uploads: UploadTable
-    let callers: CallerLimits
-    let listers: CallerLimits
-    let silent: SilentSources
-    let counterBook: CounterBook
-    let now: @Sendable () -> ContinuousClock.Instant
+    private let gate: RegistryGate
+    private let lists: ListHandler
+    private let manifests: ManifestHandler
+    let blobs: BlobHandler
+    private let pushes: UploadHandler
+    private let callers: CallerLimits
+    private let counterBook = CounterBook()
     private let upstreams: Set<String>
     private let isOwn: @Sendable (String) -> Bool
     private let threads: any TaskExecutor
-    let log: @Sendable (String) -> Void
+    private let log: @Sendable (String) -> Void
     private let refused: @Sendable (RegistryFault, Caller, String) -> Void
 
     /// `upstreams`: registries that this node is a mirror of; a client that says which one it means (`?ns=docker.io`, as
@@ -32,20 +30,30 @@ package struct RegistryService: HTTPService {
         log: @escaping @Sendable (String) -> Void = { _ in },
         refused: @escaping @Sendable (RegistryFault, Caller, _ words: String) -> Void = { _, _, _ in }
     ) {
-        (self.contents, self.rights, self.limits, self.threads) = (contents, rights, limits, threads)
-        (self.upstreams, self.isOwn, self.now, self.log, self.refused) = (upstreams, isOwn, now, log, refused)
-        counterBook = CounterBook()
-        parts = PullThrough(contents: contents, missing: missing, counters: counterBook)
-        uploads = UploadTable(limits)
+        self.threads = threads
+        self.upstreams = upstreams
+        self.isOwn = isOwn
+        self.log = log
+        self.refused = refused
         callers = CallerLimits(limits.requestsMax, perAddress: limits.requestsPerAddressMax)
-        listers = CallerLimits(limits.listsMax, perAddress: limits.listsPerAddressMax)
-        silent = SilentSources(rest: limits.listRest)
+        let parts = PullThrough(contents: contents, missing: missing, counters: counterBook)
+        gate = RegistryGate(rights: rights, contents: contents, counterBook: counterBook)
+        lists = ListHandler(
+            gate: gate, contents: contents, missing: missing,
+            listers: CallerLimits(limits.listsMax, perAddress: limits.listsPerAddressMax),
+            silent: SilentSources(rest: limits.listRest), timeMax: limits.listTimeMax, counterBook: counterBook,
+            log: log)
+        manifests = ManifestHandler(gate: gate, contents: contents, parts: parts, counterBook: counterBook)
+        blobs = BlobHandler(gate: gate, contents: contents, parts: parts, log: log)
+        pushes = UploadHandler(
+            gate: gate, contents: contents, uploads: UploadTable(limits), bytesMax: limits.uploadBytesMax,
+            counterBook: counterBook, now: now)
     }
 
     package var counters: RegistryCounters { counterBook.snapshot }
 
-    /// Gives up uploads that nobody goes on with. New uploads do it, too; a node calls it now and then.
-    package func dropIdleUploads() { uploads.dropIdle(now: now()) }
+    /// Drops abandoned uploads. Each new upload does that too, and a node calls this periodically.
+    package func dropIdleUploads() { pushes.uploads.dropIdle(now: pushes.now()) }
 
     package func answer(_ request: ServedRequest) async -> ServedResponse {
         await withTaskExecutorPreference(threads) { await counted(request) }
@@ -83,23 +91,25 @@ package struct RegistryService: HTTPService {
 
     private func answer(_ request: RegistryRequest) async throws -> ServedResponse {
         switch (request.route, request.method) {
-        case (.token, .get): return try await token(request)
-        case (.base, .get), (.base, .head): return try await base(request)
-        case (.catalog, .get): return try await catalog(request)
-        case (.tags(let repo), .get): return try await tags(repo, request)
-        case (.referrers(let repo, let subject), .get): return try await referrers(of: subject, repo, request)
+        case (.token, .get): return try await gate.token(request)
+        case (.base, .get), (.base, .head): return try await gate.base(request)
+        case (.catalog, .get): return try await lists.catalog(request)
+        case (.tags(let repo), .get): return try await lists.tags(repo, request)
+        case (.referrers(let repo, let subject), .get): return try await lists.referrers(of: subject, repo, request)
         case (.manifest(let repo, let reference), .get), (.manifest(let repo, let reference), .head):
-            return try await manifest(reference, repo, request)
-        case (.manifest(let repo, let reference), .put): return try await putManifest(reference, repo, request)
-        case (.manifest(let repo, let reference), .delete): return try await deleteManifest(reference, repo, request)
+            return try await manifests.manifest(reference, repo, request)
+        case (.manifest(let repo, let reference), .put):
+            return try await manifests.putManifest(reference, repo, request)
+        case (.manifest(let repo, let reference), .delete):
+            return try await manifests.deleteManifest(reference, repo, request)
         case (.blob(let repo, let digest), .get), (.blob(let repo, let digest), .head):
-            return try await blob(digest, repo, request)
-        case (.blob(let repo, let digest), .delete): return try await deleteBlob(digest, repo, request)
-        case (.uploads(let repo), .post): return try await beginUpload(repo, request)
-        case (.upload(let repo, let id), .get): return try await uploadStatus(id, repo, request)
-        case (.upload(let repo, let id), .patch): return try await appendToUpload(id, repo, request)
-        case (.upload(let repo, let id), .put): return try await finishUpload(id, repo, request)
-        case (.upload(let repo, let id), .delete): return try await cancelUpload(id, repo, request)
+            return try await blobs.blob(digest, repo, request)
+        case (.blob(let repo, let digest), .delete): return try await blobs.deleteBlob(digest, repo, request)
+        case (.uploads(let repo), .post): return try await pushes.beginUpload(repo, request)
+        case (.upload(let repo, let id), .get): return try await pushes.uploadStatus(id, repo, request)
+        case (.upload(let repo, let id), .patch): return try await pushes.appendToUpload(id, repo, request)
+        case (.upload(let repo, let id), .put): return try await pushes.finishUpload(id, repo, request)
+        case (.upload(let repo, let id), .delete): return try await pushes.cancelUpload(id, repo, request)
         default: throw RegistryRefusal(.unsupported, "method not allowed for this path")
         }
     }

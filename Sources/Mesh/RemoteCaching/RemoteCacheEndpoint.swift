@@ -1,4 +1,4 @@
-// One remote cache: reads and checks its entries, and appends new ones.
+// Reads and checks the entries of one remote cache, and appends new ones.
 import Digests
 import Images
 import Registry
@@ -6,8 +6,8 @@ import Stages
 import Synchronization
 import Tasks
 
-/// Each segment and index gets a new tag. So writers need no lock, tags may be immutable, and no manifest is left without
-/// a tag.
+/// An endpoint is one remote cache, used as an append-only log. Each segment and index gets a new tag. So writers need
+/// no lock, tags may be immutable, and no manifest is left without a tag.
 package final class RemoteCacheEndpoint: Sendable {
     /// A blob is missing because its tag was deleted since the listing, which is no damage.
     private struct DeletedTag: Error {}
@@ -47,7 +47,8 @@ package final class RemoteCacheEndpoint: Sendable {
     /// A failure is a warning and a miss.
     ///
     /// - Parameter time: as in `RemoteCacheLister.listing`.
-    func lookUp(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?) async -> RemoteCacheLookup
+    func lookUp(_ keys: [StageDigest], of partition: String, since time: ContinuousClock.Instant?) async
+        -> RemoteCacheLookup
     {
         guard !keys.isEmpty, !reads.isPaused else { return RemoteCacheLookup() }
         do {
@@ -183,7 +184,7 @@ package final class RemoteCacheEndpoint: Sendable {
         lister.note(image.tag.description)
     }
 
-    /// Ends an export. What is obsolete stays so, whatever other writers add.
+    /// Ends an export. Obsolete tags can be dropped safely, because they stay obsolete whatever other writers add.
     func commit(_ partition: String) async throws {
         try await storage.commit {
             Set((try? await log(of: partition).obsoleteTags(in: lister.listing(since: nil))) ?? [])
@@ -202,10 +203,13 @@ package final class RemoteCacheEndpoint: Sendable {
     }
 
     /// The sequence number is above all that this writer has seen, whatever clocks gave those.
-    private func put(_ kind: RemoteCacheImage.Kind, in log: RemoteCacheLog, _ contents: [UInt8], naming blobs: [RemoteCacheBlob])
+    private func put(
+        _ kind: RemoteCacheImage.Kind, in log: RemoteCacheLog, _ contents: [UInt8], naming blobs: [RemoteCacheBlob]
+    )
         async throws -> RemoteCacheImage
     {
-        let (listed, now) = (try await lister.listing(since: nil)[log.name].sequence, host.now())
+        let listed = try await lister.listing(since: nil)[log.name].sequence
+        let now = host.now()
         let number = sequence.withLock { last in
             last = min(max(now, max(listed, last) + 1), LogTag.sequenceMax)
             return last

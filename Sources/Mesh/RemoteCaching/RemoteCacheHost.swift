@@ -1,4 +1,4 @@
-// What the remote caches of one build or one node share.
+// Defines what the remote caches of one build or one node share, and whose entries they trust.
 package import BlobStore
 package import Digests
 package import Executor
@@ -9,16 +9,16 @@ package import Reports
 package import Stages
 import Synchronization
 
-/// Whose entries count (RemoteCache.md#trust).
+/// The trust policy decides which entries of a remote cache count (RemoteCache.md#trust).
 package enum RemoteCacheTrust: Sendable {
     /// Whether a node of the mesh signed the result for this key and class, and is not revoked.
     package typealias Check = @Sendable (StepRecord, _ key: StageDigest, _ partition: String) -> Bool
 
-    /// Without a mesh: those of anybody who may write to the cache.
+    /// Without a mesh, the entries of anybody who may write to the cache count.
     case writers
-    /// Each result must be signed.
+    /// A client requires each result to be signed.
     case client(Check)
-    /// The entry must be sealed, too.
+    /// A node also requires the entry to be sealed.
     case node(Check, any StepSigner)
 
     /// Whether the entry's blobs are known to be those that its text means.
@@ -51,6 +51,8 @@ package enum RemoteCacheTrust: Sendable {
     }
 }
 
+/// All remote caches of one build or node share this context: the store, the trust policy, the list of damaged blobs
+/// and one retry budget per repository.
 package final class RemoteCacheHost: Sendable {
     /// A build loses at most this long to the failures and rate limits of one cache repository.
     private static let waitMax = Duration.seconds(18)
@@ -81,7 +83,7 @@ package final class RemoteCacheHost: Sendable {
 
     var isNode: Bool { if case .node = trust { true } else { false } }
 
-    /// Imports and exports share it. A node has none.
+    /// Returns the retry budget that imports and exports of a repository share. A node has none.
     func budget(of repository: RepositoryName) -> RetryBudget? {
         if isNode { return nil }
         return budgets.withLock { budgets in

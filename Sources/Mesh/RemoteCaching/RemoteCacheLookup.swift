@@ -1,11 +1,13 @@
-// What a remote cache has under some keys, and what a writer has to add to that.
+// Tells what a remote cache has under some keys, and what a writer has to add to that.
 import Digests
 import Stages
 
+/// This is the result of one lookup. Its `entries` have passed the trust policy, but the other entries of its
+/// `segments` have not been checked.
 struct RemoteCacheLookup: Sendable {
     /// By key, the trusted entries that no later one has superseded, the latest first.
     var entries: [StageDigest: [RemoteCacheEntry]] = [:]
-    /// Those that hold the entries. They also have the steps that the entries' steps were built with.
+    /// The segments that hold the entries. They also have the steps that the entries' steps were built with.
     var segments: [RemoteCacheSegment] = []
 
     subscript(key: StageDigest) -> [RemoteCacheEntry] { entries[key] ?? [] }
@@ -19,7 +21,9 @@ struct RemoteCacheLookup: Sendable {
     func outdates(_ entry: RemoteCacheEntry) -> Bool { generation(of: entry.keys) > entry.generation }
 
     /// Whether the entry is from a refresh that the cache lacks under one of its keys.
-    func isRefresh(_ entry: RemoteCacheEntry) -> Bool { entry.keys.contains { entry.generation > generation(of: [$0]) } }
+    func isRefresh(_ entry: RemoteCacheEntry) -> Bool {
+        entry.keys.contains { entry.generation > generation(of: [$0]) }
+    }
 
     /// Whether writing the step would change nothing that matters.
     ///

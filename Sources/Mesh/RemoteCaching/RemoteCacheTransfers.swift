@@ -9,6 +9,8 @@ import Registry
 import Reports
 import Tasks
 
+/// Each download is verified against its digest and size. A blob that fails is noted as damaged, so that the next
+/// upload replaces it.
 final class RemoteCacheTransfers: Sendable {
     private let storage: any RemoteCacheStorage
     private let host: RemoteCacheHost
@@ -25,7 +27,9 @@ final class RemoteCacheTransfers: Sendable {
 
     /// Afterwards the store has the blob, verified.
     func download(_ blob: RemoteCacheBlob) async throws {
-        let (store, digest, size) = (host.store, blob.descriptor.digest, blob.descriptor.size)
+        let store = host.store
+        let digest = blob.descriptor.digest
+        let size = blob.descriptor.size
         try store.pins.leaseBlobs([digest])
         try await downloads.run(digest) {
             let stored = try? await host.threads.run { try store.blobs.verifiedSize(digest, inProcess: true) }
@@ -74,8 +78,9 @@ final class RemoteCacheTransfers: Sendable {
 
     /// - Parameter source: a cache that has the blob, from which it is mounted or else downloaded; nil for a blob of the store.
     func upload(_ blob: RemoteCacheBlob, from source: RemoteCacheEndpoint? = nil) async throws {
-        let (host, descriptor, isDamaged) = (host, blob.descriptor, host.isDamaged(blob))
-        let file = LazyBlob {
+        let descriptor = blob.descriptor
+        let isDamaged = host.isDamaged(blob)
+        let file = LazyBlob { [host] in
             try await source?.transfers.download(blob)
             try await host.threads.run { try host.store.blobs.verifyInProcess(descriptor.digest) }
             return (OwnedBlob(try host.store.blobs.open(descriptor.digest)), false)
@@ -83,7 +88,7 @@ final class RemoteCacheTransfers: Sendable {
         let transfer = Transfer(.push, subject: name, blob: descriptor.digest)
         let other = isDamaged ? nil : source?.storage.repository
         try await reads.withinBudget {
-            try await storage.write(descriptor, mountFrom: other, replacing: isDamaged) { offset, count in
+            try await storage.write(descriptor, mountFrom: other, replacing: isDamaged) { [host] offset, count in
                 let piece = try await file.file().read(offset, count)
                 if !piece.isEmpty {
                     host.report(.transferred(transfer, byteCount: offset + Int64(piece.count), total: descriptor.size))

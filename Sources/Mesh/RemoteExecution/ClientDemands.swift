@@ -1,4 +1,4 @@
-// The latest report of each running build, for fair admission and for the backlog metric.
+// Keeps the latest report of each running build, for fair admission and for the backlog metric.
 import MeshProtocol
 import NodeState
 import RPC
@@ -8,7 +8,7 @@ import Tasks
 package final class ClientDemands: Sendable {
     /// Reports of further builds are ignored.
     private static let buildsMax = 10_000
-    /// For a client that stays connected and stops reporting. One reaches 32 nodes a second.
+    /// A report expires after this time even if its client stays connected. A client reports to 32 nodes a second.
     private static let lifetime = Duration.seconds(60)
 
     private struct Report {
@@ -29,7 +29,7 @@ package final class ClientDemands: Sendable {
 
     /// A report names a build, or a group of its client.
     func note(_ demand: BuildDemand) -> BuildSlots {
-        let group = ShippedOrder.group(demand.build, of: IncomingCall.current?.peer.name ?? "")
+        let group = ShippedRequest.group(demand.build, of: IncomingCall.current?.peer.name ?? "")
         reports.withLock { reports in
             guard let call = IncomingCall.current, reports[group] != nil || reports.count < Self.buildsMax else {
                 return

@@ -1,9 +1,9 @@
-// The clients that are connected to a node: which results they use, and whether they know who takes these over.
+// Tracks a node's connected clients: which results they use, and whether they know which node takes those over.
 import NodeState
 import RPC
 import Synchronization
 
-/// Everything is about the caller of the current RPC; calls of nodes are ignored.
+/// `ClientTable` attributes each use to the caller of the current RPC, and ignores calls from nodes.
 final class ClientTable: Sendable {
     struct Connection: Hashable, Sendable {
         let name: String
@@ -50,17 +50,19 @@ final class ClientTable: Sendable {
         }
     }
 
-    /// Empty without a connected client: nobody would learn where they went.
+    /// The results in use, by partition. It is empty if no client is connected, since none would learn of their
+    /// handover.
     var resultsInUse: [String: Results] {
         state.withLock { $0.calls.values.contains { $0.disconnectedFor == nil } ? $0.results.byClass : [:] }
     }
 
-    /// The last one of each client.
+    /// The last call of each client.
     var calls: [IncomingCall] { state.withLock { Array($0.calls.values) } }
 
     func announce(successor: String) { state.withLock { $0.successor = successor } }
 
-    /// For the node's card, which every build reads once a second.
+    /// Returns the successor for the node info, which every build reads once a second, and notes that the caller knows
+    /// it.
     func successorForCaller() -> String {
         state.withLock { state in
             if let caller = caller(in: &state), !state.successor.isEmpty { state.informed.insert(caller) }

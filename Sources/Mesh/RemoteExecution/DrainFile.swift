@@ -1,9 +1,10 @@
-// The file in a node's store that keeps `weft mesh drain` in force over a restart.
+// Keeps `weft mesh drain` in force across a restart, with a file in the node's store.
 import BlobStore
 import Linux
 import SystemPackage
 
-/// Only its existence counts. It is empty, so that a disk without free blocks can hold it.
+/// `DrainFile` is a file of which only the existence counts. It is empty, so that a disk without free blocks can hold
+/// it.
 struct DrainFile: Sendable {
     private let path: FilePath
 

@@ -4,7 +4,8 @@ import RPC
 import Scheduling
 import SystemPackage
 
-/// One file for each partition and project. Durations are estimates, so a damaged file is simply replaced.
+/// `DurationStore` has one file for each partition and project. Durations are estimates, so a damaged file is simply
+/// replaced.
 struct DurationStore {
     private let files: PartitionFiles
 

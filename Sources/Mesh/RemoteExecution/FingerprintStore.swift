@@ -5,7 +5,8 @@ import MeshProtocol
 import RPC
 import SystemPackage
 
-/// A file is an encoded `FingerprintAnswer` behind its SHA-256: a damaged hash in it would read as a changed input.
+/// `FingerprintStore` has one file for each partition and image: an encoded `FingerprintAnswer` after its SHA-256.
+/// Without that checksum, a damaged hash would look like a changed input.
 struct FingerprintStore {
     static let fileBytesMax = 512 << 10
     private static let imagesMax = 2_000

@@ -1,4 +1,4 @@
-// A stopping node copies the results of running builds to one peer, and its recently used steps if no remote cache has them.
+// Saves the cached results of a node that stops.
 import BlobStore
 import Digests
 import Executor
@@ -11,12 +11,14 @@ import RemoteCaching
 import Solver
 import Stages
 
+/// `Handover` copies the results of running builds to one peer, and the recently used steps too if no remote cache has
+/// them. The records keep their signatures.
 package struct Handover: Sendable {
-    /// Steps or layers in one request.
+    /// The most steps or layers in one request.
     private static let batchMax = 1_000
-    /// Of recent steps: what arrives before the deadline is kept.
+    /// Recent steps are sent in small batches, so that those which arrive before the deadline are kept.
     private static let recentBatchMax = 32
-    /// Uncompressed. More would evict the peer's own cache.
+    /// The most uncompressed bytes of recent steps to send. More would evict the peer's own cache.
     private static let recentBytesMax: Int64 = 16 << 30
     private static let announcementTimeMax = Duration.seconds(5)
     private static let announcementInterval = Duration.milliseconds(50)
@@ -24,12 +26,15 @@ package struct Handover: Sendable {
     private let host: NodeHost
     private let links: any NodeLinks
 
-    package init(of host: NodeHost, over links: any NodeLinks) { (self.host, self.links) = (host, links) }
+    package init(of host: NodeHost, over links: any NodeLinks) {
+        self.host = host
+        self.links = links
+    }
 
     private var logger: Logger { host.logger }
 
-    /// The first of `peers` that took everything; nil when nothing is in use, or none did. A peer fetches only what it
-    /// lacks, so a second call is cheap.
+    /// Returns the first of `peers` that took all results in use, or nil if there are none or no peer did. A peer
+    /// fetches only what it lacks, so a second call is cheap.
     package func sendResultsInUse(to peers: [NodePlace], until deadline: ContinuousClock.Instant, isFinal: Bool) async
         -> NodePlace?
     {
@@ -41,7 +46,7 @@ package struct Handover: Sendable {
         return successor
     }
 
-    /// Returns when every connected client has read the name.
+    /// Waits until every connected client has read the successor's name, for at most `announcementTimeMax`.
     package func announce(successor: String) async {
         logger.notice("results of running builds were handed over", metadata: ["peer": "\(successor)"])
         host.clients.announce(successor: successor)
@@ -51,9 +56,10 @@ package struct Handover: Sendable {
         }
     }
 
-    /// Completes the remote cache, or else sends the steps to a worker.
+    /// Flushes the writes to the remote cache. If there is none or the flush fails, it sends the recent steps to a
+    /// worker.
     package func saveRecentSteps(to peers: [NodePlace], until deadline: ContinuousClock.Instant) async {
-        // A voter's small disk is its ledger's, too.
+        // Only workers are chosen, because a voter's small disk also holds its ledger.
         let workers = Set(await host.surroundings.rows().filter { $0.slots > 0 && !$0.isDraining }.map(\.name))
         let peers = peers.filter { workers.contains($0.name) }
         let spare = peers.isEmpty ? .zero : ContinuousClock.now.duration(to: deadline) / 3
@@ -91,18 +97,20 @@ package struct Handover: Sendable {
         host.clients.resultsInUse.sorted { $0.key < $1.key }.flatMap { partition, results in
             let steps = remembered(Array(results.steps), of: partition)
             let withLayers = layers(of: steps, and: results.layers).parts(of: Self.batchMax).map {
-                HandoverRequest(partition: partition, steps: RememberedSteps(steps: [:]), layers: $0)
+                HandoverRequest(partition: partition, steps: CachedSteps(steps: [:]), layers: $0)
             }
             return withLayers
                 + Array(steps).parts(of: Self.batchMax).map { part in
-                    let steps = RememberedSteps(steps: Dictionary(part.map { ($0.key, $0.value) }) { $1 })
+                    let steps = CachedSteps(steps: Dictionary(part.map { ($0.key, $0.value) }) { $1 })
                     return HandoverRequest(partition: partition, steps: steps, layers: [])
                 }
         }
     }
 
     private func recentRequests() -> [HandoverRequest] {
-        var (requests, counted, bytes) = ([HandoverRequest](), Set<BlobDigest>(), Int64(0))
+        var requests = [HandoverRequest]()
+        var counted = Set<BlobDigest>()
+        var bytes = Int64(0)
         for batch in host.surroundings.recentSteps.latestFirst.parts(of: Self.recentBatchMax)
         where bytes < Self.recentBytesMax {
             for (partition, recent) in Dictionary(grouping: batch, by: \.partition) {
@@ -111,7 +119,7 @@ package struct Handover: Sendable {
                 bytes += new.reduce(0) { $0 + min($1.byteCount, Self.recentBytesMax) }
                 if !steps.isEmpty {
                     requests.append(
-                        HandoverRequest(partition: partition, steps: RememberedSteps(steps: steps), layers: new))
+                        HandoverRequest(partition: partition, steps: CachedSteps(steps: steps), layers: new))
                 }
             }
         }

@@ -1,23 +1,33 @@
-// The node's side of questions about an image's files: import checksums and checks of git patches.
+// Answers a client's questions about the files of an image.
 import BlobExchange
 import BlobStore
 import Digests
 import Executor
+import Linux
 import Logging
-package import MeshProtocol
+import MeshProtocol
 import NodeState
 import RPC
 import Stages
-import Synchronization
 import Transport
 
-extension NodeHost {
-    /// Questions at once. They take no slots of stages: a build can't look up its next stage until it has the answer.
-    static let importSlots = 2
+/// `ImageQueries` computes import checksums and checks git patches on a node. It answers only for a class that may build
+/// here, and only about layers that the caller may read.
+struct ImageQueries {
+    let facts: NodeHost.Facts
+    let store: Store
+    let runner: NodeRunner
+    let inputs: NodeInputs
+    let access: ScopeAccess
+    let threads: BlockingThreads
+    let drainState: DrainState
+    let surroundings: NodeHost.Surroundings
+    let logger: Logger
+    /// Queries take no slots of stages: a build cannot look up its next stage until it has the answer.
+    private let admission = Admission(slots: 2)
 
-    @concurrent package func importChecksum(_ query: ImportQuery) async -> ImportAnswer {
+    func importChecksum(_ query: ImportQuery) async -> ImportAnswer {
         await answer("import checksum", query.build, query.partition, query.layers, ImportAnswer.unavailable) {
-            [self] in
             do {
                 let (md5, exact) = try await runner.checksums(of: query.selection, in: query.layers)
                 logger.info(
@@ -27,8 +37,8 @@ extension NodeHost {
         }
     }
 
-    @concurrent package func patchConflict(_ query: PatchQuery) async -> PatchAnswer {
-        await answer("patch check", query.build, query.partition, query.layers, PatchAnswer.unavailable) { [self] in
+    func patchConflict(_ query: PatchQuery) async -> PatchAnswer {
+        await answer("patch check", query.build, query.partition, query.layers, PatchAnswer.unavailable) {
             .checked(conflict: try await runner.firstConflict(of: query.check, in: query.layers))
         }
     }
@@ -45,13 +55,13 @@ extension NodeHost {
             return unavailable("it does not allow this client to build as class `\(partition)`")
         }
         guard facts.slots > 0 else { return unavailable("it takes no work") }
-        guard !isDraining.withLock({ $0 }) else { return unavailable("it is draining") }
+        guard !drainState.isDraining else { return unavailable("it is draining") }
         let lacksLayers = unavailable("it lacks layers of the image")
-        guard await gate.access.reader(for: call.peer)?.unreadable(layers).isEmpty ?? true else { return lacksLayers }
+        guard await access.reader(for: call.peer)?.unreadable(layers).isEmpty ?? true else { return lacksLayers }
         return await withTaskExecutorPreference(threads) {
             guard let top = layers.last, store.layers.contains(top) else { return lacksLayers }
             do {
-                return try await importAdmission.run(build) {
+                return try await admission.run(build) {
                     try await store.pins.serving(call) { try await complete(layers) ? compute() : lacksLayers }
                 }
                     ?? unavailable("too many requests are queued")

@@ -76,7 +76,7 @@ struct InputSender {
         }
     }
 
-    /// Throws `StoreError.corrupt` when the node rejects the bytes and the store's blob is damaged.
+    /// Throws `StoreError.corrupt` if the node rejects the bytes and the store's blob is damaged.
     private func send(
         blob: BlobDigest, _ byteCount: Int64, of diffID: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
@@ -102,15 +102,18 @@ struct InputSender {
         try await unpack(ShippedLayer(diffID: diffID, blob: blob, byteCount: byteCount, holders: []))
     }
 
-    /// The node has the blob: from now on it has the layer, too.
+    /// Has the node unpack a layer whose blob it has received.
     private func unpack(_ layer: ShippedLayer) async throws {
         let desk = try await build.links.node(at: address).desk
         let lacking = try await desk.lacking(NeedsQuery(objects: [], layers: [layer]))
-        guard lacking.layers.isEmpty else { throw TransientNodeError("\(address) did not accept the layer \(layer.diffID)") }
+        guard lacking.layers.isEmpty else {
+            throw TransientNodeError("\(address) did not accept the layer \(layer.diffID)")
+        }
     }
 
     private func check(_ answer: (head: HTTPResponse, body: Body), _ what: String) async throws {
         guard answer.head.status.kind != .successful else { return answer.body.abandon() }
-        throw TransientNodeError("\(address) did not accept \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
+        throw TransientNodeError(
+            "\(address) did not accept \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
     }
 }

@@ -1,4 +1,4 @@
-// Answers a `LayerQuery`: in which blob this node serves each layer.
+// Answers a `LayerQuery`.
 
 import BlobExchange
 import BlobStore
@@ -8,6 +8,8 @@ import Logging
 import MeshProtocol
 import RPC
 
+/// `LayerOffers` says in which blob or list this node serves each layer, and compresses a layer if it has no such blob.
+/// It leases each layer that it offers.
 struct LayerOffers {
     let store: Store
     let logger: Logger
@@ -29,7 +31,7 @@ struct LayerOffers {
         return LayerBlobs(blobs: blobs)
     }
 
-    /// A peer got wrong bytes: damaged forms of the layer go, and it is compressed anew.
+    /// Removes the layer's damaged blobs after a peer got wrong bytes, so that it is compressed again.
     private func checkBlobs(of diffID: BlobDigest) {
         for blob in store.layers.record(of: diffID)?.blobs ?? [] where store.blobs.contains(blob.digest) {
             do {
@@ -38,8 +40,8 @@ struct LayerOffers {
         }
     }
 
-    /// Without a compression in the query the answer is gzip: older clients publish it as that. It is gzip, too, when this
-    /// node can't make what was asked for. Nil when no blob can be made; the log says why.
+    /// Returns a blob of the layer, or logs the reason and returns nil. The blob is gzip if the query names no
+    /// compression, because older clients publish it as gzip, and also if this node cannot produce the requested one.
     private func blob(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
         if let blob = query.preferred, store.layers.contains(diffID, as: blob) {
             try? store.pins.leaseBlobs([blob])
@@ -65,7 +67,8 @@ struct LayerOffers {
         return nil
     }
 
-    /// A client needs the blob, and a node only the files that it lacks.
+    /// Returns the list of a listed layer, but only to a node, which then fetches the files that it lacks. A client
+    /// needs the blob.
     private func list(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
         guard query.acceptsList, query.diffIDs.count == 1, IncomingCall.current?.peer.role == .node,
             let list = try? ListedLayer(diffID, in: store.layers)?.list(), let record = store.layers.record(of: diffID)

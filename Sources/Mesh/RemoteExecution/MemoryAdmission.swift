@@ -1,4 +1,4 @@
-// Admits a step with the memory that it is expected to need, and runs it again with more if the shared limit killed it.
+// Admits a step with its expected memory, and retries it with more if the shared limit killed it.
 import Logging
 import MeshProtocol
 import NodeState
@@ -16,7 +16,10 @@ final class MemoryAdmission: Sendable {
     private let peaks: Mutex<MemoryPeaks<Int>>
 
     init(_ admission: Admission, node: String, total: Int64, logger: Logger) {
-        (self.admission, self.node, self.total, self.logger) = (admission, node, total, logger)
+        self.admission = admission
+        self.node = node
+        self.total = total
+        self.logger = logger
         peaks = Mutex(MemoryPeaks(total: total))
     }
 
@@ -26,7 +29,7 @@ final class MemoryAdmission: Sendable {
     ///   - share: bytes to reserve for an unknown step, and for each step of a class with a lower limit than the node's.
     ///   - limits: those under which `execute` runs it, with a meter.
     func run(
-        _ order: ShippedOrder, share: Int64, _ limits: StepLimits, _ voice: StageLogBroadcaster,
+        _ order: ShippedRequest, share: Int64, _ limits: StepLimits, _ voice: StageLogBroadcaster,
         _ execute: () async throws -> StageResult
     ) async throws -> StageResult? {
         guard order.order.work.runsProgram, let meter = limits.meter else {
@@ -54,7 +57,8 @@ final class MemoryAdmission: Sendable {
                 kills += 1
                 let more = peaks.withLock { $0.reservation(afterKills: kills, reserved: reserved, peak: reading.peak) }
                 guard reading.hitSharedLimit, let more else { throw error }
-                // The killed run took its `tmp_dir` along: the client starts the image again, and the step then runs alone.
+                // The killed run has lost its `tmp_dir`. The client starts the image again, and the step then runs
+                // alone.
                 if !order.order.existingDirectories.isEmpty {
                     peaks.withLock { $0.record(key, peak: total) }
                     throw error
@@ -71,8 +75,8 @@ final class MemoryAdmission: Sendable {
         return reading
     }
 
-    /// Stays the same when the step's inputs change. A collision costs one wrong estimate.
-    private static func key(of order: ShippedOrder) -> Int {
+    /// The key stays the same when the step's inputs change. A collision costs one wrong estimate.
+    private static func key(of order: ShippedRequest) -> Int {
         let title = order.order.title
         return [order.buildClass, title.image, title.name, title.text, order.order.origins?.platform ?? ""].hashValue
     }

@@ -1,4 +1,4 @@
-// A client's view of its nodes' remote cache: nodes look steps up and fetch layers, with their own credentials.
+// Lets a client use the remote cache of its nodes.
 package import BlobExchange
 package import Digests
 import Fetching
@@ -11,7 +11,10 @@ package import Reports
 package import Stages
 import Synchronization
 
+/// `MeshCacheReader` has nodes look steps up and fetch layers with their own credentials, so the client needs none. It
+/// checks the signature of each record.
 package final class MeshCacheReader: StepSource, CachedLayers {
+    /// `Layer` says where the remote cache has a layer.
     private struct Layer {
         let step: StageDigest
         let blob: Descriptor
@@ -33,7 +36,7 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         var isUnreadable = false
     }
 
-    /// Steps in one request, which must be answered within the timeout of its RPC.
+    /// The most steps in one request, which must be answered within the timeout of its RPC.
     private static let queryMax = 256
     private static let attemptsMax = 2
 
@@ -45,13 +48,16 @@ package final class MeshCacheReader: StepSource, CachedLayers {
     private let state = Mutex(State())
 
     package init(_ nodes: MeshNodes, links: PeerLinks, peers: PeerLayers, partition: String, verdicts: StepVerdicts) {
-        (self.nodes, self.links, self.peers) = (nodes, links, peers)
-        (self.partition, self.verdicts) = (partition, verdicts)
+        self.nodes = nodes
+        self.links = links
+        self.peers = peers
+        self.partition = partition
+        self.verdicts = verdicts
     }
 
     var isUnreadable: Bool { state.withLock { $0.isUnreadable } }
 
-    /// It is asked for steps that nodes have, too: one of those may have been away during a refresh.
+    /// The cache is also asked for steps that nodes have, because such a node may have been away during a refresh.
     package func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
         var hits: [StepCandidate] = []
         for part in keys.parts(of: Self.queryMax) {
@@ -116,7 +122,7 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         return false
     }
 
-    private func askAnyNode(for steps: [StageDigest]) async -> (NodePlace, RememberedSteps)? {
+    private func askAnyNode(for steps: [StageDigest]) async -> (NodePlace, CachedSteps)? {
         let last = state.withLock { $0.reader }
         let readers = nodes.cacheReaders(acceptingWork: false).shuffled()
         for node in (readers.filter { $0.name == last } + readers.filter { $0.name != last }).prefix(Self.attemptsMax) {
@@ -130,12 +136,13 @@ package final class MeshCacheReader: StepSource, CachedLayers {
         return nil
     }
 
-    private func ask(_ node: NodePlace, for steps: [StageDigest], restores: Bool) async -> RememberedSteps? {
+    private func ask(_ node: NodePlace, for steps: [StageDigest], restores: Bool) async -> CachedSteps? {
         var query = StepQuery(steps: steps, partition: partition)
-        (query.asksRemoteCache, query.restores) = (true, restores)
+        query.asksRemoteCache = true
+        query.restores = restores
         query.isRepeated = state.withLock { $0.reader == node.name }
         guard let desk = try? await links.node(at: node.address).desk else { return nil }
-        return try? await CallTimeout.$current.withValue(restores ? NodeDesk.layersTime : nil) {
+        return try? await CallTimeout.$current.withValue(restores ? NodeService.layersTime : nil) {
             try await desk.remembered(query)
         }
     }

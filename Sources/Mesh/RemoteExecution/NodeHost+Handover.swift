@@ -15,7 +15,7 @@ extension NodeHost {
     private static let handoverFetches = 4
 
     /// Called before the step runs, so that it is known when the node counts it as finished.
-    func noteUse(of order: ShippedOrder) {
+    func noteUse(of order: ShippedRequest) {
         let steps = order.order.isRemembered ? [order.order.digest].compactMap(\.self) : []
         noteUse(steps, order.layers.map { LayerID(diffID: $0.diffID, byteCount: $0.byteCount) }, order.partition)
     }
@@ -24,12 +24,14 @@ extension NodeHost {
         clients.use(ClientTable.Results(steps: steps, layers: layers), of: partition)
     }
 
-    /// Steps keep their builder's signature, and are checked like any result of a peer.
+    /// Takes over a stopping node's results. Steps keep their producer's signature, and are checked like any result of
+    /// a peer.
     @concurrent package func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {
-        guard !isDraining.withLock({ $0 }) else { throw CallError.refused(peer: facts.name, reason: "it is draining") }
+        guard !drainState.isDraining else { throw CallError.refused(peer: facts.name, reason: "it is draining") }
         guard !store.isFull else { throw CallError.refused(peer: facts.name, reason: "its disk is full") }
         guard facts.unpacksLayers else { throw CallError.refused(peer: facts.name, reason: "it is unprivileged") }
-        // The request does not say whose results these are.
+        // The request does not say whose results these are, so they are protected while any current client stays
+        // connected.
         let calls = clients.calls
         let owner = LeaseOwner(id: "handover \(ContinuousClock.now)") { calls.contains { $0.disconnectedFor == nil } }
         return try await store.pins.withScope(for: owner) { try await fetch(request, from: peer) }
@@ -49,7 +51,8 @@ extension NodeHost {
         }
     }
 
-    /// Gives the steps that this node has afterwards. It keeps a record of its own unless that is outdated.
+    /// Saves the records, and returns the steps that this node has afterwards. It keeps its own record unless that is
+    /// outdated.
     private func keep(_ steps: [StageDigest: StepRecord], of partition: String, from peer: String) -> [StageDigest] {
         let scope = surroundings.scope(partition)
         let own = runner.steps.records(Array(steps.keys), by: scope)

@@ -1,4 +1,4 @@
-// A node's answers about the layers and files that it has or lacks.
+// Answers queries about the layers and files that a node has or lacks.
 import BlobExchange
 import BlobStore
 import Logging
@@ -14,7 +14,7 @@ extension NodeHost {
         }
     }
 
-    /// What neither this node nor, where a coordinator asks, any of its peers has.
+    /// Returns what this node lacks. For a client it first fetches what its peers have.
     @concurrent package func lacking(_ query: NeedsQuery) async -> Lacking {
         let peer = IncomingCall.current?.peer
         return await store.pins.serving {

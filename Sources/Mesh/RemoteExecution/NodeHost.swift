@@ -1,4 +1,4 @@
-// What a node does when it is asked: makes stages, says what it has, gets what it lacks from its peers.
+// Implements the RPCs of a node.
 package import BlobExchange
 package import BlobStore
 package import BuildRecords
@@ -17,13 +17,14 @@ package import RPC
 package import RemoteCaching
 import Reports
 package import Stages
-import Synchronization
 import SystemPackage
 import Tasks
 package import Transport
 
+/// `NodeHost` answers the RPCs of clients and peers: it builds stages, reports what the store has, and fetches what it
+/// lacks.
 package final class NodeHost: NodeServices {
-    /// What does not change while a node runs.
+    /// `Facts` holds the properties of a node that do not change while it runs.
     package struct Facts: Sendable {
         package let name: String
         package let version: String
@@ -36,9 +37,9 @@ package final class NodeHost: NodeServices {
         package let locksAddress: String
         package let platforms: PlatformSupport
         package let dashboardURL: String
-        /// False for an unprivileged node: it cannot give files their owners, and so must hold no layer.
+        /// This is false for an unprivileged node: it cannot give files their owners, and so must hold no layer.
         package var unpacksLayers = true
-        /// As `NodeCard.unenforced`.
+        /// As `NodeInfo.unenforced`.
         package var unenforced: [String] = []
 
         package init(
@@ -60,36 +61,37 @@ package final class NodeHost: NodeServices {
         }
     }
 
-    /// The mesh as the node sees it.
+    /// `Surroundings` gives the host access to the rest of the node: membership, policy, claims, signatures and the
+    /// ledger.
     package struct Surroundings: Sendable {
         package let rows: @Sendable () async -> [MemberRow]
         package let gossip: @Sendable (GossipPacket, PeerIdentity) async -> Void
         package let availability: AvailabilityKeeper
-        /// The next certificate of a node; it says why there is none.
+        /// Returns the next certificate of a node, or the reason why there is none.
         package let certificate: @Sendable (CertificateQuery, PeerIdentity) -> CertificateAnswer
-        /// Told when the node takes no more orders, and when it takes them again.
+        /// This is called when the node stops accepting requests, and when it resumes.
         package let draining: @Sendable (Bool) -> Void
-        /// Who may say that.
+        /// Returns whether a caller may drain and resume the node.
         package let mayAdminister: @Sendable (PeerIdentity) -> Bool
-        /// Where callers without a right are noted.
+        /// This log records the callers that lack a right.
         package let refusals: Refusals
-        /// Bytes of memory that are kept for one stage of a class.
+        /// Returns the bytes of memory that are reserved for one stage of a class.
         package let share: @Sendable (String) -> Int64
-        /// What stages of a class of builds may; nil for one that may build nothing here.
+        /// Returns the policy of a class, or nil if the class may not build here.
         package let policy: @Sendable (String) -> StepPolicy?
-        /// The results that the builds of a partition may take.
+        /// Returns the scope of results that the builds of a partition may reuse.
         package let scope: @Sendable (String) -> StepScope
-        /// Nil for a node that builds whatever it is given.
+        /// A node without claims builds every request that misses its cache.
         package let claims: ClaimKeeper?
-        /// Whose results of steps are taken.
+        /// This signs results, and checks the signatures of other nodes.
         package let verdicts: StepVerdicts
-        /// Nil for a node that knows of no ledger.
+        /// A node that knows of no ledger has none.
         package let ledger: LedgerService?
-        /// How this node's part of the ledger is; "" where it has none.
+        /// Returns the status of this node's part of the ledger, or "" if it has none.
         package let ledgerWord: @Sendable () -> String
-        /// The client that signed a dashboard token. Nil for a node that accepts none.
+        /// Returns the client that signed a dashboard token. Without it the node accepts no tokens.
         package var viewer: (@Sendable (_ token: String) async throws -> PeerIdentity)?
-        /// Empty for a node that builds every class.
+        /// Returns the slots of each class, or nothing if the node builds every class.
         package var classSlots: @Sendable () -> [ClassSlots] = { [] }
         package var given: GivenBlobs?
         package var remoteCache: NodeRemoteCache?
@@ -141,10 +143,11 @@ package final class NodeHost: NodeServices {
     let gate: ScopeGate
     let threads: BlockingThreads
     let admission: Admission
-    let memoryAdmission: MemoryAdmission
+    package let drainState: DrainState
+    let stages: StageBuilder
+    private let imageQueries: ImageQueries
     package let demands: ClientDemands
-    let importAdmission = Admission(slots: NodeHost.importSlots)
-    /// Runs as long as the node: without it nothing is made.
+    /// No stage is built unless this runs.
     package let lasting: LastingStages
     package let health: NodeHealth
     package let surroundings: Surroundings
@@ -152,15 +155,11 @@ package final class NodeHost: NodeServices {
     package let history: (any HistoryServices)?
     private let clock = MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)
     let logger: Logger
-    /// As they were when the node started.
+    /// The interpreters are detected once, when the node starts.
     private let interpreters = Capabilities.ofHost
     let temporaries: TemporaryLeases
     let clients = ClientTable()
     let requests = ReceivedRequests()
-    let gitIDs = VerifiedGitIDs()
-    let isDraining = Mutex(false)
-    /// It drains for good.
-    let isEnding = Mutex(false)
     package let work = WorkCounts()
 
     package init(
@@ -185,8 +184,18 @@ package final class NodeHost: NodeServices {
         self.logger = logger
         lasting = LastingStages(clock) { [claims = surroundings.claims] in await claims?.isAwaited($0) ?? false }
         admission = Admission(slots: facts.slots, memory: facts.memoryBytes ?? .max, node: facts.name)
-        memoryAdmission = MemoryAdmission(admission, node: facts.name, total: facts.memoryBytes ?? .max, logger: logger)
         demands = ClientDemands(admission)
+        drainState = DrainState(
+            of: facts.name, file: DrainFile(in: store), admission: admission, logger: logger,
+            changed: surroundings.draining)
+        stages = StageBuilder(
+            node: facts.name, hasSlots: facts.slots > 0, store: store, runner: runner, inputs: inputs,
+            memoryAdmission: MemoryAdmission(
+                admission, node: facts.name, total: facts.memoryBytes ?? .max, logger: logger),
+            drainState: drainState, health: health, surroundings: surroundings, work: work, logger: logger)
+        imageQueries = ImageQueries(
+            facts: facts, store: store, runner: runner, inputs: inputs, access: access, threads: threads,
+            drainState: drainState, surroundings: surroundings, logger: logger)
     }
 
     /// Drops what disconnected clients have left. Runs until it is cancelled.
@@ -197,18 +206,20 @@ package final class NodeHost: NodeServices {
         }
     }
 
-    package func card() -> NodeCard {
+    package func card() -> NodeInfo {
         let counts = admission.counts
         let fault = health.history.fault
-        var card = NodeCard(
+        var card = NodeInfo(
             name: facts.name, version: facts.version, zone: facts.zone, peerAddress: facts.peerAddress,
             registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
-            memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: store.isFull,
+            memoryBytes: facts.memoryBytes, isDraining: drainState.isDraining, isFull: store.isFull,
             running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
             classSlots: surroundings.classSlots(isHealthy: fault == nil), locksAddress: facts.locksAddress)
-        (card.interpreters, card.platforms) = (interpreters, facts.platforms)
+        card.interpreters = interpreters
+        card.platforms = facts.platforms
         card.successor = clients.successorForCaller()
-        (card.fault, card.dashboardURL) = (fault ?? "", facts.dashboardURL)
+        card.fault = fault ?? ""
+        card.dashboardURL = facts.dashboardURL
         card.hasRemoteCache = surroundings.remoteCache != nil
         card.unenforced = facts.unenforced
         return card
@@ -229,6 +240,14 @@ package final class NodeHost: NodeServices {
 
     @concurrent package func probe(_ query: RegistryQuery, from peer: PeerIdentity) async throws -> RegistryAnswer {
         try await RegistryQueries(host: self).answer(query, from: peer)
+    }
+
+    @concurrent package func importChecksum(_ query: ImportQuery) async -> ImportAnswer {
+        await imageQueries.importChecksum(query)
+    }
+
+    @concurrent package func patchConflict(_ query: PatchQuery) async -> PatchAnswer {
+        await imageQueries.patchConflict(query)
     }
 
     package func members() async -> MemberRows { MemberRows(rows: await surroundings.rows()) }
@@ -254,13 +273,13 @@ package final class NodeHost: NodeServices {
         try await RecordQueries(host: self).answer(query, from: peer)
     }
 
-    @concurrent package func remembered(_ query: StepQuery) async -> RememberedSteps {
+    @concurrent package func remembered(_ query: StepQuery) async -> CachedSteps {
         await StepQueries(host: self).answer(query, from: IncomingCall.current?.peer)
     }
 }
 
 extension NodeHost.Surroundings {
-    /// An unhealthy node offers none, since clients of earlier releases do not read `NodeCard.fault`.
+    /// An unhealthy node offers none, since clients of earlier releases do not read `NodeInfo.fault`.
     fileprivate func classSlots(isHealthy: Bool) -> [ClassSlots] {
         classSlots().map { isHealthy ? $0 : ClassSlots(buildClass: $0.buildClass, slots: 0) }
     }

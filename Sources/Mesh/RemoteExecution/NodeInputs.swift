@@ -10,6 +10,8 @@ import RPC
 import Reports
 import Stages
 
+/// `NodeInputs` fetches inputs for clients and for this node's own work. It never passes a peer's query on, so no query
+/// goes round in a circle.
 struct NodeInputs: Sendable {
     private let store: Store
     private let layers: PeerLayers
@@ -30,7 +32,7 @@ struct NodeInputs: Sendable {
         self.logger = logger
     }
 
-    /// Fetches what peers have if a client asks, and gives the rest.
+    /// Returns the inputs that this node lacks. If a client asks, it first fetches what its peers have.
     func lacking(_ query: NeedsQuery) async -> Lacking {
         let isCoordinator = IncomingCall.current?.peer.role != .node
         // The leases keep what the answer calls present until the request for its step comes.

@@ -1,4 +1,4 @@
-// A node's answer to a client that asks for steps of its remote cache.
+// Answers a client that asks a node for steps of its remote cache.
 import BlobStore
 import Digests
 import Images
@@ -7,12 +7,12 @@ import RemoteCaching
 import Stages
 
 extension NodeRemoteCache {
-    func answer(_ query: StepQuery, by scope: StepScope, on host: NodeHost) async -> RememberedSteps {
+    func answer(_ query: StepQuery, by scope: StepScope, on host: NodeHost) async -> CachedSteps {
         var hits = await candidates(for: query.steps, by: scope, since: query.isRepeated ? nil : .now)
         if query.restores {
             hits = host.facts.unpacksLayers ? await host.store.pins.serving { await restore(hits, by: scope) } : []
         }
-        var answer = RememberedSteps(steps: Dictionary(hits.map { ($0.key, $0.record) }) { $1 })
+        var answer = CachedSteps(steps: Dictionary(hits.map { ($0.key, $0.record) }) { $1 })
         answer.repository = repository?.description ?? ""
         answer.hasFailed = hits.isEmpty && hasFailed
         answer.blobs = hits.compactMap { hit in

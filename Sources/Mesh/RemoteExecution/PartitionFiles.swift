@@ -1,4 +1,4 @@
-// A bounded directory on a node, with one small file for each partition and name.
+// Stores one small file for each partition and name on a node, in a bounded directory.
 
 import Digests
 import Linux
@@ -8,7 +8,8 @@ import Stages
 import Synchronization
 import SystemPackage
 
-/// Calls block. A peer neither reads nor changes the files of a partition that its certificate does not allow.
+/// `PartitionFiles` lets a peer read and change only the files of partitions that its certificate allows. Its calls
+/// block.
 final class PartitionFiles: Sendable {
     private let folder: FilePath
     private let countMax: Int

@@ -1,4 +1,4 @@
-// The stores of a node's peers as a source of cached steps for one request. Gossip says whom to ask.
+// Looks cached steps up in the stores of a node's peers.
 import BlobStore
 import Claims
 import Digests
@@ -11,29 +11,24 @@ import Solver
 import Stages
 import Tasks
 
-final class PeerSteps: StepSource {
-    /// Nodes that are asked for one key, all at once.
+/// `PeerSteps` is a source of cached steps for one request. It asks the holder of the claim and the nodes that gossip
+/// names, and returns only records with a valid signature.
+struct PeerSteps: StepSource {
+    /// At most this many nodes are asked for one key, all at once.
     private static let askedMax = 8
 
-    private let host: NodeHost
-    private let claims: ClaimKeeper
-    private let shipped: ShippedOrder
-    private let voice: StageLogBroadcaster
-    private let holder: ClaimHolder
-
-    /// Nil on a node without peers.
-    init?(host: NodeHost, shipped: ShippedOrder, voice: StageLogBroadcaster, holder: ClaimHolder) {
-        guard let claims = host.surroundings.claims else { return nil }
-        self.host = host
-        self.claims = claims
-        self.shipped = shipped
-        self.voice = voice
-        self.holder = holder
-    }
+    let ownName: String
+    let surroundings: NodeHost.Surroundings
+    let store: Store
+    let inputs: NodeInputs
+    let claims: ClaimKeeper
+    let shipped: ShippedRequest
+    let voice: StageLogBroadcaster
+    let holder: ClaimHolder
 
     /// The step's home names this node, whose result gossip may not have spread yet.
     func follow(_ node: String) {
-        holder.place = node == host.facts.name ? .store : .peer(node)
+        holder.place = node == ownName ? .store : .peer(node)
     }
 
     func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
@@ -45,16 +40,16 @@ final class PeerSteps: StepSource {
     private func candidates(for key: StageDigest, by scope: StepScope) async -> [StepCandidate] {
         var nodes: [String] = if case .peer(let node) = holder.place { [node] } else { [] }
         for scoped in scope.keys(of: key) {
-            nodes += await host.surroundings.availability.holders(of: HeldDigest(step: scoped)).map(\.text)
+            nodes += await surroundings.availability.holders(of: HeldDigest(step: scoped)).map(\.text)
         }
-        var seen: Set = [host.facts.name]
+        var seen: Set = [ownName]
         let asked = Array(nodes.filter { seen.insert($0).inserted }.prefix(Self.askedMax))
         let answers = try? await mapBounded(asked, atOnce: Self.askedMax) { [claims] node in
             await claims.remembered(key, of: scope.partition, at: node)
         }
         return zip(asked, answers ?? []).compactMap { node, record in
             guard let record,
-                host.surroundings.verdicts.refusal(of: record, as: key, for: scope.partitions, from: node) == nil
+                surroundings.verdicts.refusal(of: record, as: key, for: scope.partitions, from: node) == nil
             else { return nil }
             return StepCandidate(record, as: key, at: .peer(node), by: scope)
         }
@@ -62,10 +57,10 @@ final class PeerSteps: StepSource {
 
     func fetch(_ candidate: StepCandidate) async -> Bool {
         guard case .peer(let node) = candidate.place else { return false }
-        if let layer = candidate.record.layer, !host.store.layers.contains(layer.diffID) {
-            // From now on no other node would have it sooner: the layer alone is on its way.
+        if let layer = candidate.record.layer, !store.layers.contains(layer.diffID) {
+            // The stage counts as begun: only its layer is missing, so no other node would have it sooner.
             voice.begin()
-            guard await host.inputs.bring(ShippedLayer(layer, holders: [node])) else { return false }
+            guard await inputs.bring(ShippedLayer(layer, holders: [node])) else { return false }
         }
         voice.add(.detail("\(shipped.order.title) was built on \(node) for another build"))
         return true

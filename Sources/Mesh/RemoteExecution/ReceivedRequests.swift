@@ -1,4 +1,4 @@
-// The layers of the recent requests that a node got, to which later ones of the same client refer.
+// Caches the layer lists of a node's recent requests, to which later requests of the same client refer.
 
 import BlobStore
 import Images
@@ -9,9 +9,9 @@ final class ReceivedRequests: Sendable {
     /// By client and request.
     private let requests = Mutex(BoundedCache<[String], RequestLayers>(capacity: 256))
 
-    /// The orders of a shard with all their layers. Nil if one refers to a request that is not known.
-    func complete(_ shard: ShippedOrder, from client: String) -> [ShippedOrder]? {
-        var orders: [ShippedOrder] = []
+    /// Returns the requests of a shard with all their layers, or nil if one refers to an unknown earlier request.
+    func complete(_ shard: ShippedRequest, from client: String) -> [ShippedRequest]? {
+        var orders: [ShippedRequest] = []
         for order in [shard] + shard.following {
             guard let earlier = order.earlier else {
                 orders.append(order)
@@ -27,8 +27,9 @@ final class ReceivedRequests: Sendable {
         return orders
     }
 
-    /// The client did not ask whether the node has the layers that it left out. If one is missing, it must ask and send again.
-    static func outcome(_ outcome: StageOutcome, of order: ShippedOrder, in shard: ShippedOrder, _ store: Store)
+    /// Turns a failure into `unsupplied` if a layer that the request left out is missing. The client did not check that
+    /// the node has those layers, so it must check and send the request again.
+    static func outcome(_ outcome: StageOutcome, of order: ShippedRequest, in shard: ShippedRequest, _ store: Store)
         -> StageOutcome
     {
         guard shard.earlier != nil, case .failed(let message, isRetryable: true) = outcome,

@@ -4,8 +4,8 @@ import Fetching
 import MeshProtocol
 import RPC
 
-/// The node takes the path that it would take for a base of the caller's, so the caller reaches no host by this that a
-/// `FROM` would not.
+/// `RegistryQueries` probes by the path that the node would take for a base of the caller's. The caller thus reaches no
+/// host that a `FROM` would not.
 struct RegistryQueries {
     let host: NodeHost
 

@@ -1,4 +1,4 @@
-// The client's side of questions about an image's files: asks the nodes that may have the image, the likeliest first.
+// Sends a client's queries about an image's files to the nodes that may have the image, the likeliest first.
 package import Digests
 import Executor
 import Fetching
@@ -28,10 +28,11 @@ package struct RemoteImageQueries: Sendable {
         self.report = report
     }
 
-    /// For a client that cannot answer by itself: gives a node the layers of the image before it is asked.
+    /// A provider gives a node the image's layers before the query. A client that cannot compute the answer itself
+    /// passes one.
     package typealias Provider = @Sendable (NodePlace) async throws -> Void
 
-    /// Nil when no node gave an answer; with `provide` that is an error.
+    /// Returns nil if no node answered, or throws in that case if `provide` is given.
     package func checksum(of selection: ImportSelection, in layers: [BlobDigest], providing provide: Provider? = nil)
         async throws -> ImportChecksum?
     {
@@ -45,7 +46,8 @@ package struct RemoteImageQueries: Sendable {
         }
     }
 
-    /// The same; a node's answer is itself nil where there is no conflict.
+    /// Asks the nodes as `checksum` does. The outer nil means that no node answered, and the inner nil that there is no
+    /// conflict.
     package func firstConflict(of check: PatchCheck, in layers: [BlobDigest], providing provide: Provider? = nil)
         async throws -> Int??
     {
@@ -61,7 +63,7 @@ package struct RemoteImageQueries: Sendable {
 
     private func ask<Answer>(
         _ subject: String, _ layers: [BlobDigest], _ version: UInt32, _ provide: Provider?,
-        _ call: (NodeDesk) async throws -> Answer
+        _ call: (NodeService) async throws -> Answer
     ) async throws -> Answer? {
         guard let top = layers.last else { return nil }
         var reasons = ""

@@ -1,4 +1,4 @@
-// What a remote worker gives its node before the order: layers and files of contexts that nobody there has.
+// Uploads the layers and context files that neither a node nor its peers have, before a request is sent.
 import BlobExchange
 import BuildInputs
 import Digests
@@ -17,12 +17,13 @@ import Transport
 extension RemoteWorker {
     var sender: InputSender { InputSender(to: address, for: build) }
 
-    func takesShortRequests(_ desk: NodeDesk) -> Bool {
+    func takesShortRequests(_ desk: NodeService) -> Bool {
         build.links.system.protocolVersion(of: desk.id.node) ?? 0 >= ProtocolVersion.shortRequests
     }
 
-    /// The order with bases in place of stages of the repo, which the node may not be able to read, and every layer that no
-    /// registry has. Changes to the image's config are left out, since no node reads them.
+    /// Replaces the request's stages of the repo by base images, because the node may not be able to read the repo. It
+    /// also returns every layer that no registry has. Changes to the image's config are left out, since no node reads
+    /// them.
     func rooted(_ order: ExecRequest) async throws -> (ExecRequest, [ShippedLayer]) {
         var layers: [LayerID] = []
         func root(_ content: StageContent) async throws -> StageContent {
@@ -42,7 +43,7 @@ extension RemoteWorker {
         for (stage, content) in order.sources.sorted(by: { $0.key < $1.key }) {
             rooted.sources[stage] = try await root(content)
         }
-        // Lowest first: a miss names the first one that is lost.
+        // The lowest layers come first, so that an error names the first one that is lost.
         var seen: Set<BlobDigest> = []
         return (rooted, layers.filter { seen.insert($0.diffID).inserted }.map { build.shipped($0, order) })
     }
@@ -54,7 +55,7 @@ extension RemoteWorker {
     }
 
     /// Sends the files that neither the node nor its peers have.
-    func provide(_ shipment: RequestFiles, _ desk: NodeDesk) async throws {
+    func provide(_ shipment: RequestFiles, _ desk: NodeService) async throws {
         func lacking(_ objects: [BlobDigest]) async throws -> [BlobDigest] {
             let takers = build.claims.takers(of: objects)
             let query = NeedsQuery(objects: objects, layers: [], takers: takers, sender: build.name)
@@ -69,8 +70,8 @@ extension RemoteWorker {
         }
     }
 
-    /// The same for layers.
-    func provide(_ layers: [ShippedLayer], _ desk: NodeDesk, _ report: @escaping @Sendable (BuildEvent) -> Void)
+    /// Sends the layers that neither the node nor its peers have.
+    func provide(_ layers: [ShippedLayer], _ desk: NodeService, _ report: @escaping @Sendable (BuildEvent) -> Void)
         async throws
     {
         guard !layers.isEmpty else { return }
@@ -89,7 +90,8 @@ extension RemoteWorker {
         }
     }
 
-    /// Sends what nobody else of this build is sending; of the rest the node finds what was sent elsewhere meanwhile.
+    /// Sends the items that no other task of this build is sending. For the rest it waits and asks the node again,
+    /// which can then fetch them from the node that got them.
     private func supply(
         _ lacking: [BlobDigest], mayBeSent: ([BlobDigest]) -> Bool, _ ask: ([BlobDigest]) async throws -> [BlobDigest],
         send: ([BlobDigest]) async throws -> Void
@@ -100,7 +102,7 @@ extension RemoteWorker {
             let own = build.claims.claim(wanted)
             if !own.isEmpty {
                 defer { build.claims.giveBack(own) }
-                // Somebody may have sent them to another node since the question.
+                // Another task may have sent them to another node since this one was asked.
                 let open = mayBeSent(own) ? try await ask(own) : own
                 if !open.isEmpty { try await send(open) }
             }

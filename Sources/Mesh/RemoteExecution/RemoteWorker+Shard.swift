@@ -1,4 +1,4 @@
-// How a remote worker gets a shard made: as many of its stages as can go together in one order, then the next ones.
+// Builds a shard on a node, with as many stages in each request as can go together.
 import BuildInputs
 import Distributed
 import Fetching
@@ -21,7 +21,7 @@ extension RemoteWorker {
     ) async throws {
         do {
             let (node, desk) = try await build.links.node(at: address)
-            // The handshake for sending files overlaps the steps and questions before that.
+            // The connection for files is opened early, so that its handshake overlaps the earlier steps and queries.
             async let _ = shard.contains(where: \.work.takesProjectFiles) ? try? build.links.stream(to: address) : nil
             let bases = ShardBases(shard, build.fetcher)
             let progress = ShardProgress(shard) {
@@ -42,14 +42,15 @@ extension RemoteWorker {
                         build.requests.forget(address)
                     }
                     if case .unsupplied = outcome, earlier != nil { continue }
-                    // Those before it are made by now.
+                    // The stages before `next` are built by this point.
                     if case .unsupplied = outcome, let next = progress.open?.first, !bases.areSent(for: next.stage) {
                         try await bases.send(for: next, to: self, report)
                     } else {
                         try outcome.check()
                     }
                 } catch is LinkLost where returns < PeerLinks.returnsMax && open[0].terminal == nil {
-                    // Not with introspection: such a stage ends with its link, and the user needs the terminal back.
+                    // A stage with introspection is not resumed: it ends with its link, and the user needs the terminal
+                    // back.
                     returns += 1
                     progress.setWait(.nothing)
                     try await waitForReturn()
@@ -77,21 +78,22 @@ extension RemoteWorker {
         throw NodeRefusal(description: "\(order.title) needs version \(order.protocolVersion) of the mesh protocol")
     }
 
-    /// Waits while the links look for the node, which goes on with the stage that it was making: `LastingStages`.
+    /// Waits for the link to be restored. The node meanwhile continues its stage (`LastingStages`).
     private func waitForReturn() async throws {
         try await Task.sleep(for: PeerLinks.noticeTime)
         _ = try await build.links.node(at: address)
     }
 
-    /// The next stages that go in one order: the first with all that its node lacked, and those that need nothing else. A
-    /// stage that takes files of the project begins an order of its own: what runs before it does not wait for them.
+    /// Prepares one request: it uploads what the node lacks for the first open stage, and adds the following stages
+    /// that need nothing else. A stage that takes files of the project begins a new request, so that earlier stages do
+    /// not wait for those files.
     ///
-    /// - Returns: also an earlier request whose layers the order need not name.
+    /// - Returns: the request, and an earlier one whose layers it need not name.
     private func prepared(
-        _ open: [ExecRequest], _ desk: NodeDesk, _ tell: (StageProgress) -> Void,
+        _ open: [ExecRequest], _ desk: NodeService, _ tell: (StageProgress) -> Void,
         _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> (order: ShippedOrder, earlier: RequestLayers?) {
-        // Whoever was given an order can speak to its watcher: no two have one.
+    ) async throws -> (order: ShippedRequest, earlier: RequestLayers?) {
+        // Each request has its own watcher, because any node that received a request can call its watcher.
         let watcher = build.newName()
         let (first, shipment) = try await shipped(open[0], watcher)
         tell(.inputTransfer(isUnderWay: true))
@@ -102,7 +104,7 @@ extension RemoteWorker {
         try await layers
         tell(.inputTransfer(isUnderWay: false))
         let provided = Set(first.layers.map(\.diffID))
-        var following: [ShippedOrder] = []
+        var following: [ShippedRequest] = []
         for order in open.dropFirst() {
             guard !order.work.takesProjectFiles else { break }
             let (next, _) = try await shipped(order, watcher)
@@ -112,14 +114,14 @@ extension RemoteWorker {
         return (first.followed(by: following), earlier)
     }
 
-    private func shipped(_ order: ExecRequest, _ watcher: String) async throws -> (ShippedOrder, RequestFiles) {
+    private func shipped(_ order: ExecRequest, _ watcher: String) async throws -> (ShippedRequest, RequestFiles) {
         let shipment = try await withTaskExecutorPreference(build.threads) { [build] in
             try await build.shipment(order)
         }
         var (rooted, layers) = try await rooted(order)
         rooted.hasCacheImports = build.imports != nil
         rooted.skipsRemoteCache = build.remoteCache?.isUnreadable == true
-        var shipped = ShippedOrder(
+        var shipped = ShippedRequest(
             build: build.name, order: rooted, contexts: shipment.contexts, layers: layers, secrets: shipment.secrets,
             watcher: watcher, partition: build.partition, groups: build.groups)
         shipped.caller = build.caller
@@ -127,9 +129,9 @@ extension RemoteWorker {
         return (shipped.findable, shipment)
     }
 
-    /// What became of the last stage that the node went to.
+    /// Sends the request, and returns the outcome of the last stage that the node attempted.
     private func hand(
-        _ order: ShippedOrder, after earlier: RequestLayers?, _ progress: ShardProgress, _ desk: NodeDesk,
+        _ order: ShippedRequest, after earlier: RequestLayers?, _ progress: ShardProgress, _ desk: NodeService,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageOutcome {
         let part = progress.part([order] + order.following)
@@ -142,7 +144,7 @@ extension RemoteWorker {
         ) {
             progress.begin($0)
         } made: { result in
-            // One that is not believed comes again with the answer, and fails there.
+            // A rejected result comes again with the response, and fails there.
             try? part.take(result)
         } waits: { [request = RecallRequest(watcher: order.watcher)] wait in
             progress.setWait(wait) { try? await desk.recall(request) }
@@ -153,7 +155,7 @@ extension RemoteWorker {
         return try part.take(outcomes)
     }
 
-    private func sshAgents(of orders: [ShippedOrder]) throws -> [String: SSHExchange] {
+    private func sshAgents(of orders: [ShippedRequest]) throws -> [String: SSHExchange] {
         var agents: [String: SSHExchange] = [:]
         for order in orders.map(\.order) {
             do {
@@ -165,7 +167,8 @@ extension RemoteWorker {
 }
 
 extension RemoteWorker.Build {
-    /// Why the node's result is rejected, or nil. It comes with the signature of the node that built it or vouches for it.
+    /// Returns why the node's result is rejected, or nil. A result must carry the signature of the node that built it
+    /// or vouches for it.
     fileprivate func problem(of result: StageResult, _ order: ExecRequest, from node: String) -> String? {
         guard let digest = order.digest else { return nil }
         guard var record = order.step(making: result.layer)?.signed(result.statement) else {
@@ -188,7 +191,7 @@ extension RemoteWorker.Build {
 }
 
 extension StageOutcome {
-    /// Throws what it was that kept the stage from being made.
+    /// Throws the error that kept the stage from being built.
     fileprivate func check() throws {
         switch self {
         case .made: break

@@ -1,4 +1,4 @@
-// The way to the worker of another node: gives it what it lacks, hands the order over, and hears what it says.
+// Runs steps on another node: uploads what the node lacks, sends the request, and receives its events.
 package import BlobStore
 package import BuildInputs
 package import Digests
@@ -17,46 +17,46 @@ import Solver
 package import Stages
 import Transport
 
-/// The node did not take the order.
+/// `NodeRefusal` says that the node did not accept the request.
 package struct NodeRefusal: RefusedRequest, CustomStringConvertible {
     package let description: String
 }
 
-/// The stage failed on its node through its own fault.
+/// `StageFailure` says that the stage failed on its node through its own fault.
 package struct StageFailure: Error, CustomStringConvertible {
     package let description: String
 }
 
 package struct RemoteWorker: WorkerLink {
-    /// What all remote workers of a build share.
+    /// `Build` holds what all remote workers of one build share.
     package struct Build: Sendable {
-        /// For fairness between builds, and for logs.
+        /// Nodes use the name for fairness between builds, and in logs.
         package let name: String
         package let links: PeerLinks
         package let fetcher: LayerFetcher
-        /// What an order takes from the project. Blocks its thread.
+        /// Returns the files and secrets that a request takes from the project. It blocks its thread.
         package let shipment: @Sendable (ExecRequest) async throws -> RequestFiles
         package let store: Store
         package let threads: BlockingThreads
         /// The name of a node by its number.
         package let nodeName: @Sendable (UInt32) -> String?
         package let newName: @Sendable () -> String
-        /// As in `ShippedOrder`.
+        /// As in `ShippedRequest`.
         package let partition: String
-        /// Whose results of steps are taken.
+        /// This checks the signatures of step results.
         package let verdicts: StepVerdicts
-        /// The SSH agent with an id; throws when this client has none.
+        /// Returns the SSH agent with an ID, or throws if this client has none.
         let sshExchange: @Sendable (String) throws -> SSHExchange
         let claims = SendClaims()
         let requests = SentRequests()
-        /// Hears each result whose signature was checked; nil in a client that ends with its build.
+        /// This receives each result whose signature was checked. It is nil in a client that ends with its build.
         package var signedSteps: SignedSteps?
         package var remoteCache: MeshCacheReader?
         /// The caches of the build's `--cache-from`.
         package var imports: (any StepSource)?
-        /// As `ShippedOrder.groups`.
+        /// As `ShippedRequest.groups`.
         package var groups: [String] = []
-        /// As `ShippedOrder.caller`.
+        /// As `ShippedRequest.caller`.
         package var caller = ""
 
         package init(
@@ -80,7 +80,7 @@ package struct RemoteWorker: WorkerLink {
         }
     }
 
-    /// Names in one question.
+    /// The most digests in one query.
     static let queryMax = 10_000
 
     let build: Build
@@ -108,7 +108,8 @@ package struct RemoteWorker: WorkerLink {
         let desk = try await build.links.node(at: address).desk
         let isLocal = build.fetcher.isLocal(.base(image))
         let layers = Array(zip(image.manifest.layers, image.config.diffIDs))
-        // By blob: a node that has built the same layer itself does not know that the image's blob holds it.
+        // The query names blobs, because a node that built the same layer itself does not know that the image's blob
+        // holds it.
         let asked = layers.map {
             ShippedLayer(diffID: $1, blob: isLocal ? nil : $0.digest, byteCount: $0.size, holders: [])
         }
@@ -127,14 +128,15 @@ package struct RemoteWorker: WorkerLink {
 }
 
 extension RemoteWorker.Build {
-    /// What the node has cached, with signatures that were checked.
+    /// Returns the records that the node has cached and whose signatures are valid.
     package func results(of steps: [StageDigest], at address: PeerAddress) async throws -> [StageDigest: StepRecord] {
         let (node, desk) = try await links.node(at: address)
         var found: [StageDigest: StepRecord] = [:]
         for part in steps.parts(of: RemoteWorker.queryMax) {
             let told = try await desk.remembered(StepQuery(steps: part, partition: partition)).steps
             for digest in part {
-                // Which classes this build may reuse is in the config of nodes: the one that answers has looked.
+                // The partition is not checked here. The nodes' config says which classes a build may reuse, and the
+                // answering node has applied it.
                 guard let record = told[digest],
                     verdicts.refusal(of: record, as: digest, from: node) == nil
                 else { continue }

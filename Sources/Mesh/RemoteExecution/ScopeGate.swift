@@ -8,18 +8,19 @@ import RPC
 import Stages
 import Tasks
 
-/// To a job, the node lacks whatever its scope may not read. Clients of every release then send it, which proves their access.
+/// `ScopeGate` tells a job that the node lacks whatever its scope may not read. Clients of every release then send it,
+/// which proves their access.
 struct ScopeGate: Sendable {
     private static let proofsAtOnce = 4
-    /// It stands for named pipes, and is never sent.
+    /// The empty file stands for named pipes, and is never sent.
     private static let emptyFile = BlobDigest(of: [])
 
     let access: ScopeAccess
-    private let downloader: @Sendable (ShippedOrder) -> BlobDownloader?
+    private let downloader: @Sendable (ShippedRequest) -> BlobDownloader?
     private let proofs = SingleFlight<BlobDigest>()
 
     /// - Parameter downloader: gives the one for a request's bases, which has no credentials.
-    init(_ access: ScopeAccess, downloader: @escaping @Sendable (ShippedOrder) -> BlobDownloader?) {
+    init(_ access: ScopeAccess, downloader: @escaping @Sendable (ShippedRequest) -> BlobDownloader?) {
         self.access = access
         self.downloader = downloader
     }
@@ -58,7 +59,7 @@ struct ScopeGate: Sendable {
     }
 
     /// The first input of a step that the scope may not read. It is checked before any lookup: a cache hit reveals it, too.
-    func unreadableInput(of shipped: ShippedOrder, for reader: ScopeAccess.Reader) async -> BlobDigest? {
+    func unreadableInput(of shipped: ShippedRequest, for reader: ScopeAccess.Reader) async -> BlobDigest? {
         let contents = [shipped.order.parent] + shipped.order.sources.values
         let bases = shipped.order.bases
         let layers =
@@ -83,7 +84,7 @@ struct ScopeGate: Sendable {
         return nil
     }
 
-    /// Those of the base's layers that can be pulled without a login.
+    /// Returns the base's layers in `wanted` that can be pulled without a login.
     ///
     /// - Parameter isPublic: false if they may come from the client's mirror, which other scopes may not reach.
     private func provedLayers(

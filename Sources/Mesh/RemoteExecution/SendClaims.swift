@@ -1,14 +1,15 @@
-// What a client is sending, and has sent to whom: a second node waits and asks the first, instead of getting it from here,
-// too.
+// Keeps a client from uploading the same content to several nodes at once.
 import Digests
 import MeshProtocol
 import Synchronization
 
+/// `SendClaims` records what a client is sending, and which node has received it. The upload to a second node waits,
+/// and that node then fetches the content from the first.
 package final class SendClaims: Sendable {
     private struct State {
         var claimed: Set<BlobDigest> = []
         var waiters: [CheckedContinuation<Void, Never>] = []
-        /// The node that was sent a file; few are sent twice.
+        /// This is the node that last received each file. Few files are sent twice.
         var takers: [BlobDigest: String] = [:]
     }
 
@@ -16,7 +17,7 @@ package final class SendClaims: Sendable {
 
     package init() {}
 
-    /// Those that nobody sends yet: the caller does, and gives them back.
+    /// Claims and returns the digests that no other task is sending. The caller must give them back.
     func claim(_ digests: [BlobDigest]) -> [BlobDigest] {
         state.withLock { state in digests.filter { state.claimed.insert($0).inserted } }
     }
@@ -34,7 +35,7 @@ package final class SendClaims: Sendable {
         state.withLock { state in for digest in digests { state.takers[digest] = node } }
     }
 
-    /// Who was sent some of them, the one with the most first.
+    /// Returns the nodes that received some of the digests, the one with the most first.
     func takers(of digests: [BlobDigest]) -> [String] {
         let counts = state.withLock { state in
             digests.reduce(into: [String: Int]()) { counts, digest in

@@ -14,7 +14,10 @@ final class ShardBases: Sendable {
     private let areLayoutsSent = Atomic(false)
     private let sent = Mutex<[StageIndex: BaseSource?]>([:])
 
-    init(_ shard: [ExecRequest], _ fetcher: LayerFetcher) { (self.shard, self.fetcher) = (shard, fetcher) }
+    init(_ shard: [ExecRequest], _ fetcher: LayerFetcher) {
+        self.shard = shard
+        self.fetcher = fetcher
+    }
 
     func areSent(for stage: StageIndex) -> Bool { sent.withLock { $0.keys.contains(stage) } }
 
@@ -31,8 +34,9 @@ final class ShardBases: Sendable {
         sent.withLock { $0[order.stage] = .some(source) }
     }
 
-    /// Sends the images of OCI layouts once, ahead of the first order: an older node would wait for their registry.
-    func sendLayouts(to worker: RemoteWorker, _ desk: NodeDesk, _ report: @escaping @Sendable (BuildEvent) -> Void)
+    /// Sends the images of OCI layouts once, before the first request. An older node would otherwise wait for their
+    /// registry.
+    func sendLayouts(to worker: RemoteWorker, _ desk: NodeService, _ report: @escaping @Sendable (BuildEvent) -> Void)
         async throws
     {
         guard !areLayoutsSent.load(ordering: .relaxed) else { return }
@@ -52,7 +56,8 @@ final class ShardBases: Sendable {
         areLayoutsSent.store(true, ordering: .relaxed)
     }
 
-    /// A node gets a stage of the repo like any other base image, so it can only say whether it pulled.
+    /// Corrects where a result's base came from. A node gets a stage of the repo like any other base image, so it can
+    /// only say whether it pulled.
     func withSource(_ progress: StageProgress) -> StageProgress {
         guard case .made(let number, var result) = progress else { return progress }
         let order = shard[number]

@@ -1,4 +1,4 @@
-// The project as a node sees it for one order: files of the store by their digests, and the secrets that came with it.
+// Gives a node the inputs of one build request.
 package import BlobStore
 import BuildInputs
 import Digests
@@ -10,15 +10,17 @@ package import NodeState
 package import Stages
 package import SystemPackage
 
+/// `ShippedInputs` provides the request's files from the store, by their digests, and the secrets that came with the
+/// request.
 package struct ShippedInputs: StageInputs {
     private let store: Store
     private let contexts: [ShippedContext]
     private let secrets: [ShippedSecret]
-    /// Leads to the client, which has the SSH agents.
+    /// This reaches the client, which has the SSH agents.
     private let voice: StageLogBroadcaster?
     private let gitIDs: VerifiedGitIDs
 
-    package init(_ order: ShippedOrder, store: Store, gitIDs: VerifiedGitIDs, voice: StageLogBroadcaster? = nil) {
+    package init(_ order: ShippedRequest, store: Store, gitIDs: VerifiedGitIDs, voice: StageLogBroadcaster? = nil) {
         self.gitIDs = gitIDs
         self.voice = voice
         self.store = store
@@ -47,7 +49,7 @@ package struct ShippedInputs: StageInputs {
     package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
         let key = ContextKey.download(url: remote.url)
         let entries = contexts.first { $0.key == key }?.entries ?? []
-        // Its mode is set by its name: no link may stand there, or on the way.
+        // The file's mode is set through its path, so the context must have no link there or on the way.
         guard entries.count == 1, let entry = entries.first, entry.kind == .file else {
             throw BuildingError(
                 "the request lacks the file that ADD downloads, and nodes do not download it themselves: install "
@@ -71,16 +73,17 @@ package struct ShippedInputs: StageInputs {
 
 // Safety: the buffer lives for one call.
 
-/// Files of contexts in the store: each is hashed before its first byte is used, and must bear the name that git gives
-/// to its bytes where it came with one: that name is in the digest under which the result is kept.
+/// `StoredFiles` reads the files of contexts from the store, and hashes each before its first byte is used. A file that
+/// came with a git ID must match it, because that ID is part of the digest under which the result is cached.
 private struct StoredFiles: FileContents {
     private static let chunkBytes = 256 << 10
 
     let blobs: BlobDirectory
-    /// By path.
+    /// The expected git ID of each path, if it has one.
     let names: [PathBytes: [UInt8]?]
 
-    /// A host that lost its power may have lost many files: all that are damaged go at once, so that they come at once.
+    /// Opens a verified blob. If it is damaged, the damaged blobs in `rest` are removed too, so that all are sent again
+    /// at once: a host that lost power may have lost many files.
     private func opened(_ digest: BlobDigest, before rest: ArraySlice<TreeFile>) throws -> FileDescriptor {
         do {
             return try blobs.openVerified(digest)

@@ -1,21 +1,21 @@
-// The results of steps that a long-lived client has heard of, with their signatures.
+// Keeps the signed results of steps that a long-lived client has received.
 import BlobStore
 import Digests
 import Fetching
 package import Stages
 import Synchronization
 
-/// A node's step cache is lost with the node. The client can get the layers that it pushed or stored, and with these
-/// records it can offer them as cache hits itself.
+/// `SignedSteps` is a bounded cache of records in the client's memory. A node's step cache is lost with the node. The
+/// client can get the layers that it pushed or stored, and with these records it can offer them as cache hits itself.
 package final class SignedSteps: Sendable {
-    /// About 1 KiB each, with the signer's certificate.
+    /// Each record takes about 1 KiB, with the signer's certificate.
     private static let countMax = 32_768
 
     private let known = Mutex(BoundedCache<StageDigest, StepRecord>(capacity: countMax))
 
     package init() {}
 
-    /// Which other partitions a build may reuse is for nodes to say, so their results are not kept.
+    /// Keeps only results of `partition` itself, because the nodes decide which other partitions a build may reuse.
     func note(_ record: StepRecord, as digest: StageDigest, for partition: String) {
         guard record.statement?.partition == partition else { return }
         known.withLock { known in
@@ -28,6 +28,7 @@ package final class SignedSteps: Sendable {
     /// A record is available if its layer is in the build's store or was pushed.
     package func source(for build: RemoteWorker.Build) -> any StepSource { Source(steps: self, build: build) }
 
+    /// `Source` offers the records to one build, except those that a revocation has dropped.
     private struct Source: StepSource {
         let steps: SignedSteps
         let build: RemoteWorker.Build

@@ -1,4 +1,4 @@
-// A node's answers to lookups of cached steps and cache mounts.
+// Answers lookups of cached steps and cache mounts on a node.
 import BlobExchange
 import BlobStore
 import Executor
@@ -6,24 +6,26 @@ import MeshProtocol
 import RPC
 import Stages
 
+/// `StepQueries` looks steps up in the store or the remote cache. A client gets answers only for a partition that its
+/// certificate allows.
 struct StepQueries {
     let host: NodeHost
 
     /// A node asks for the builds whose requests it has, in any partition. A client asks in its own.
-    func answer(_ query: StepQuery, from peer: PeerIdentity?) async -> RememberedSteps {
+    func answer(_ query: StepQuery, from peer: PeerIdentity?) async -> CachedSteps {
         guard let peer, peer.role == .client else {
             return await answer(query, by: host.surroundings.scope(query.partition))
         }
-        guard let partition = peer.partition(named: query.partition) else { return RememberedSteps(steps: [:]) }
+        guard let partition = peer.partition(named: query.partition) else { return CachedSteps(steps: [:]) }
         let answer = await answer(query, by: host.surroundings.scope(partition.name).forClient)
         host.gate.access.reader(for: peer)?.grant(answer.steps.values.compactMap(\.layer?.diffID))
         return answer
     }
 
-    private func answer(_ query: StepQuery, by scope: StepScope) async -> RememberedSteps {
+    private func answer(_ query: StepQuery, by scope: StepScope) async -> CachedSteps {
         if query.asksRemoteCache {
             return await host.surroundings.remoteCache?.answer(query, by: scope, on: host)
-                ?? RememberedSteps(steps: [:])
+                ?? CachedSteps(steps: [:])
         }
         let (steps, caches) = await host.store.pins.serving { [host] in
             await withTaskExecutorPreference(host.threads) {
@@ -34,6 +36,6 @@ struct StepQueries {
             }
         }
         host.noteUse(Array(steps.keys), [], scope.partition)
-        return RememberedSteps(steps: steps, caches: caches)
+        return CachedSteps(steps: steps, caches: caches)
     }
 }

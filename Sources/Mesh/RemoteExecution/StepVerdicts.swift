@@ -1,4 +1,4 @@
-// Signs the results that this node makes, and checks those of others: by keys that certificates of the mesh bind to names.
+// Signs the results that this node builds, and checks the signatures of others.
 import BlobStore
 package import Digests
 import Executor
@@ -8,33 +8,35 @@ import PeerConnections
 package import Stages
 import Synchronization
 
-/// A result counts when a node's key signed it for the step and partition that are asked for, the mesh's authority had signed
-/// the node's certificate for that time, and nobody has denied the node since.
+/// `StepVerdicts` accepts a result only if a node signed it for the requested step and partition, the mesh CA had
+/// certified that node's key for that time, and the node has not been revoked since.
 package final class StepVerdicts: StepSigner {
-    /// What results are signed with.
+    /// `Signer` is a node's key together with the certificate for that key.
     package struct Signer: Sendable {
         let key: NodeKey
         /// DER.
         package let certificate: [UInt8]
         let name: String
 
-        /// Nil when the certificate is of another key: what it signed would be nobody's.
+        /// Returns nil if the certificate is for another key, since no signature would verify.
         package init?(key: NodeKey, certificate: [UInt8]) {
             guard let peer = try? CertifiedPeer(der: certificate), peer.publicKey == key.publicKey else { return nil }
-            (self.key, self.certificate, name) = (key, certificate, peer.name)
+            self.key = key
+            self.certificate = certificate
+            name = peer.name
         }
     }
 
     private struct State {
-        /// Names of statements that were checked: many nodes hand on the same.
+        /// These are the digests of verified signatures: many nodes send the same ones.
         var good = BoundedCache<BlobDigest, Bool>(capacity: StepVerdicts.goodMax)
-        /// By the node that gave them.
+        /// Refused results are counted by the node that sent them.
         var refused: [String: Int] = [:]
     }
 
-    /// Statements whose check is remembered.
+    /// At most this many verified signatures are cached.
     private static let goodMax = 32_768
-    /// Nodes whose refused results are counted one by one.
+    /// Refused results are counted separately for at most this many nodes.
     private static let giversMax = 10_000
 
     private let signer: Mutex<Signer?>
@@ -45,7 +47,7 @@ package final class StepVerdicts: StepSigner {
     private let state = Mutex(State())
 
     /// - Parameters:
-    ///   - signer: nil for who makes nothing for others.
+    ///   - signer: nil for a host that builds nothing for others.
     ///   - denials: the current revocations.
     ///   - now: Unix seconds.
     package init(
@@ -62,7 +64,7 @@ package final class StepVerdicts: StepSigner {
     /// From now on results are signed with the key of a newer certificate.
     package func replace(by signer: Signer) { self.signer.withLock { $0 = signer } }
 
-    /// Results that were refused so far.
+    /// This counts the results that were refused so far.
     package var refusedCount: Int { state.withLock { $0.refused.values.reduce(0, +) } }
 
     package func statement(
@@ -89,16 +91,17 @@ package final class StepVerdicts: StepSigner {
         return record.taint.actors.first { $0 == StepTaint.otherActors ? denied.count > 0 : denied.isDenied(actor: $0) }
     }
 
-    /// Why a result is not one of `digest` that its maker stands for; nil when it is. Counted, and logged once for a node.
+    /// Returns why the record is not a validly signed result of `digest`, or nil if it is. Each refusal is counted, and
+    /// the first of each node is logged.
     /// - Parameters:
-    ///   - partitions: those whose results may be taken; nil where `giver`, whose config says that, has looked.
-    ///   - giver: the node that gave it, which need not be the maker.
+    ///   - partitions: the partitions whose results may be reused; nil if `giver` has checked that by its own config.
+    ///   - giver: the node that sent the record, which need not be its producer.
     package func refusal(
         of record: StepRecord, as digest: StageDigest, for partitions: [String]? = nil, from giver: String
     ) -> String? {
         guard let problem = problem(record, digest, partitions) else { return nil }
         let isFirst = state.withLock { state in
-            // Nobody who gives false results under many names makes the table grow.
+            // A peer that sends bad results under many names must not grow the table.
             let key = state.refused[giver] != nil || state.refused.count < Self.giversMax ? giver : ""
             state.refused[key, default: 0] += 1
             return state.refused[key] == 1
@@ -116,7 +119,7 @@ package final class StepVerdicts: StepSigner {
         refusal(of: record, as: digest, for: [partition], from: "the remote cache") == nil
     }
 
-    /// Why a result is not believed; nil when it is.
+    /// Returns why a result is not trusted, or nil if it is.
     private func problem(
         _ record: StepRecord, _ digest: StageDigest, _ partitions: [String]?
     ) -> String? {
@@ -141,9 +144,10 @@ package final class StepVerdicts: StepSigner {
         return nil
     }
 
+    /// `Doubt` is the reason why a signer is not trusted.
     private struct Doubt: Error { let reason: String }
 
-    // Asked anew each time: the deny list and the clock go on.
+    // This is checked on every use, since the deny list changes.
     private func maker(of statement: StepSignature) -> Result<CertifiedPeer, Doubt> {
         guard let peer = certificates.peer(of: statement.certificate) else {
             return .failure(Doubt(reason: "the signer's certificate was not issued by the mesh CA"))

@@ -15,7 +15,7 @@ final class TemporaryLeases: Sendable {
 
     init(_ directories: TemporaryDirectories) { self.directories = directories }
 
-    func renew(for order: ShippedOrder, by call: IncomingCall) {
+    func renew(for order: ShippedRequest, by call: IncomingCall) {
         for id in order.order.work.temporaryDirectories {
             users.withLock { $0[TemporaryDirectories.Key(partition: order.partition, id: id)] = call }
         }

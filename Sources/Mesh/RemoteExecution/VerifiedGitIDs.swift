@@ -1,4 +1,4 @@
-// The git IDs that a node has computed for contents, so that a job does not hash its unchanged files again.
+// Caches the git IDs that a node has computed, so that a job's unchanged files are not hashed again.
 
 import BlobStore
 import Digests
@@ -6,7 +6,8 @@ import FileTrees
 import Stages
 import Synchronization
 
-/// A content's SHA-256 decides its git ID, so an entry stays true whatever happens to the blob.
+/// `VerifiedGitIDs` maps contents to their git IDs. A content's SHA-256 decides its git ID, so an entry stays true
+/// whatever happens to the blob.
 package final class VerifiedGitIDs: Sendable {
     private let ids = Mutex(BoundedCache<BlobDigest, ObjectID>(capacity: 262_144))
 

@@ -1,9 +1,10 @@
-// Whose turn it is to defragment its database: a member answers nobody meanwhile, and the others have to agree without it.
+// Decides which voter may defragment its database.
 import Etcd
 import MeshProtocol
 
+/// Voters defragment one at a time, because a member answers no request meanwhile and the others must keep quorum.
 enum DefragmentationTurn {
-    /// All others with a vote are well, none is at it, and none that comes before `own` has as much room to give back.
+    /// Whether all other voters are healthy, none is defragmenting, and none with a lower ID needs to.
     /// - Parameter others: what their nodes say of them.
     static func has(_ own: UInt64, among members: [LedgerMember], _ others: [VoterStatus]) -> Bool {
         guard members.contains(where: { $0.id == own }) else { return false }

@@ -1,7 +1,8 @@
-// A ledger whose records will soon fill its quota: what a voter's log and `weft mesh status` say while it still takes some.
+// Detects a ledger whose records will soon fill its quota.
 import Etcd
 package import MeshProtocol
 
+/// A voter's log and `weft mesh status` show this warning while the ledger still accepts publications.
 package enum LowLedgerSpace {
     package static let warning =
         "the ledger uses more than \(MemberUpkeep.usedPercentMax) % of its quota: raise `ledger.quota` in all voters' "
@@ -9,6 +10,6 @@ package enum LowLedgerSpace {
 }
 
 extension VoterStatus {
-    /// False where there is no quota of ours: in an etcd that somebody else runs.
+    /// It is false for an external etcd, whose quota is not known.
     package var isShort: Bool { quotaBytes > 0 && MemberUpkeep.isShort(used: usedBytes, quota: quotaBytes) }
 }

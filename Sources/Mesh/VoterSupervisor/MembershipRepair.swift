@@ -1,8 +1,10 @@
-// Changes of etcd's membership that a voter makes by itself: it removes revoked members, and updates its own address.
+// The changes of etcd's membership that a voter makes by itself.
 import Etcd
 import Logging
 import MeshProtocol
 
+/// A repair removes a revoked member or updates this voter's own address. Only a voter that has a vote and is not
+/// revoked makes repairs.
 enum MembershipRepair: Equatable {
     case remove(LedgerMember)
     case move(UInt64, to: String)

@@ -1,11 +1,12 @@
-// A voter's member of etcd while it runs: what it says, how it is, and who the others are.
+// Runs a voter's etcd member, checks its health and follows changes of the membership.
 package import Etcd
 import Ledgers
 import Logging
 package import MeshProtocol
 import Synchronization
 
-/// What is known of a node's part in the ledger, for status and metrics.
+/// This is the last known state of a node's part in the ledger. Status and metrics show it, and it can be one health
+/// check old.
 package struct VoterHealth: Hashable, Sendable {
     package var part = VoterPart.none
     package var isOpen = false
@@ -18,7 +19,7 @@ package struct VoterHealth: Hashable, Sendable {
     /// The member answers nobody: its database is being defragmented.
     var makesRoom = false
 
-    /// For people, and for voters that would be next.
+    /// The status word during defragmentation. Users see it, and other voters wait for their turn by it.
     static let roomWord = "makes room"
 
     package var isWell: Bool { isOpen && agrees }
@@ -49,7 +50,7 @@ package struct VoterHealth: Hashable, Sendable {
 }
 
 extension VoterPart {
-    /// What is to be said of a part in which no member runs, though the config or the disk speaks of one.
+    /// The error message for a state in which no member runs, although the config or the disk names this voter.
     package func words(_ voter: NodeVoter) -> String? {
         switch self {
         case .lost:
@@ -65,7 +66,8 @@ extension VoterPart {
 }
 
 extension NodeLedger {
-    /// Between two looks at how the member is, and at one that is not well: who waits for it hears at once.
+    /// The interval between health checks. It is shorter for an unhealthy member, so that its recovery is noticed at
+    /// once.
     private static let healthPause = Duration.seconds(2)
     private static let illnessPause = Duration.milliseconds(200)
     private static let healthLimit = Duration.seconds(2)
@@ -74,7 +76,7 @@ extension NodeLedger {
 
     package var word: String { health.word(isForeign: voter == nil) }
 
-    /// Until it ends for good, or is stopped.
+    /// Runs the member until it fails permanently, is removed or is stopped.
     package func run(
         _ configuration: MemberConfiguration, _ voter: NodeVoter, _ client: EtcdClient
     ) async -> Result<Void, any Error> {
@@ -114,7 +116,10 @@ extension NodeLedger {
             let member = await memberStatus(client)
             let alarms = member?.errors.isEmpty == false ? (try? await client.alarms().map(\.kind)) ?? [] : []
             let before = state.withLock { state in
-                defer { (state.health.member, state.health.alarms) = (member, Array(Set(alarms)).sorted()) }
+                defer {
+                    state.health.member = member
+                    state.health.alarms = Array(Set(alarms)).sorted()
+                }
                 return state.health
             }
             for alarm in alarms where !before.alarms.contains(alarm) {
@@ -148,7 +153,8 @@ extension NodeLedger {
         }
     }
 
-    /// Members come and go: the leader gives a vote to who has the data, and each tells the mesh whether it has one.
+    /// Follows the membership: the leader promotes learners that are in sync, and each node tells the mesh whether it
+    /// votes.
     private func follow(_ member: MemberStatus, _ voter: NodeVoter, _ client: EtcdClient) async {
         guard let members = try? await client.members().map(LedgerMember.init) else { return }
         let before = state.withLock { state in
@@ -190,7 +196,7 @@ extension LedgerMember {
     }
 }
 
-/// etcd's own log: JSON, a line each.
+/// etcd logs one JSON object per line. This maps its levels to lower ones of the node's log.
 enum EtcdLine {
     static func level(_ line: String) -> Logger.Level {
         if line.contains(#""level":"warn""#) { return .info }

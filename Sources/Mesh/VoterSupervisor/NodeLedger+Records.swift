@@ -1,4 +1,4 @@
-// The records that a voter opens to whoever may ask: their epoch is the one that this host knows, or its successor's.
+// Opens the ledger on a voter, provided that its epoch is the one that this host knows, or a successor.
 import CommandSupport
 import Etcd
 import Images
@@ -9,15 +9,15 @@ import Settings
 import Synchronization
 
 extension NodeLedger {
-    /// Between two looks at a ledger that is not open.
+    /// The pause between attempts to open the ledger.
     private static let openPause = Duration.milliseconds(300)
     private static let openLooksMax = 10
-    /// Between two looks whether it is still the same.
+    /// The interval between checks that the ledger still has the same epoch.
     private static let epochPause = Duration.seconds(5)
-    /// For a member to say which release it is.
+    /// The timeout for asking a member for its version.
     private static let releaseLimit = Duration.seconds(1)
 
-    /// Throws `LedgerError` while there is none to ask. One that was made a moment ago is waited for.
+    /// Throws `LedgerError` while no ledger is open. It waits for one that was just initialized.
     func current() async throws -> MeshLedger {
         do { return try opened() } catch LedgerError.notInitialised {
             guard let client = try? requireClient(), try await MeshLedger.epoch(of: client, prefix: prefix) != nil
@@ -34,12 +34,12 @@ extension NodeLedger {
         let (ledger, trouble, health) = state.withLock { ($0.ledger, $0.trouble, $0.health) }
         guard let ledger else { throw trouble }
         if health.makesRoom { throw LedgerError.unavailable("this voter's database is being defragmented") }
-        // It would find out itself, after etcd's 7 s.
+        // A request would fail anyway, but only after etcd's timeout of 7 s.
         if health.member?.leader == 0 { throw LedgerError.unavailable("no quorum: the voters have no leader") }
         return ledger
     }
 
-    /// All of a repo's, as the ledger has them, or this node's config while there is none to ask.
+    /// Returns all aliases of a repo: those of the ledger, or those of this node's config while no ledger is open.
     func names(of repo: String) -> [String] {
         (state.withLock { $0.ledger?.names } ?? repoNames).names(of: repo)
     }
@@ -68,13 +68,13 @@ extension NodeLedger {
         }
     }
 
-    /// Until the task is cancelled, or the ledger is another one: an etcd that somebody else runs may come back empty.
+    /// Runs until the task is cancelled or the epoch changes: an external etcd may come back empty.
     private func run(_ ledger: MeshLedger, _ client: EtcdClient) async {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await ledger.run() }
             group.addTask {
                 while (try? await Task.sleep(for: Self.epochPause)) != nil {
-                    // Who does not answer says nothing of it.
+                    // A failed check says nothing about the epoch.
                     do {
                         guard try await ledger.isCurrent() else { return }
                     } catch { continue }
@@ -85,7 +85,7 @@ extension NodeLedger {
         }
     }
 
-    /// Members that don't answer are believed.
+    /// Refuses etcd versions that can lose data. A member that does not answer passes.
     private func requireRelease(_ client: EtcdClient) async throws {
         for endpoint in endpoints {
             guard let version = try? await client.status(of: endpoint, limit: Self.releaseLimit).version,
@@ -113,9 +113,9 @@ extension NodeLedger {
         return try await opened(client, epoch: found)
     }
 
-    /// With the names that repos have for all voters, and their records under those.
+    /// Agrees on the repo aliases with the other voters, and moves records to the canonical names.
     private func opened(_ client: EtcdClient, epoch: String) async throws -> MeshLedger {
-        // An etcd that somebody else runs has no voters of ours.
+        // An external etcd has no weft voters.
         let voters = try await voter == nil ? [] : client.members().map(\.name)
         let agreed = try await MeshLedger.agree(on: repoNames, as: name, among: voters, client, prefix: prefix)
         if let replaced = agreed.replaced {
@@ -139,7 +139,7 @@ extension NodeLedger {
         return client
     }
 
-    /// Makes the ledger where there is none; gives its epoch.
+    /// Creates the ledger if there is none, and returns its epoch.
     /// - Parameter keys: its own, and those of its predecessors.
     func initialise(_ keys: [String]) async throws -> String {
         guard let key = keys.first else { throw LedgerError.refused("the request has no epoch key") }
@@ -157,7 +157,7 @@ extension NodeLedger {
 }
 
 extension LedgerError {
-    /// Voters that start, or that can't reach the others, say so in their own lines.
+    /// A voter that is starting or has no quorum logs that elsewhere.
     fileprivate var isWorthSaying: Bool {
         if case .unavailable = self { false } else { true }
     }

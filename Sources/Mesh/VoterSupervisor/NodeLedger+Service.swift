@@ -1,4 +1,4 @@
-// Who keeps the ledger and who may have it record what, as a node's config and the mesh say.
+// Wires `LedgerService` and `NodeVoter` to a node's config and its view of the mesh.
 import CommandSupport
 import Gossip
 package import LedgerRPC
@@ -35,7 +35,7 @@ extension LedgerService {
                 now: Clock.milliseconds, configs: configs))
     }
 
-    /// Those that say that they have a vote; while there is none, those that begin the ledger.
+    /// Returns the nodes that announce a vote or, while there is none, the initial voters of the config.
     private static func voters(_ settings: NodeSettings, _ view: MeshView) -> [LedgerVoter] {
         if case .etcd = settings.ledger {
             return [LedgerVoter(name: settings.name, address: settings.peers?.advertise.description ?? "")]

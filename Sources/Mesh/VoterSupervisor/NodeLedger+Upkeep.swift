@@ -1,4 +1,4 @@
-// A voter's room: its database is kept within the quota, and its disk has a reserve.
+// Keeps a voter's database within its quota, and keeps disk space in reserve for it.
 import Etcd
 import Logging
 import MeshProtocol
@@ -6,7 +6,7 @@ import Settings
 import Synchronization
 
 extension NodeLedger {
-    /// Between two tries to make room in the database: the member answers nobody while it is defragmented.
+    /// The least time between two defragmentations: the member answers no request during one.
     static let upkeepPause = Duration.seconds(60)
 
     /// False when there was nothing to do, or it is another voter's turn.
@@ -18,11 +18,11 @@ extension NodeLedger {
         let steps = MemberUpkeep.steps(
             size: member.databaseBytes, used: member.databaseBytesInUse, quota: quota, isFull: alarm != nil)
         guard !steps.isEmpty else { return false }
-        // One that is full waits for nobody: until it has room, no voter takes publications.
+        // A full member does not wait for its turn: until it has free space, no voter accepts publications.
         if alarm == nil, await !hasTurn(member, voter) { return false }
         state.withLock { $0.health.makesRoom = true }
         defer { state.withLock { $0.health.makesRoom = false } }
-        // Whoever began at the same moment has said so by now.
+        // A voter that began at the same moment has announced that by now.
         if alarm == nil, await !hasTurn(member, voter) { return false }
         let size = try await perform(steps, member, client)
         guard let alarm else { return true }
@@ -65,9 +65,10 @@ extension NodeLedger {
         for alarm in alarms where !members.contains(alarm.member) { try await client.disarm(alarm) }
     }
 
-    /// Says once that its records will soon fill the quota, and once that they will not. Gives whether they will.
+    /// Logs when the records come near the quota, and when they no longer are. Returns whether they are near it.
     func noteRoom(_ member: MemberStatus, _ voter: NodeVoter, wasShort: Bool) -> Bool {
-        let (used, quota) = (member.databaseBytesInUse, Int64(voter.own.quota))
+        let used = member.databaseBytesInUse
+        let quota = Int64(voter.own.quota)
         let isShort = MemberUpkeep.isShort(used: used, quota: quota)
         if isShort, !wasShort {
             logger.warning("\(LowLedgerSpace.warning)", metadata: ["bytes": "\(used)", "quota": "\(quota)"])
@@ -77,7 +78,7 @@ extension NodeLedger {
         return isShort
     }
 
-    /// A disk that is full ends etcd: what is kept for that moment lets it start again.
+    /// etcd exits on a full disk. Releasing the reserve lets it start again.
     func settleReserve(_ voter: NodeVoter) {
         do {
             switch try voter.folder.reserve.settle() {

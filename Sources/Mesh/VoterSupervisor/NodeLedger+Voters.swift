@@ -1,4 +1,4 @@
-// How voters come and go: what an administrator asks a voter, and the node that becomes one.
+// Carries out an administrator's requests to add and remove voters, and lets this node join as one.
 import Etcd
 import Ledgers
 import Logging
@@ -7,7 +7,7 @@ import Settings
 import Synchronization
 
 extension NodeLedger {
-    /// With the members as they are now, and not at the last look.
+    /// Asks etcd for the current members, and falls back on those of the last health check.
     func status() async -> VoterStatus {
         let (health, client) = state.withLock { ($0.health, $0.client) }
         var status = VoterStatus()
@@ -30,7 +30,7 @@ extension NodeLedger {
         throw .refused("the ledger uses an external etcd: change its members with etcdctl")
     }
 
-    /// Takes in a node's member, that gets the data first. Done twice it is done once.
+    /// Adds a node's member as a learner. It is idempotent.
     func admit(_ url: String) async throws -> VoterStatus {
         try refuseForeign()
         return try await change { client in
@@ -43,7 +43,7 @@ extension NodeLedger {
         }
     }
 
-    /// Done twice it is done once.
+    /// Removes a member. It is idempotent.
     func dismiss(_ member: UInt64) async throws -> VoterStatus {
         try refuseForeign()
         return try await change { client in _ = try await client.removeMember(member) }
@@ -55,14 +55,15 @@ extension NodeLedger {
             try await body(client)
             return await status()
         } catch let error as EtcdError {
-            // While one of them is not well, or a change is under way, etcd changes nothing: that passes.
+            // etcd refuses changes while a member is unhealthy or another change is under way. That is a transient
+            // error.
             let passes = error.reason.contains("unhealthy") || error.reason.contains("too many learner")
             guard case .refused = error.kind, !passes else { throw LedgerError.unavailable(error.reason) }
             throw LedgerError.refused("etcd rejected the membership change: \(error.reason)")
         }
     }
 
-    /// This node starts a new member among those of the order; whatever it had is of a member that is no more.
+    /// Starts a new member among those of the request. Any data of this node is from a removed member, and is deleted.
     func join(_ order: VoterAssignment) async throws -> VoterStatus {
         try refuseForeign()
         guard let voter else { return await status() }

@@ -1,4 +1,4 @@
-// The ledger on a voter: its member of etcd kept running, its epoch remembered, and the records open to whoever may ask.
+// Supervises the ledger on a node: it keeps the etcd member running and the ledger open.
 package import Etcd
 import FoundationEssentials
 import Images
@@ -10,21 +10,23 @@ package import Settings
 import Synchronization
 import SystemPackage
 
+/// The supervisor runs this node's etcd member, or connects to an external etcd, and retries after any failure. It
+/// serves records only from a ledger whose epoch is the one that this host has stored, or a proven successor of that.
 package final class NodeLedger: Sendable {
     struct State {
         var ledger: MeshLedger?
         var trouble = LedgerError.unavailable("this voter is starting")
         var health = VoterHealth()
-        /// While there is an etcd to ask.
+        /// It is set while this node runs a member or uses an external etcd.
         var client: EtcdClient?
-        /// How many of this node's clients ended so.
+        /// The number of proposals with each outcome.
         var proposals: [ProposalEnd: Int] = [:]
-        /// Grows with each order to take part: what runs begins anew.
+        /// Counts the requests to join. Each one restarts the supervision.
         var orders = 0
     }
 
     private let etcd: EtcdSettings?
-    /// Nil for an etcd that somebody else runs.
+    /// It is nil for an external etcd.
     package let voter: NodeVoter?
     let logger: Logger
     let state = Mutex(State())
@@ -32,16 +34,18 @@ package final class NodeLedger: Sendable {
     /// How many proposals of this node's clients ended in each way.
     package var proposals: [ProposalEnd: Int] { state.withLock { $0.proposals } }
 
-    /// Before a member that ended too often is tried again; an order to take part ends it.
+    /// The pause before a member that exited too often is retried. A request to join cuts it short.
     private static let memberPause = Duration.seconds(60)
     private static let orderPause = Duration.milliseconds(300)
-    /// Of a node that is no voter.
+    /// The pause on a node that is no voter.
     private static let idlePause = Duration.seconds(3_600)
 
     package init(_ settings: NodeSettings, _ peers: PeerSettings, _ world: NodeVoter.World, _ logger: Logger) {
         self.logger = logger
         switch settings.ledger {
-        case .etcd(let etcd): (self.etcd, voter) = (etcd, nil)
+        case .etcd(let etcd):
+            self.etcd = etcd
+            voter = nil
         case .voters(let names, let own):
             etcd = nil
             voter = NodeVoter(settings, names, own ?? VoterSettings(of: peers, store: settings.store), world)
@@ -50,31 +54,32 @@ package final class NodeLedger: Sendable {
             voter = NodeVoter(settings, [], VoterSettings(of: peers, store: settings.store), world)
         }
         store = settings.store
-        (name, repoNames) = (settings.name, settings.repoNames)
+        name = settings.name
+        repoNames = settings.repoNames
     }
 
     private let store: String
-    /// This node's.
+    /// This node's name.
     package let name: String
-    /// As this node's config has them.
+    /// The repo aliases of this node's config.
     let repoNames: RepoNames
 
     private static let ownPrefix = "weft/"
-    /// Of an etcd that somebody else runs: its own default, in bytes.
+    /// The quota assumed for an external etcd: etcd's default, in bytes.
     private static let foreignQuota = 2 << 30
 
     package var prefix: String { etcd?.prefix ?? Self.ownPrefix }
 
     var endpoint: String { etcd?.urls[0] ?? voter?.clientURL ?? "" }
 
-    /// Of all members that this node knows.
+    /// The endpoints of all members that this node can ask.
     var endpoints: [String] { etcd?.urls ?? [endpoint] }
 
     package var epoch: EpochFile {
         EpochFile(folder: voter.map { FilePath($0.own.data) } ?? FilePath(store).appending("ledger"))
     }
 
-    /// Of the database, in bytes.
+    /// The database's quota, in bytes.
     package var quota: Int { voter?.own.quota ?? Self.foreignQuota }
 
     /// How this node reaches the ledger's etcd.
@@ -102,7 +107,7 @@ package final class NodeLedger: Sendable {
         }
     }
 
-    /// Gives the pause before the next look.
+    /// Returns the pause before the next attempt.
     private func runPart() async -> Duration {
         do {
             var configuration: MemberConfiguration?
@@ -118,8 +123,11 @@ package final class NodeLedger: Sendable {
             state.withLock { $0.client = client }
             let result = await runTogether(client, configuration)
             state.withLock { state in
-                (state.client, state.ledger) = (nil, nil)
-                (state.health.member, state.health.members, state.health.isOpen) = (nil, [], false)
+                state.client = nil
+                state.ledger = nil
+                state.health.member = nil
+                state.health.members = []
+                state.health.isOpen = false
             }
             try? await client.shutdown()
             try result.get()
@@ -140,7 +148,7 @@ package final class NodeLedger: Sendable {
         voter?.world.votes(false)
     }
 
-    /// Ends with the member.
+    /// Runs the member, the ledger and the health checks until the member ends.
     private func runTogether(
         _ client: EtcdClient, _ configuration: MemberConfiguration?
     ) async -> Result<Void, any Error> {
@@ -168,7 +176,8 @@ package final class NodeLedger: Sendable {
 
     func fail(_ trouble: LedgerError) {
         state.withLock { state in
-            (state.trouble, state.ledger) = (trouble, nil)
+            state.trouble = trouble
+            state.ledger = nil
             state.health.isOpen = false
         }
     }

@@ -1,25 +1,27 @@
-// How this node's member of etcd is set up: its addresses, its certificates, and who the others are.
+// Builds the configuration of this node's etcd member: its addresses, certificates and peers.
 import Etcd
 import MeshProtocol
 package import Settings
 import SystemPackage
 
+/// The voter decides whether and how this node's etcd member starts. It never starts a member that has lost its data,
+/// and does not bootstrap a cluster once it hears of an existing one that lacks this node.
 package struct NodeVoter: Sendable {
-    /// The mesh around a voter.
+    /// These are the voter's dependencies on the mesh.
     package struct World: Sendable {
-        /// Where a node of that name is called by its peers; nil until this node has met it.
+        /// Returns the peer address of the named node, or nil until this node has met it.
         let peer: @Sendable (String) -> Endpoint?
-        /// What others say of the ledger that keep it by now: those of these names, and whoever has a vote.
+        /// Returns the status of the nodes that already run a member, among the named ones and all that vote.
         let voters: @Sendable ([String]) async throws -> [VoterStatus]
         /// Told when this node gets a vote, and when it loses it.
         let votes: @Sendable (Bool) -> Void
-        /// By a list that the CA signed: one host's own file removes no voter.
+        /// Only a list that the CA signed counts: one host's own file removes no voter.
         let isRevoked: @Sendable (String) -> Bool
         let revokedNames: @Sendable () -> [String]
     }
 
     let name: String
-    /// Those that begin the ledger.
+    /// The initial voters of the config.
     let named: [String]
     package let own: VoterSettings
     let folder: VoterDirectory
@@ -28,9 +30,9 @@ package struct NodeVoter: Sendable {
     /// Where the others reach this node's member.
     let url: String
 
-    /// Between two looks at whether all others were met.
+    /// The interval between checks whether all other initial voters were met.
     private static let meetingPause = Duration.milliseconds(200)
-    /// Members of meshes that were told other names never mix.
+    /// The cluster token of the initial voters. Clusters with other initial members never mix.
     private static let token = "weft-ledger"
 
     init(_ settings: NodeSettings, _ names: [String], _ own: VoterSettings, _ world: World) {
@@ -47,14 +49,14 @@ package struct NodeVoter: Sendable {
 
     private static func url(_ host: String, _ port: Int) -> String { "https://\(Endpoint(host: host, port: port))" }
 
-    /// Waits, where this node is one of those that begin the ledger, until the others were met: etcd asks for their addresses
-    /// once. Throws where there is a ledger already that knows nothing of it: with others like it, it would make a second.
+    /// An initial voter waits until it has met the others, since etcd takes their addresses only once. Throws if a
+    /// ledger already exists without this node: nodes like it could otherwise form a second one.
     func part() async throws -> VoterPart {
         let part = try folder.part(isNamed: named.contains(name))
         guard part == .begins else { return part }
         guard own.bootstraps else { return .lost }
         while true {
-            // In this order: who is met now is asked.
+            // The order matters: each node that counts as met is also asked.
             let isMet = named.allSatisfy { $0 == name || world.peer($0) != nil }
             if let statuses = try? await world.voters(named) {
                 for status in statuses {
@@ -72,7 +74,8 @@ package struct NodeVoter: Sendable {
     /// Nil while this node has no member to run.
     func configuration(_ part: VoterPart) throws -> MemberConfiguration? {
         var members = [MemberConfiguration.Peer(name: name, url: url)]
-        var (state, token) = (MemberConfiguration.InitialState.existing, Self.token)
+        var state = MemberConfiguration.InitialState.existing
+        var token = Self.token
         switch part {
         case .none, .removed, .lost: return nil
         case .goesOn: break
@@ -85,7 +88,10 @@ package struct NodeVoter: Sendable {
             members += circle.members.filter { $0.url != url }.map {
                 MemberConfiguration.Peer(name: $0.name, url: $0.url)
             }
-            if !circle.token.isEmpty { (state, token) = (.new, circle.token) }
+            if !circle.token.isEmpty {
+                state = .new
+                token = circle.token
+            }
         }
         try folder.makeData()
         var configuration = MemberConfiguration(
@@ -95,7 +101,8 @@ package struct NodeVoter: Sendable {
         let files = MemberConfiguration.TLSFiles(
             certificate: FilePath(own.files.certificate), key: FilePath(own.files.key),
             authorities: FilePath(own.files.authority))
-        (configuration.clientTLS, configuration.peerTLS) = (files, files)
+        configuration.clientTLS = files
+        configuration.peerTLS = files
         configuration.revocationList = crl.prepare()
         configuration.executable = try EtcdProgram.find()
         configuration.quotaBytes = Int64(own.quota)

@@ -1,17 +1,19 @@
-// Keeps the file with which this voter's etcd refuses the certificates of revoked nodes.
+// Keeps the revocation list with which this voter's etcd refuses the certificates of revoked nodes.
 import Linux
 import PKI
 import Synchronization
 import SystemPackage
 
-/// etcd reads the file at each handshake, and refuses every peer while it is missing or damaged.
+/// The list is replaced atomically, because etcd reads it at each handshake and refuses every peer while it is missing
+/// or damaged.
 final class VoterCRL: Sendable {
     private let path: FilePath
     private let written = Mutex<[String]?>(nil)
 
     init(in directory: FilePath) { path = directory.appending("revoked.crl") }
 
-    /// For etcd's start. Nil where there is no file and none can be written: a full disk must not cost the quorum.
+    /// Returns the path for etcd's start, or nil if there is no file and none can be written: a full disk must not cost
+    /// the quorum.
     func prepare() -> FilePath? {
         if !CertificateFiles.exists(path) { try? update(revoking: []) }
         return CertificateFiles.exists(path) ? path : nil

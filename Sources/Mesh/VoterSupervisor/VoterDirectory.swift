@@ -1,4 +1,4 @@
-// What a voter keeps on its disk: etcd's data, a note of its part in the ledger, and certificates that it was sent.
+// Manages a voter's directory: etcd's data, the state file, and the certificates that the node was sent.
 import CommandSupport
 import FoundationEssentials
 import Ledgers
@@ -7,27 +7,32 @@ import PKI
 package import Settings
 import SystemPackage
 
+/// The directory keeps the state file outside etcd's data, so that a voter that has lost its data is not taken for a
+/// new one.
 struct VoterDirectory: Sendable {
     private let path: FilePath
     let files: LedgerFiles
 
-    init(_ own: VoterSettings) { (path, files) = (FilePath(own.data), own.files) }
+    init(_ own: VoterSettings) {
+        path = FilePath(own.data)
+        files = own.files
+    }
 
-    /// Of etcd.
+    /// etcd's data directory.
     var data: FilePath { path.appending("etcd") }
 
     var reserve: VoterReserve { VoterReserve(folder: path) }
 
     private var notePath: FilePath { path.appending("part") }
 
-    /// The log is the last that etcd makes, once it has spoken to the others: before, it has agreed to nothing.
+    /// etcd creates its write-ahead log last, after it has contacted the others. Before that it has voted for nothing.
     var hasData: Bool { CertificateFiles.exists(data.appending("member").appending("wal")) }
 
     var hasFiles: Bool {
         [files.certificate, files.key, files.authority].allSatisfy { CertificateFiles.exists(FilePath($0)) }
     }
 
-    /// Throws where it can't be read: who guesses that a voter is a new one lets it vote twice.
+    /// Throws if the file cannot be read: a voter that is wrongly taken for a new one could vote twice.
     func note() throws -> VoterNote? {
         guard let text = try CertificateFiles.readIfPresent(notePath) else { return nil }
         guard let note = VoterNote(text) else {
@@ -48,15 +53,15 @@ struct VoterDirectory: Sendable {
             atPath: data.string, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     }
 
-    /// The node is no member any more: what its etcd had is of no use to anybody.
+    /// Records that the node was removed, and deletes its etcd's data.
     func leave() throws {
-        // It was told to take part anew while its old member ended.
+        // The node was asked to join again while its old member was exiting.
         if !hasData, case .joining = try note() { return }
         try replace(by: .removed)
         try removeData()
     }
 
-    /// The note comes last: a node that dies before it is what it was.
+    /// The state file is written last, so a node that crashes before that keeps its earlier state.
     func join(_ order: VoterAssignment) throws {
         if let sent = order.files {
             try CertificateFiles.makeFolder(path)
@@ -82,7 +87,7 @@ struct VoterDirectory: Sendable {
         try CertificateFiles.write(note.text, to: notePath, isSecret: false, replaces: true)
     }
 
-    /// An etcd that is just being stopped may write to it yet: its name is free at once.
+    /// A stopping etcd may still write to the directory, so it is renamed first, which frees its name at once.
     private func removeData() throws {
         let gone = path.appending("etcd.gone")
         try? FileManager.default.removeItem(atPath: gone.string)

@@ -1,18 +1,18 @@
-// What a node's disk and its config say of its part in the ledger: a rule, and the note that it reads.
+// Derives a node's role in the ledger from its disk and its config.
 import MeshProtocol
 
-/// Those with whom a member starts.
+/// These are the members with which a joining member starts.
 package struct VoterCircle: Hashable {
-    /// Of a ledger that they begin; empty where it is there.
+    /// The token of a new cluster, or empty for an existing one.
     let token: String
     let members: [LedgerMember]
 }
 
-/// Kept beside the data of a voter's etcd, and surviving it.
+/// This is the content of the voter's state file, which lies beside etcd's data and outlives it.
 enum VoterNote: Hashable {
-    /// It has agreed with the others.
+    /// The member has been part of a quorum.
     case joined
-    /// It was told to take part, and has no data yet.
+    /// The node was asked to join, and has no data yet.
     case joining(VoterCircle)
     case removed
 
@@ -26,7 +26,7 @@ enum VoterNote: Hashable {
         }
     }
 
-    /// Nil for what no voter wrote.
+    /// Returns nil for a malformed text.
     init?(_ text: String) {
         let lines = text.split(separator: "\n").map { $0.split(separator: " ").map(String.init) }
         switch lines.first?.first {
@@ -42,17 +42,18 @@ enum VoterNote: Hashable {
     }
 }
 
-/// The cluster's members are the truth; the config names those that begin it.
+/// The role says whether and how the node's member starts. The disk takes precedence: the config only names the initial
+/// voters.
 package enum VoterPart: Hashable {
     /// The node is no voter.
     case none
-    /// It was one, and will not be one by itself.
+    /// The node was a voter, and does not become one again by itself.
     case removed
-    /// It begins the ledger with the others that the config names.
+    /// The node bootstraps the ledger with the other initial voters.
     case begins
     case joins(VoterCircle)
     case goesOn
-    /// A voter that forgot what it had agreed to could agree to something else (Raft keeps its vote on the disk).
+    /// The member's data is gone. Raft keeps its vote on the disk, so after a restart it could vote twice.
     case lost
 
     /// - Parameters:

@@ -1,4 +1,4 @@
-// Room on a voter's disk that nobody uses until the disk is full: that ends etcd, and keeps it from starting again.
+// Reserves disk space for a voter, because etcd exits on a full disk and cannot start again.
 import FoundationEssentials
 import Glibc
 import PKI
@@ -6,14 +6,16 @@ import SystemPackage
 
 // Safety: C strings and buffers live for one call.
 
+/// The reserve is a preallocated file. It is deleted when the disk is nearly full, and created again only when ample
+/// space is free.
 struct VoterReserve: Sendable {
     enum Change: Hashable { case made, givenUp }
 
     /// etcd makes a file of 64 MiB when it starts, and its database grows.
     static let bytes: Int64 = 128 << 20
-    /// With less free etcd is in danger.
+    /// With less free space the reserve is released.
     private static let freeMin: Int64 = 80 << 20
-    /// With more free it is time for a reserve again.
+    /// With more free space the reserve is created again.
     private static let freeWell: Int64 = 4 * bytes
 
     private let folder: FilePath
@@ -22,13 +24,13 @@ struct VoterReserve: Sendable {
 
     private var path: FilePath { folder.appending("reserve") }
 
-    /// Nil where all is as it should be.
+    /// Returns nil if nothing needs to change.
     static func change(isThere: Bool, free: Int64) -> Change? {
         if isThere { return free < freeMin ? .givenUp : nil }
         return free > freeWell ? .made : nil
     }
 
-    /// What it changed.
+    /// Creates or releases the reserve as needed, and returns what it did.
     func settle() throws -> Change? {
         let change = Self.change(isThere: CertificateFiles.exists(path), free: try free())
         switch change {

@@ -27,7 +27,8 @@ final class ClientCall: GRPCClientStream {
         _ method: String, metadata: GRPCMetadata, on connection: PeerConnection,
         _ body: (any GRPCClientStream) async throws -> Value
     ) async throws -> Value {
-        let (call, head) = (ClientCall(), try head(method, metadata))
+        let call = ClientCall()
+        let head = try head(method, metadata)
         return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await call.exchange(head, on: connection) }
             let result: Result<Value, any Error>

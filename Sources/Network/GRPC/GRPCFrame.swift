@@ -41,7 +41,10 @@ package struct GRPCDeframer: Sendable {
 
     /// Memory is bounded if `next` is called until it gives nil before each piece.
     package mutating func append(_ piece: [UInt8]) {
-        if start > bytes.count / 2 { (bytes, start) = (Array(bytes[start...]), 0) }
+        if start > bytes.count / 2 {
+            bytes = Array(bytes[start...])
+            start = 0
+        }
         if bytes.isEmpty { bytes = piece } else { bytes += piece }
     }
 

@@ -13,7 +13,10 @@ package struct GRPCStatus: Error, Sendable, Equatable, CustomStringConvertible {
         let typeURL: String
         let value: [UInt8]
 
-        package init(typeURL: String, value: [UInt8]) { (self.typeURL, self.value) = (typeURL, value) }
+        package init(typeURL: String, value: [UInt8]) {
+            self.typeURL = typeURL
+            self.value = value
+        }
     }
 
     package let code: Code
@@ -21,7 +24,10 @@ package struct GRPCStatus: Error, Sendable, Equatable, CustomStringConvertible {
     /// Sent in `grpc-status-details-bin`; those of a peer are not read.
     package var details: [Detail] = []
 
-    package init(_ code: Code, _ message: String) { (self.code, self.message) = (code, message) }
+    package init(_ code: Code, _ message: String) {
+        self.code = code
+        self.message = message
+    }
 
     package var description: String { message.isEmpty ? "gRPC status \(code)" : message }
 }

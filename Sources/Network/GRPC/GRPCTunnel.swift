@@ -13,7 +13,8 @@ package final class GRPCTunnel: GRPCChannel {
     private let end: SharedAnswer<Void>
 
     private init(_ connection: PeerConnection, _ end: SharedAnswer<Void>) {
-        (self.connection, self.end) = (connection, end)
+        self.connection = connection
+        self.end = end
     }
 
     /// The tunnel is the only user of `stream`, and is closed when `body` ends. `body` goes on when the peer leaves.

@@ -41,7 +41,8 @@ extension GRPCStatus {
 
     /// Cut between scalars, as a string of protobuf must be valid UTF-8.
     private var cutMessage: String {
-        var (kept, count) = (String.UnicodeScalarView(), 0)
+        var kept = String.UnicodeScalarView()
+        var count = 0
         for scalar in message.unicodeScalars {
             count += scalar.utf8.reduce(0) { $0 + (Self.isPlain($1) ? 1 : 3) }
             guard count <= Self.messageBytesMax else { return String(kept) + Self.cutMark }

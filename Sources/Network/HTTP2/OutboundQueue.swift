@@ -36,13 +36,6 @@ struct OutboundQueue {
         pieces.removeFirst(first)
         first = 0
     }
-
-    mutating func clear() {
-        pieces = []
-        first = 0
-        sentOfFirst = 0
-        byteCount = 0
-    }
 }
 
 /// Gathers small frames into one TLS record; what is bigger than a record goes through without a copy.
@@ -50,8 +43,6 @@ struct RecordStage {
     /// Plaintext of one TLS record in bytes.
     static let recordBytes = 16384
     private var staged: [UInt8] = []
-
-    var byteCount: Int { staged.count }
 
     mutating func add(_ bytes: RawSpan, output: (RawSpan) -> Void) {
         var sent = 0

@@ -7,10 +7,13 @@ package struct APIFailure: Error, CustomStringConvertible {
     package let description: String
     /// A retry would fail in the same way.
     package let isPermanent: Bool
+    /// The server's certificate failed verification.
+    package let isUntrusted: Bool
 
-    init(_ description: String, isPermanent: Bool = false) {
+    init(_ description: String, isPermanent: Bool = false, isUntrusted: Bool = false) {
         self.description = description
         self.isPermanent = isPermanent
+        self.isUntrusted = isUntrusted
     }
 }
 
@@ -89,7 +92,9 @@ package final class APIClient: Sendable {
             if case .noLibrary = failure { throw APIFailure("\(failure)", isPermanent: true) }
             let route = request.proxy == nil ? "" : " (\(proxies.hint))"
             let isPermanent = if case .proxyAuthentication = failure { true } else { false }
-            throw APIFailure(Self.shown(Array("\(failure)".utf8)) + route, isPermanent: isPermanent)
+            let isUntrusted = if case .untrusted = failure { true } else { false }
+            throw APIFailure(
+                Self.shown(Array("\(failure)".utf8)) + route, isPermanent: isPermanent, isUntrusted: isUntrusted)
         }
     }
 

@@ -35,9 +35,11 @@ struct CurlRequest: Sendable {
         if scheme == "https://", let name = request.serverName {
             // libcurl takes the TLS name from the URL, so the real address goes into its other options.
             self.url = scheme + (name.contains(":") ? "[\(name)]" : name) + path
-            (connectTo, host) = ("::\(authority)\n", "Host: \(authority)\n")
+            connectTo = "::\(authority)\n"
+            host = "Host: \(authority)\n"
         } else {
-            (self.url, connectTo) = (url, "")
+            self.url = url
+            connectTo = ""
         }
         // A name without a value keeps libcurl from adding that header.
         headers =
@@ -45,11 +47,17 @@ struct CurlRequest: Sendable {
         uploadBytes = Self.uploadBytes(request)
         var forProxy = HTTPFields()
         switch request.proxy {
-        case nil: (proxy, proxyTLS, target) = ("", nil, path)
+        case nil:
+            proxy = ""
+            proxyTLS = nil
+            target = path
         case .socks(let host, let port, let login):
-            (proxy, proxyTLS, target) = ("socks5h://\(login.map { $0 + "@" } ?? "")\(host):\(port)", nil, path)
+            proxy = "socks5h://\(login.map { $0 + "@" } ?? "")\(host):\(port)"
+            proxyTLS = nil
+            target = path
         case .http(let host, let port, let authorization, let tls):
-            (proxy, proxyTLS) = ("\(tls == nil ? "http" : "https")://\(host):\(port)", tls)
+            proxy = "\(tls == nil ? "http" : "https")://\(host):\(port)"
+            proxyTLS = tls
             // RFC 9112 §3.2.2
             target = isTLS ? path : origin + path
             forProxy[.proxyAuthorization] = authorization

@@ -26,7 +26,10 @@ struct Proxy: Sendable, CustomStringConvertible, CustomReflectable {
         let kinds: [String: Kind] = ["http": .http, "https": .https, "socks5": .socks, "socks5h": .socks]
         guard let known = kinds[scheme], let source = SourceAddress((known == .https ? "https://" : "http://") + rest)
         else {
-            (kind, host, port, authorization) = (.unusable, "", 0, nil)
+            kind = .unusable
+            host = ""
+            port = 0
+            authorization = nil
             return
         }
         // http and https agree on a port only where it is written.

@@ -54,7 +54,8 @@ struct ResponseHead: Sendable {
     private mutating func end() throws(ClientFailure) {
         guard status != 101 else { throw .badResponse("it switches to another protocol") }
         guard status >= 200 else {
-            (status, headers) = (0, [:])
+            status = 0
+            headers = [:]
             return
         }
         // RFC 9112 §6.3: a proxy in between may have read another length than libcurl does.

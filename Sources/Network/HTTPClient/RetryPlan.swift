@@ -40,7 +40,10 @@ package struct RetryPlan: Sendable {
     package static let delayMax = Duration.seconds(30)
 
     /// The limits are those of `RetryPolicy`.
-    package init(attemptsMax: Int, waitMax: Duration) { (self.attemptsMax, self.waitMax) = (attemptsMax, waitMax) }
+    package init(attemptsMax: Int, waitMax: Duration) {
+        self.attemptsMax = attemptsMax
+        self.waitMax = waitMax
+    }
 
     /// The next delay; nil to give up. `jitter` is from 0 up to 1.
     package mutating func delay(after outcome: Outcome, jitter: Double) -> Duration? {

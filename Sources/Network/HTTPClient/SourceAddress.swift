@@ -11,7 +11,8 @@ package struct SourceAddress {
     package init?(_ text: String) {
         guard text.utf8.count <= WebAddress.bytesMax, let user = Self.userInfo(of: text) else {
             guard let address = WebAddress(text) else { return nil }
-            (self.address, login) = (address, nil)
+            self.address = address
+            login = nil
             return
         }
         let parts = text[user].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)

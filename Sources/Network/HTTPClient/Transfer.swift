@@ -238,7 +238,8 @@ import TLS
     }
 
     private func connected() {
-        (phase, lastActivity) = (.connected, .now)
+        phase = .connected
+        lastActivity = .now
         events.yield(.connected)
     }
 

@@ -22,7 +22,10 @@ package struct WebAddress: Hashable, Sendable, CustomStringConvertible {
     package static let bytesMax = 16 << 10
 
     package init(scheme: Scheme, host: String, port: Int, target: String) {
-        (self.scheme, self.host, self.port, self.target) = (scheme, host, port, target)
+        self.scheme = scheme
+        self.host = host
+        self.port = port
+        self.target = target
     }
 
     /// Nil unless `text` is an absolute http or https address without a name or password.

@@ -29,9 +29,15 @@ enum AlternativeName: Equatable {
     func append(to stack: OpaquePointer) throws {
         let (type, bytes): (Int32, [UInt8])
         switch self {
-        case .dns(let text): (type, bytes) = (GEN_DNS, Array(text.utf8))
-        case .ip(let address): (type, bytes) = (GEN_IPADD, address)
-        case .uri(let text): (type, bytes) = (GEN_URI, Array(text.utf8))
+        case .dns(let text):
+            type = GEN_DNS
+            bytes = Array(text.utf8)
+        case .ip(let address):
+            type = GEN_IPADD
+            bytes = address
+        case .uri(let text):
+            type = GEN_URI
+            bytes = Array(text.utf8)
         case .other: throw CryptoFailure("only DNS names, IP addresses and URIs are written")
         }
         let name = try unsafe LibCrypto.require(GENERAL_NAME_new())

@@ -30,7 +30,8 @@ package struct AuthorityCertificate: Sendable {
         self.certificate = certificate
         pem = certificate.pem
         fingerprint = certificate.fingerprint
-        (notBefore, notAfter) = (certificate.validity.first, certificate.validity.last)
+        notBefore = certificate.validity.first
+        notAfter = certificate.validity.last
         guard let name = certificate.subject.onlyCommonName, (try? certificate.extensions.isCA) == true,
             certificate.publicKey.kind == .ed25519, certificate.isSigned(by: certificate)
         else { throw .unfit(what: what, why: "it is not a mesh CA certificate") }

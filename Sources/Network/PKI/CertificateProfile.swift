@@ -52,7 +52,8 @@ package struct CertificateProfile {
             throw CryptoFailure("a certificate needs an RSA, ECDSA or Ed25519 key, not DSA")
         }
         let subject = try DistinguishedName(commonName: commonName)
-        var (issuerName, extensions) = (subject, try ownExtensions(owner))
+        var issuerName = subject
+        var extensions = try ownExtensions(owner)
         if let issuer {
             let authority = try unsafe Self.read(issuer.certificate)
             defer { unsafe X509_free(authority) }

@@ -13,7 +13,8 @@ package struct CertifiedJob: Hashable, Sendable {
 
     package init(link: String, branch: String) {
         func kept(_ text: String) -> String { text.utf8.count <= Self.textBytesMax ? text : "" }
-        (self.link, self.branch) = (kept(link), kept(branch))
+        self.link = kept(link)
+        self.branch = kept(branch)
     }
 
     init?(uri: String) {

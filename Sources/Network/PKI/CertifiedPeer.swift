@@ -67,7 +67,8 @@ package struct CertifiedPeer: Hashable, Sendable {
             throw .unfit(what: what, why: "its key or signature is not Ed25519")
         }
         subject = try Self.subject(of: certificate, what: what)
-        (notBefore, notAfter) = (certificate.validity.first, certificate.validity.last)
+        notBefore = certificate.validity.first
+        notAfter = certificate.validity.last
         publicKey = certificate.publicKey.publicBytes
         serial = Hexadecimal.text(certificate.serial)
         fingerprint = certificate.fingerprint

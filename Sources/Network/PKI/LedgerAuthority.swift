@@ -35,7 +35,8 @@ package struct LedgerAuthority: Sendable {
 
     /// The authority of `folder`; nil where there is none. Its key must belong to its certificate.
     package init?(folder: FilePath) throws(AuthorityError) {
-        let (path, keyPath) = (folder.appending(Self.certificateFileName), folder.appending(Self.keyFileName))
+        let path = folder.appending(Self.certificateFileName)
+        let keyPath = folder.appending(Self.keyFileName)
         guard let text = try CertificateFiles.readIfPresent(path) else { return nil }
         guard let certificate = try PEMCertificates.read(text, what: path.string).first else {
             throw .unreadable(what: path.string, why: "it contains no certificate")

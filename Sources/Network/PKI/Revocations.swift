@@ -33,7 +33,9 @@ package struct Revocations: Sendable {
             rest.remove(at: index)
             if RevocationLog(merging: rest.map(\.log)) == merged { kept = rest }
         }
-        (lists, log, current) = (kept.map(\.list), merged, DenyList(entries: merged.revoked))
+        lists = kept.map(\.list)
+        log = merged
+        current = DenyList(entries: merged.revoked)
         let changes = merged.changes.map { "\($0.key) \($0.value.number)\n" }.sorted().joined()
         digest = BlobDigest(of: Array((changes + merged.metadata(number: number)).utf8)).hex
         return true
@@ -49,12 +51,14 @@ package struct Revocations: Sendable {
     package func next(
         after file: String, _ edit: Edit?, by authority: MeshAuthority, now: Int64
     ) throws(AuthorityError) -> SignedDenyList? {
-        let (own, ownNumber) = (try DenyList(file), SignedDenyList.greatestNumber(in: file))
+        let own = try DenyList(file)
+        let ownNumber = SignedDenyList.greatestNumber(in: file)
         let number = max(now, max(ownNumber, newest?.number ?? 0) + 1)
         var log = RevocationLog(merging: [log, RevocationLog(own, text: file, number: ownNumber)])
         var text = SignedDenyList.unsigned(file).split(separator: "\n", omittingEmptySubsequences: false)
             .filter { !RevocationLog.isMetadata($0) }.joined(separator: "\n")
-        let (listed, revoked) = (own.entries, log.revoked)
+        let listed = own.entries
+        let revoked = log.revoked
         // An entry of an edited file may be newer than the file's number says.
         if SignedDenyList(file, by: authority.certificate) != nil {
             for key in listed.keys where revoked[key] == nil {

@@ -19,12 +19,15 @@ package struct SignedDenyList: Equatable, Sendable {
         guard text.utf8.count <= CertificateFiles.bytesMax, let (body, number, signature) = Self.parts(of: text),
             authority.hasSigned(Self.message(body, number), as: signature), let list = try? DenyList(body)
         else { return nil }
-        (self.list, self.number, self.text) = (list, number, text)
+        self.list = list
+        self.number = number
+        self.text = text
     }
 
     /// The lists that `text` concatenates; none unless all are signed.
     static func all(in text: String, by authority: AuthorityCertificate) -> [Self] {
-        var (lists, rest) = ([Self](), text[...])
+        var lists = [Self]()
+        var rest = text[...]
         for line in text.split(separator: "\n") where line.hasPrefix(start) && line.endIndex < text.endIndex {
             guard let list = Self(String(rest[...line.endIndex]), by: authority) else { return [] }
             if !lists.contains(list) { lists.append(list) }

@@ -51,7 +51,10 @@ struct CallReply: Message {
     /// Empty for a call that answers nothing.
     let result: [UInt8]
 
-    init(id: UInt64, result: [UInt8]) { (self.id, self.result) = (id, result) }
+    init(id: UInt64, result: [UInt8]) {
+        self.id = id
+        self.result = result
+    }
 
     func write(to fields: inout FieldWriter) {
         fields.number(1, id)
@@ -80,7 +83,8 @@ struct CallFailure: Message, Error {
     static let textBytesMax = 4096
 
     init(id: UInt64, _ kind: Kind, _ text: String) {
-        (self.id, self.kind) = (id, kind)
+        self.id = id
+        self.kind = kind
         self.text = text.cut(toBytes: Self.textBytesMax)
     }
 

@@ -1,4 +1,5 @@
-// What the peer says: answers go to those who wait, calls become child tasks, and nonsense ends the link.
+// Reads the frames of a link: answers resume their callers, calls become child tasks, and an invalid frame ends the
+// link.
 import Synchronization
 import Tasks
 
@@ -31,10 +32,10 @@ extension LinkSession {
         case .cancel(let id): cancel(id)
         case .part(let part): try add(part)
         case .drop:
-            guard state.withLock({ takeParts(&$0) }) != nil else { throw MessageError("drop", .missing) }
+            guard state.withLock({ $0.parts.take() }) != nil else { throw MessageError("drop", .missing) }
         case .last(let part):
             try add(part)
-            let whole = state.withLock { takeParts(&$0) } ?? []
+            let whole = state.withLock { $0.parts.take() } ?? []
             try receive(try CallFrame(whole), for: system, in: &group)
         case let frame: try receive(frame, for: system, in: &group)
         }
@@ -53,29 +54,7 @@ extension LinkSession {
     }
 
     private func add(_ part: ArraySlice<UInt8>) throws(MessageError) {
-        let (count, isHeld) = state.withLock { state -> (Int, Bool) in
-            let count = (state.parts?.count ?? 0) + part.count
-            guard count <= CallFrame.wholeBytesMax, state.end == nil else { return (count, true) }
-            guard unfinished.hold(part.count, of: peer.name, atMost: limits.unfinishedBytesMax) else {
-                return (count, false)
-            }
-            if state.parts == nil { state.parts = [] }
-            state.parts?.append(contentsOf: part)
-            return (count, true)
-        }
-        guard count <= CallFrame.wholeBytesMax else {
-            throw MessageError("parts", .tooLong(count: count, max: CallFrame.wholeBytesMax))
-        }
-        guard isHeld else {
-            throw MessageError("parts", .invalid("exceed the size limit for all connections of \(peer.name)"))
-        }
-    }
-
-    @discardableResult
-    func takeParts(_ state: inout State) -> [UInt8]? {
-        guard let parts = state.parts.take() else { return nil }
-        unfinished.letGo(parts.count, of: peer.name)
-        return parts
+        try state.withLock { state throws(MessageError) in try state.parts.add(part, isLinkOpen: state.end == nil) }
     }
 
     private func cancel(_ id: UInt64) {

@@ -1,4 +1,4 @@
-// Calls of the peer: checked against the table of targets, run within their time, answered once.
+// Serves the peer's calls: each is checked against the table of targets, runs until its deadline, and is answered once.
 import Distributed
 import Synchronization
 import Tasks
@@ -78,7 +78,7 @@ extension LinkSession {
             }
         }
         let isAwaited = state.withLock { $0.end == nil && $0.running[request.id]?.isGivenUp == false }
-        if isAwaited { await outbox.send(answer(to: request, result, isLate: call.stopper.isStopped)) }
+        if isAwaited { await outbox.send(.answer(to: request, result, isLate: call.stopper.isStopped)) }
         // It counts as running as long as its answer is kept here.
         state.withLock { state in
             state.running[request.id] = nil
@@ -91,8 +91,12 @@ extension LinkSession {
     func isCutOff(_ id: UInt64) -> Bool {
         !isDenied() && state.withLock { $0.running[id]?.isGivenUp == false && ($0.end?.isAccident ?? true) }
     }
+}
 
-    private func answer(to request: CallRequest, _ result: Result<[UInt8], any Error>, isLate: Bool) -> CallFrame {
+extension CallFrame {
+    fileprivate static func answer(to request: CallRequest, _ result: Result<[UInt8], any Error>, isLate: Bool)
+        -> CallFrame
+    {
         let id = request.id
         switch result {
         case .success(let bytes) where bytes.count > MessageLimits.payloadBytesMax:

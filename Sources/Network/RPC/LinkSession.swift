@@ -1,4 +1,4 @@
-// One link while it lives: own calls that wait, the peer's calls that run, and what is to be written.
+// Holds the state of one live link: the outgoing calls that wait, the peer's calls that run, and the frames to send.
 import Synchronization
 import Tasks
 
@@ -15,12 +15,11 @@ final class LinkSession: Sendable {
         var waiters: [UInt64: Waiter] = [:]
         /// The peer's calls that run.
         var running: [UInt64: RunningCall] = [:]
-        /// Of their arguments.
+        /// The total size of their arguments.
         var runningBytes = 0
         /// Whether the peer was told to stop something.
         var hasTakenBack = false
-        /// The message that comes in parts; nil when none does.
-        var parts: [UInt8]?
+        var parts: MessageAssembler
         var end: LinkEnd?
         var endedAt: Duration?
         var heardAt: Duration
@@ -43,7 +42,6 @@ final class LinkSession: Sendable {
     let limits: CallLimits
     let clock: MeshClock
     let counts: CallCounts
-    let unfinished: UnfinishedBytes
     let outbox: Outbox
     let madeAt: Duration
     /// Whether the peer may not be here any more.
@@ -52,8 +50,7 @@ final class LinkSession: Sendable {
 
     init(
         _ link: any PeerLink, with peer: PeerIdentity, version: UInt32, limits: CallLimits, clock: MeshClock,
-        counts: CallCounts,
-        unfinished: UnfinishedBytes, isDenied: @escaping @Sendable () -> Bool
+        counts: CallCounts, unfinished: UnfinishedBytes, isDenied: @escaping @Sendable () -> Bool
     ) {
         self.link = link
         self.peer = peer
@@ -61,11 +58,11 @@ final class LinkSession: Sendable {
         self.limits = limits
         self.clock = clock
         self.counts = counts
-        self.unfinished = unfinished
         self.isDenied = isDenied
         outbox = Outbox(framesMax: limits.waitingFramesMax)
         madeAt = clock.now()
-        state = Mutex(State(heardAt: madeAt))
+        let parts = MessageAssembler(from: peer.name, unfinished: unfinished, bytesMax: limits.unfinishedBytesMax)
+        state = Mutex(State(parts: parts, heardAt: madeAt))
     }
 
     // MARK: The end
@@ -76,9 +73,10 @@ final class LinkSession: Sendable {
     func end(_ end: LinkEnd, farewell: String? = nil) {
         let (waiters, stoppers) = state.withLock { state -> ([Waiter], [JobStopper]) in
             guard state.end == nil else { return ([], []) }
-            (state.end, state.endedAt) = (end, clock.now())
+            state.end = end
+            state.endedAt = clock.now()
             defer { state.waiters = [:] }
-            takeParts(&state)
+            state.parts.take()
             // By number: who waits goes on in an order that is the same in every process.
             return (
                 state.waiters.sorted { $0.key < $1.key }.map(\.value),
@@ -118,7 +116,7 @@ final class LinkSession: Sendable {
         }
     }
 
-    /// A peer that reads so little that too much waits for it is let go.
+    /// Ends the link if the peer reads so slowly that the outbox overflows.
     func post(_ frame: CallFrame, call: UInt64? = nil) {
         guard !outbox.post(frame, call: call) else { return }
         counts.add(\.violations)

@@ -89,7 +89,8 @@ final class Outbox: Sendable {
             state.isClosed = true
             state.farewell = bytes
             let entries = Array(state.short + state.long)
-            (state.short, state.long) = ([], [])
+            state.short = []
+            state.long = []
             return (state.takeWriter(), entries)
         }
         for entry in entries { entry.done?.resume() }

@@ -7,7 +7,8 @@ extension APIClient {
     /// --skip-tls-verify-registry is about the registry, and these requests carry an account's token.
     package convenience init(vendorOf configuration: RegistryConfiguration) {
         var strict = configuration
-        (strict.skipsTLSVerification, strict.identity) = (false, nil)
+        strict.skipsTLSVerification = false
+        strict.identity = nil
         let timeouts = configuration.timeouts
         self.init(
             tls: strict.tls(adding: []), proxies: configuration.proxies,

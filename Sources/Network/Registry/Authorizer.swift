@@ -124,7 +124,8 @@ actor Authorizer {
     private func token(
         _ question: TokenQuestion, _ scope: Scope, _ login: Login, _ asked: Asked
     ) async throws -> (token: TokenService.Token, shown: [Credential]) {
-        let (host, path) = (question.endpoint.name, scope.repository)
+        let host = question.endpoint.name
+        let path = scope.repository
         let first = try await credential(login, host, path, asked)
         do {
             return (try await request(question, scope, as: first, asked), [first].compactMap(\.self))

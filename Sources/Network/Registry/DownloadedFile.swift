@@ -30,7 +30,8 @@ final class DownloadedFile {
     private var isOpen = true
 
     init(_ path: FilePath, bytesMax: Int64) throws(DownloadError) {
-        (self.path, self.bytesMax) = (path, bytesMax)
+        self.path = path
+        self.bytesMax = bytesMax
         file = try Self.create(path)
     }
 

@@ -24,7 +24,10 @@ struct Endpoint: Hashable, Sendable {
         self.init(name: name, address: address)
     }
 
-    init(name: String, address: WebAddress) { (self.name, self.address) = (name, address) }
+    init(name: String, address: WebAddress) {
+        self.name = name
+        self.address = address
+    }
 
     /// Another is asked next: this one isn't waited for.
     var isMirror: Bool { route.role != .registry }
@@ -70,7 +73,8 @@ actor EndpointFinder {
         allowsPlainHTTP = configuration.allowsPlainHTTP
         plainHTTPHosts = configuration.plainHTTPHosts
         hosts = configuration.hosts
-        (identity, credentials) = (configuration.identity, configuration.credentials)
+        identity = configuration.identity
+        credentials = configuration.credentials
     }
 
     nonisolated func allowInsecure(_ name: String) { insecureHosts.withLock { _ = $0.insert(name) } }

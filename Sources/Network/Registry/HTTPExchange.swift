@@ -19,7 +19,10 @@ struct Request: Sendable {
     /// The registry may be busy for long before it answers: it stores or puts together what was uploaded.
     var endsUpload = false
 
-    init(_ method: HTTPRequest.Method, _ address: WebAddress) { (self.method, self.address) = (method, address) }
+    init(_ method: HTTPRequest.Method, _ address: WebAddress) {
+        self.method = method
+        self.address = address
+    }
 }
 
 /// What is received: the head, and the body as it comes.

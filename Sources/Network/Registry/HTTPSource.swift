@@ -32,8 +32,11 @@ package struct HTTPSource: Sendable {
         package init(
             digest: BlobDigest, size: Int64, lastModified: Int64?, name: String, validator: DownloadValidator? = nil
         ) {
-            (self.digest, self.size, self.lastModified) = (digest, size, lastModified)
-            (self.name, self.validator) = (name, validator)
+            self.digest = digest
+            self.size = size
+            self.lastModified = lastModified
+            self.name = name
+            self.validator = validator
         }
     }
 

@@ -33,7 +33,8 @@ package struct ImageResolver {
     private func search(
         _ index: ManifestIndex, for platform: Platform, root: BlobDigest
     ) async throws -> ResolvedImage {
-        var (pending, available) = (index.candidates(for: platform), index.platforms)
+        var pending = index.candidates(for: platform)
+        var available = index.platforms
         var count = 0
         while !pending.isEmpty {
             count += 1

@@ -59,7 +59,7 @@ struct LinkFailure: Error {
             return "Check this host's clock, renew the server's certificate"
         }
         if cause.contains("subject name") { return "Use a name that its certificate has" }
-        return "Put its CA into \(folder)/ca.crt"
+        return "Put its CA into \(folder)/ca.crt (a user's own certs.d is in ~/.config/docker)"
     }
 
     private static func clientAdvice(_ certificates: OriginTLS.Known, _ folder: String) -> String {

@@ -9,11 +9,17 @@ struct LossPlan {
     private var inRow = 0
     private var all = 0
 
-    init(_ bounds: RegistryBounds) { (self.bounds, plan) = (bounds, RetryPlan(bounds)) }
+    init(_ bounds: RegistryBounds) {
+        self.bounds = bounds
+        plan = RetryPlan(bounds)
+    }
 
     /// The next delay after a connection that brought `byteCount` bytes; nil to give up.
     mutating func delay(afterBringing byteCount: Int64, jitter: Double) -> Duration? {
-        if byteCount >= bounds.blobProgressBytes { (plan, inRow) = (RetryPlan(bounds), 0) }
+        if byteCount >= bounds.blobProgressBytes {
+            plan = RetryPlan(bounds)
+            inRow = 0
+        }
         inRow += 1
         all += 1
         guard inRow < bounds.blobLossesInRowMax, all < bounds.blobLossesMax else { return nil }

@@ -68,12 +68,15 @@ final class Outages: Sendable {
             var state = hosts[host] ?? known
             let isNews = isLong && !failures.isAnnounced && !state.isAnnounced
             let start = state.start ?? sent
-            (state.start, state.isAnnounced) = (start, state.isAnnounced || isNews)
+            state.start = start
+            state.isAnnounced = state.isAnnounced || isNews
             hosts[host] = state
             return (min(failures.start ?? start, start), isNews)
         }
-        (failures.start, failures.isAnnounced) = (start, failures.isAnnounced || isLong)
-        let (left, seconds) = (start + timeout - configuration.timing.now(), timeout.components.seconds)
+        failures.start = start
+        failures.isAnnounced = failures.isAnnounced || isLong
+        let left = start + timeout - configuration.timing.now()
+        let seconds = timeout.components.seconds
         guard left > .zero else {
             var error = error
             error.advice =

@@ -20,7 +20,10 @@ package final class RateLimitWaits: Sendable {
     /// - Parameters:
     ///   - timeout: for all waits of one request.
     ///   - deadline: Unix milliseconds. No wait ends later: a deletion must not outlive the marks of its run.
-    package init(timeout: Duration, deadline: Int64) { (self.timeout, self.deadline) = (timeout, deadline) }
+    package init(timeout: Duration, deadline: Int64) {
+        self.timeout = timeout
+        self.deadline = deadline
+    }
 
     /// Throws `RateLimitExceeded` instead of a wait that would be too long.
     func wait(

@@ -16,6 +16,7 @@ struct RateWatch {
         guard Double(byteCount) >= Double(bounds.bytesPerSecondMin) * (waited / .seconds(1)) else {
             throw LinkFailure(reason: "it sent \(byteCount) bytes in \(waited), which is too slow")
         }
-        (waited, byteCount) = (.zero, 0)
+        waited = .zero
+        byteCount = 0
     }
 }

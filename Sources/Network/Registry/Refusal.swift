@@ -85,7 +85,7 @@ struct Refusal {
 
     private func advice(_ kind: RegistryError.Kind, _ asked: Asked) -> String? {
         switch kind {
-        case .unauthorized: "Add credentials with \"docker login \(asked.host)\"."
+        case .unauthorized: "Add credentials with \"docker login \(asked.host)\" or \"weft cr login \(asked.host)\"."
         case .forbidden: "Request access, or log in as a user that has it with \"docker login \(asked.host)\"."
         case .rateLimited: "Wait, log in with \"docker login \(asked.host)\", or use a mirror."
         case .unavailable: "Try again later."

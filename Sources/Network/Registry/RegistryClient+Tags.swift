@@ -11,7 +11,10 @@ package struct TagPages: Sendable {
     /// The last of several pages was asked for with a tag as `last`, and not with a cursor of the registry's own.
     package var honoursLast = false
 
-    package init(names: [String], pageCount: Int) { (self.names, self.pageCount) = (names, pageCount) }
+    package init(names: [String], pageCount: Int) {
+        self.names = names
+        self.pageCount = pageCount
+    }
 }
 
 extension RegistryClient {
@@ -29,7 +32,9 @@ extension RegistryClient {
         let endpoint = try await endpoint(repository.registry, asked)
         var pager = TagPager(endpoint.api("\(repository.path)/tags/list"))
         var address = pager.firstPage
-        var (pageCount, filledCount, honoursLast) = (0, 0, false)
+        var pageCount = 0
+        var filledCount = 0
+        var honoursLast = false
         while true {
             pageCount += 1
             var event: TagPager.Event

@@ -33,7 +33,9 @@ package final class RegistryClient: Sendable {
         var configuration = other.configuration
         configuration.credentials = credentials
         self.configuration = configuration
-        (exchange, outages, finder) = (other.exchange, other.outages, other.finder)
+        exchange = other.exchange
+        outages = other.outages
+        finder = other.finder
         mirrors = other.mirrors.adding(offered)
         authorizer = Authorizer(exchange, configuration)
     }

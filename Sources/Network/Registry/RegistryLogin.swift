@@ -37,7 +37,9 @@ package struct RegistryLogin: Sendable, CustomReflectable {
                 password.isEmpty
                     ? "the password is empty" : "the password is longer than \(Self.passwordBytesMax) bytes")
         }
-        (self.server, self.user, self.password) = (server, user, password)
+        self.server = server
+        self.user = user
+        self.password = password
     }
 
     package var customMirror: Mirror { Mirror(self, children: ["server": server, "user": user]) }

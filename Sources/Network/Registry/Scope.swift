@@ -14,11 +14,16 @@ struct Scope: Hashable, Sendable {
 
     static let registry = Scope()
 
-    private init() { (repository, actions, texts) = (nil, nil, []) }
+    private init() {
+        repository = nil
+        actions = nil
+        texts = []
+    }
 
     init(_ path: String, _ actions: Actions, reading other: String? = nil) {
         let second = other.map { "repository:\($0):pull" }
-        (repository, self.actions) = (path, actions)
+        repository = path
+        self.actions = actions
         texts = ["repository:\(path):\(actions.rawValue)"] + (second.map { [$0] } ?? [])
     }
 

@@ -79,8 +79,12 @@ struct TagPager {
     private mutating func take(_ page: [String], link: String?) -> Effect {
         let newCount = add(page)
         // Some registries repeat `last` itself, and tags come and go between two requests.
-        let (hasNew, isRestart) = (newCount > 0, page.count - newCount > max(1, page.count / 2))
-        if hasNew, !isRestart { (last, problem) = (page.last, nil) }
+        let hasNew = newCount > 0
+        let isRestart = page.count - newCount > max(1, page.count / 2)
+        if hasNew, !isRestart {
+            last = page.last
+            problem = nil
+        }
         defer { previousCount = page.count }
         // A registry with cursors of its own may answer `last` with its first page, and the link of that.
         if isRestart, doubt == .roundPage { return .done }
@@ -118,7 +122,8 @@ struct TagPager {
     }
 
     private mutating func follow(_ link: String) -> Effect {
-        (doubt, sendsLinks) = (.link, true)
+        doubt = .link
+        sendsLinks = true
         alternatives = [.afterLast, .everything(nil), .everything(Self.largePageSize)]
         guard let target = address(of: link) else {
             problem = problem ?? "its next page is at another host"

@@ -14,7 +14,8 @@ package struct TagRange: Sendable {
 
     /// - Parameter known: an earlier listing that the registry sent in byte order.
     package init(prefix: String, known: [String]) {
-        var (start, end) = (0, known.count)
+        var start = 0
+        var end = known.count
         while start < end {
             let middle = (start + end) / 2
             if known[middle] < prefix { start = middle + 1 } else { end = middle }

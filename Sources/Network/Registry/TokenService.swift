@@ -42,7 +42,8 @@ struct TokenService: Sendable {
     static let margin = Duration.seconds(10)
 
     init(_ exchange: HTTPExchange, _ configuration: RegistryConfiguration) {
-        (self.exchange, self.configuration) = (exchange, configuration)
+        self.exchange = exchange
+        self.configuration = configuration
     }
 
     /// `asked` is the request that the token is for.

@@ -12,7 +12,10 @@ import Synchronization
         let key: ParsedKey
 
         /// `chain` begins with the certificate of `key`.
-        package init(chain: [ParsedCertificate], key: ParsedKey) { (self.chain, self.key) = (chain, key) }
+        package init(chain: [ParsedCertificate], key: ParsedKey) {
+            self.chain = chain
+            self.key = key
+        }
 
         package var isKeyOfCertificate: Bool {
             defer { ERR_clear_error() }
@@ -26,7 +29,8 @@ import Synchronization
 
         /// `all` is called at most once, when a certificate is not trusted without it.
         package init(hashedDirectory: String, all: @escaping @Sendable () -> [ParsedCertificate]) {
-            (self.hashedDirectory, self.all) = (hashedDirectory, all)
+            self.hashedDirectory = hashedDirectory
+            self.all = all
         }
     }
 

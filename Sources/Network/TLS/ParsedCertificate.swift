@@ -15,7 +15,8 @@ import COpenSSL
 
     /// Negative after it has expired.
     package var secondsLeft: Int64? {
-        var (days, seconds): (CInt, CInt) = (0, 0)
+        var days: CInt = 0
+        var seconds: CInt = 0
         guard unsafe ASN1_TIME_diff(&days, &seconds, nil, X509_get0_notAfter(pointer)) == 1 else { return nil }
         return Int64(days) * 86_400 + Int64(seconds)
     }

@@ -131,7 +131,8 @@ extension HTTP2Link: Watched {
     private func isStalled(_ stream: Stream, at now: NIODeadline) -> Bool {
         let sent = session.sentBytes(of: stream.id)
         guard session.waitingBytes(of: stream.id) > 0, sent - stream.takenBytes < limits.takenBytesMin else {
-            (stream.takenBytes, stream.takenAt) = (sent, now)
+            stream.takenBytes = sent
+            stream.takenAt = now
             return false
         }
         return now - stream.takenAt > TimeAmount(limits.sendStallTimeMax)

@@ -15,7 +15,8 @@ struct HostResolver: Resolver, Sendable {
     private let addresses: EventLoopFuture<[SocketAddress]>
 
     init(host: String, port: Int) {
-        let (key, loop) = ("\(host) \(port)", MultiThreadedEventLoopGroup.singleton.any())
+        let key = "\(host) \(port)"
+        let loop = MultiThreadedEventLoopGroup.singleton.any()
         if let numeric = try? SocketAddress(ipAddress: host, port: port) {
             addresses = loop.makeSucceededFuture([numeric])
             return

@@ -75,7 +75,9 @@ package final class Refusals: Sendable {
     package init(
         at listener: String, logger: Logger, now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
     ) {
-        (self.listener, self.logger, self.now) = (listener, logger, now)
+        self.listener = listener
+        self.logger = logger
+        self.now = now
     }
 
     /// Since the beginning; every reason has a number.
@@ -94,7 +96,10 @@ package final class Refusals: Sendable {
             var entry = told[reason] ?? Told(since: now)
             defer { told[reason] = entry }
             entry.count += 1
-            if entry.since.duration(to: now) >= Self.interval { (entry.since, entry.lines) = (now, 0) }
+            if entry.since.duration(to: now) >= Self.interval {
+                entry.since = now
+                entry.lines = 0
+            }
             guard entry.lines < Self.linesMax else {
                 entry.untold += 1
                 return nil

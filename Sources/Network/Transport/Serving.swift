@@ -1,7 +1,7 @@
 // A service at work: one task for each request, which ends when its caller gives up or its deadline passes.
-import Glibc
 import HTTPMessages
 import HTTPTypes
+import Linux
 import Logging
 import NIOCore
 import Synchronization
@@ -98,7 +98,8 @@ extension ServedResponse {
         if let length, mayHaveBody, head.headerFields[.contentLength] == nil {
             head.headerFields[.contentLength] = String(length)
         }
-        if head.headerFields[.date] == nil { head.headerFields[.date] = HTTPDate.text(Int64(time(nil))) }
+        // Peers compare their clocks with this header. `time` would lag behind by up to one tick of the kernel.
+        if head.headerFields[.date] == nil { head.headerFields[.date] = HTTPDate.text(FileTime.present.seconds) }
         return head
     }
 }

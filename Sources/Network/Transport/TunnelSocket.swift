@@ -36,7 +36,8 @@ package struct TunnelSocket: Sendable {
 
     private init(_ channel: any Channel) async throws {
         let received = Body(taken: { _ in channel.read() }, abandoned: { channel.close(promise: nil) })
-        (self.channel, self.received) = (channel, received)
+        self.channel = channel
+        self.received = received
         channel.closeFuture.whenComplete { _ in received.finish() }
         try await channel.pipeline.addHandler(Receiver(received)).get()
         try await channel.setOption(.autoRead, value: true).get()
@@ -56,9 +57,11 @@ package struct TunnelSocket: Sendable {
             case .later: break
             case .end, .failed: close()
             case .piece(let first):
-                var (last, size) = (channel.write(ByteBuffer(bytes: first)), first.count)
+                var last = channel.write(ByteBuffer(bytes: first))
+                var size = first.count
                 while size < Self.batchBytesMax, case .piece(let piece) = body.pull(orCall: {}) {
-                    (last, size) = (channel.write(ByteBuffer(bytes: piece)), size + piece.count)
+                    last = channel.write(ByteBuffer(bytes: piece))
+                    size = size + piece.count
                 }
                 count(size)
                 channel.flush()

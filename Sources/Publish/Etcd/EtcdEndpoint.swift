@@ -31,7 +31,8 @@ struct EtcdEndpoint: Hashable, Sendable {
     var authority: String { String(text.dropFirst(hasTLS ? 8 : 7)) }
 
     private static func parts(_ text: Substring) -> (host: Substring, port: Int?)? {
-        var (host, end) = (text.prefix { $0 != ":" }, text.drop { $0 != ":" })
+        var host = text.prefix { $0 != ":" }
+        var end = text.drop { $0 != ":" }
         if text.first == "[" {
             host = text.dropFirst().prefix { $0 != "]" }
             end = text.dropFirst(host.count + 2)

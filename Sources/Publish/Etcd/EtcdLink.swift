@@ -151,7 +151,8 @@ final class EtcdLink: ChannelInboundHandler {
             return call.asked.fail(.unreachable, .notApplied, "the connection accepts no more requests")
         }
         session.send(stream, GRPCFrame.framed(call.asked.call.body), isLast: true)
-        (call.stream, call.sentAt) = (stream, Self.now)
+        call.stream = stream
+        call.sentAt = Self.now
         streams[stream] = call
     }
 
@@ -295,8 +296,10 @@ final class EtcdLink: ChannelInboundHandler {
     private func breakOff(_ reason: String) {
         guard phase != .over else { return }
         phase = .over
-        let (unsent, sent) = (waiting, streams.values)
-        (waiting, streams) = ([], [:])
+        let unsent = waiting
+        let sent = streams.values
+        waiting = []
+        streams = [:]
         for call in unsent { call.asked.fail(.unreachable, .notApplied, "no connection: \(reason)") }
         for call in sent { call.asked.fail(.lost, .unknown, "the connection was lost: \(reason)") }
         // `close_notify`, or the alert of a failed handshake.

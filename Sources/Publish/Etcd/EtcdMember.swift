@@ -68,13 +68,15 @@ package struct EtcdMember: Sendable {
                 let end = try await runOnce(arguments, isRemoved)
                 if end.isStopped || Task.isCancelled { return }
                 if isRemoved.value.withLock({ $0 }) { throw MemberRemoved() }
-                (reason, code) = ("it exited with code \(end.code)", end.code)
+                reason = "it exited with code \(end.code)"
+                code = end.code
             } catch is CancellationError {
                 return
             } catch let error as MemberRemoved {
                 throw error
             } catch {
-                (reason, code) = ("\(configuration.executable) can't be started: \(error)", 127)
+                reason = "\(configuration.executable) can't be started: \(error)"
+                code = 127
             }
             switch restart.ended(after: start.duration(to: .now)) {
             case .giveUp: throw MemberFailure(name: configuration.name, reason: reason)
@@ -95,7 +97,8 @@ package struct EtcdMember: Sendable {
 
     private func runOnce(_ arguments: [String], _ isRemoved: Flag) async throws -> MemberEnd {
         try await withThrowingTaskGroup(of: MemberEnd?.self) { group in
-            let (log, tell) = (log, tell)
+            let log = log
+            let tell = tell
             group.addTask {
                 try await MemberProcess.run(arguments, started: { tell(.started(process: $0)) }) { line in
                     if Self.saysRemoved(line) { isRemoved.value.withLock { $0 = true } }

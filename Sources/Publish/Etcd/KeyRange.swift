@@ -6,7 +6,10 @@ package struct KeyRange: Hashable, Sendable {
     /// Not in the range; empty means one key, a zero byte "no end".
     package let end: [UInt8]
 
-    package init(key: [UInt8], end: [UInt8]) { (self.key, self.end) = (key, end) }
+    package init(key: [UInt8], end: [UInt8]) {
+        self.key = key
+        self.end = end
+    }
 
     package static func one(_ key: [UInt8]) -> KeyRange { KeyRange(key: key, end: []) }
 

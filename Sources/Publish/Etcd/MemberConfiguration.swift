@@ -7,7 +7,10 @@ package struct MemberConfiguration: Hashable, Sendable {
         /// `https://HOST:PORT`, where the other members reach it.
         package let url: String
 
-        package init(name: String, url: String) { (self.name, self.url) = (name, url) }
+        package init(name: String, url: String) {
+            self.name = name
+            self.url = url
+        }
     }
 
     package enum InitialState: String, Sendable {

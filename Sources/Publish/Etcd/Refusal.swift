@@ -29,21 +29,30 @@ package struct Refusal: Error, Hashable {
         switch GRPCStatus.Code(rawValue: code) {
         case .unavailable where message.contains("no leader"):
             // Said before anything is proposed.
-            (kind, outcome) = (.noLeader, .notApplied)
+            kind = .noLeader
+            outcome = .notApplied
         case .unavailable where message.contains("unhealthy cluster"):
             // Members don't change while one of them is not well; looked at before, too.
-            (kind, outcome) = (.refused(code: code), .notApplied)
+            kind = .refused(code: code)
+            outcome = .notApplied
         case .unavailable where message.contains("timed out"):
             // etcd's own wait for agreement: the proposal may be agreed on later.
-            (kind, outcome) = (.noLeader, .unknown)
+            kind = .noLeader
+            outcome = .unknown
         case .unknown where message.contains("proposal dropped"):
             // raft's word for "there was no leader to take it".
-            (kind, outcome) = (.noLeader, .notApplied)
-        case .deadlineExceeded: (kind, outcome) = (.timedOut, .unknown)
+            kind = .noLeader
+            outcome = .notApplied
+        case .deadlineExceeded:
+            kind = .timedOut
+            outcome = .unknown
         case .cancelled, .unknown, .aborted, .internal, .unavailable, .dataLoss:
             // A leader that steps down and a server that stops may have proposed already.
-            (kind, outcome) = (.lost, .unknown)
-        default: (kind, outcome) = (.refused(code: code), .notApplied)
+            kind = .lost
+            outcome = .unknown
+        default:
+            kind = .refused(code: code)
+            outcome = .notApplied
         }
     }
 

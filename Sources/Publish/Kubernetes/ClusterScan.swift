@@ -75,7 +75,10 @@ package struct ClusterScan: Sendable {
                 continue
             }
             if response.status == 410, token != nil, starts < Self.startsMax {
-                (uses, tokens, token, starts) = ([], [], nil, starts + 1)
+                uses = []
+                tokens = []
+                token = nil
+                starts = starts + 1
                 continue
             }
             guard response.status == 200 else { throw KubernetesError(response.text) }

@@ -40,7 +40,10 @@ package struct KubernetesAccess: Sendable {
 
     init(_ cluster: Kubeconfig.Cluster, _ user: Kubeconfig.User, host: Host) throws {
         let bundle = try host.bundle(cluster.authority, key: "certificate-authority")
-        (self.cluster, self.host, authorities, impersonation) = (cluster, host, bundle.authorities, user.impersonation)
+        self.cluster = cluster
+        self.host = host
+        authorities = bundle.authorities
+        impersonation = user.impersonation
         // client-go reaches a server without a scheme by http, and sends it no login.
         let hasScheme = cluster.server.contains("://")
         server = try Self.url(hasScheme ? cluster.server : "http://" + cluster.server)

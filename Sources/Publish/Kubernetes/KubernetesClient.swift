@@ -9,7 +9,10 @@ package final class KubernetesClient: Sendable {
     /// A connection keeps the certificate that it was opened with, so a new certificate needs a new client.
     private let current = Mutex<(certificate: ClientCertificate?, client: APIClient)?>(nil)
 
-    package init(_ access: KubernetesAccess, limits: APIClient.Limits) { (self.access, self.limits) = (access, limits) }
+    package init(_ access: KubernetesAccess, limits: APIClient.Limits) {
+        self.access = access
+        self.limits = limits
+    }
 
     package var server: String { access.server }
 

@@ -26,7 +26,8 @@ package struct ScanOptions: Sendable {
         }
         if skipTLSVerifyKube { result.cluster.skipsVerification = true }
         if kubeToken != nil || kubeTokenPath != nil, meantForIt || !target.user.hasLogin {
-            (result.user.token, result.user.tokenFile) = (kubeToken, kubeTokenPath)
+            result.user.token = kubeToken
+            result.user.tokenFile = kubeTokenPath
         }
         return result
     }
@@ -38,7 +39,8 @@ extension KubernetesConfigs {
 
     /// At least one. `context` plays no part: WERF_KUBE_CONTEXT says where to deploy, and must not narrow a scan.
     package func scans(_ options: ScanOptions, warn: (String) -> Void) throws -> [ClusterScan] {
-        let (targets, host) = (try targets(options, warn: warn), host())
+        let targets = try targets(options, warn: warn)
+        let host = host()
         return try targets.map { target in
             let isUnique = targets.count { $0.context == target.context } == 1
             do {

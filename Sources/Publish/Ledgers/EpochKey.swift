@@ -1,12 +1,12 @@
-// How a restored ledger proves that it is the successor of an older one.
+// Lets a restored ledger prove that it is the successor of an older one.
 import Digests
 
-/// An epoch is the digest of a word, its key. Repos and hosts know the epoch; the key is in the ledger and in its copies. Who
-/// shows it has what that ledger had.
+/// An epoch is the digest of a random key. Repos and hosts know only the epoch, while the key is in the ledger and its
+/// backups. So a ledger that shows the key was restored from that ledger.
 package enum EpochKey {
     /// Hexadecimal digits of a key, and of an epoch.
     package static let digits = 32
-    /// Of ledgers that were restored one after the other.
+    /// The most keys that a chain of restored ledgers keeps.
     package static let keysMax = 64
 
     package static func epoch(of key: String) -> String {

@@ -1,8 +1,9 @@
-// Carries out what GroupCommit decides: changes go to etcd in shared transactions.
+// Sends the ledger's changes to etcd in the shared transactions that `GroupCommit` chooses.
 import Etcd
 import Synchronization
 
-// A class with a lock, not an actor: who gives up waiting has to be let go at once, from a handler that can't wait.
+/// Each caller gets the result of its own nested transaction. This is a class with a lock and not an actor, because a
+/// cancelled caller must be resumed at once, from a handler that cannot wait.
 final class EtcdCommits: Sendable {
     struct Change: Sendable {
         let subject: GroupCommit.Subject
@@ -13,7 +14,7 @@ final class EtcdCommits: Sendable {
 
     struct Answer: Sendable {
         let transaction: TransactionAnswer
-        /// Of the ledger's whole history, afterwards.
+        /// The ledger's revision after the transaction.
         let revision: Int64
     }
 
@@ -44,7 +45,7 @@ final class EtcdCommits: Sendable {
         self.client = client
         self.epoch = epoch
         var limits = limits
-        // The toll is one of each transaction.
+        // The toll takes one operation of each transaction.
         limits.operationsMax -= 1
         state = Mutex(State(group: GroupCommit(limits)))
         // The machine starts no more than may be under way.
@@ -66,7 +67,7 @@ final class EtcdCommits: Sendable {
 
     private static let ended = LedgerError.unavailable("this node is shutting down")
 
-    /// Throws `EtcdError` (nobody may know what became of it), `LedgerError` and `CancellationError`.
+    /// Throws `EtcdError`, whose outcome may be unknown, `LedgerError` and `CancellationError`.
     func commit(_ change: Change) async throws -> Answer {
         let ticket = state.withLock { state in
             state.lastTicket += 1
@@ -140,7 +141,7 @@ final class EtcdCommits: Sendable {
                 }
             } catch {
                 if let error = error as? EtcdError { voters = Self.voters(after: error) }
-                // Stopped in the middle: perhaps it was done.
+                // A cancelled transaction may have been applied.
                 let reason =
                     error is CancellationError
                     ? EtcdError(

@@ -1,9 +1,9 @@
-// Forgetting what counts no more: without that a ledger only grows, until its database has reached the quota.
+// Deletes old records of cleaned and rejected stages, so that a ledger does not grow to its quota.
 package import Digests
 import Etcd
 
 extension EtcdLedger {
-    /// Records of one transaction: an etcd that somebody else runs takes 128 operations by default.
+    /// The records of one transaction: an external etcd takes 128 operations by default.
     private static let forgottenAtOnce = 60
 
     package func forget(_ stages: [StageID]) async throws {
@@ -16,7 +16,7 @@ extension EtcdLedger {
         }
     }
 
-    /// Nil for what counts, changed after `revision`, or is not there.
+    /// Returns nil for a record that is usable, changed after `revision`, or missing.
     private func deletion(
         of stage: StageID, _ state: TransactionAnswer.Part, unchangedSince revision: Int64
     ) -> Transaction.Operation? {
@@ -30,11 +30,12 @@ extension EtcdLedger {
 }
 
 extension MeshLedger {
-    /// What did not change after this revision has been as it is for `QuietNote.span` at least.
+    /// Returns a revision that is at least `QuietNote.span` old.
     fileprivate func quietRevision() async throws -> Int64 {
         let key = LedgerKeys.quiet(epoch.prefix)
         let found = try await read(Get(.one(key))).pairs.first
-        let (last, revision) = (found.flatMap { QuietNote($0.value) }, found?.modRevision ?? 0)
+        let last = found.flatMap { QuietNote($0.value) }
+        let revision = found?.modRevision ?? 0
         guard let next = QuietNote.next(after: last, at: revision, now: now()) else { return last?.revision ?? 0 }
         // Where another voter is faster, it has written the same.
         let write = Transaction([.isUnchanged(.one(key), since: revision)], then: [.put(key: key, value: next.bytes)])

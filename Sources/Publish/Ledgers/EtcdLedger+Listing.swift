@@ -1,4 +1,4 @@
-// Listing a repo's records in etcd: all pages are of one revision.
+// Lists a repo's records in etcd, page by page at one revision.
 package import Digests
 import Etcd
 
@@ -7,7 +7,7 @@ extension EtcdLedger {
     private static let pageMax: Int64 = 400
 
     package func page(after cursor: LedgerCursor?) async throws -> LedgerPage {
-        // At a moment before repos got their names, some of the records stood elsewhere.
+        // Before the aliases last changed, some records were under other keys.
         if let moment = cursor?.version.number, moment != 0, moment < mesh.epoch.namesRevision {
             throw ListingTooOld()
         }

@@ -1,12 +1,14 @@
-// The record of one repo in etcd: a publication is one transaction, which it shares with others.
+// Implements one repo's ledger in etcd.
 package import Digests
 import Etcd
 
+/// Each proposal is one compare-and-set on its digest's list and its parents' states, so at most one proposal wins on a
+/// given version. Reads and writes also check the ledger's epoch.
 package struct EtcdLedger: ListedLedger {
     let mesh: MeshLedger
     let keys: LedgerKeys
 
-    /// Rounds of "it was marked meanwhile".
+    /// The most attempts of a mark that conflicts with other marks.
     private static let markRoundsMax = 4
 
     init(_ mesh: MeshLedger, _ repo: RepoID) {
@@ -22,7 +24,8 @@ package struct EtcdLedger: ListedLedger {
         return try await list(range, revision, of: digest)
     }
 
-    /// All publications of a digest, or the newest: what was cleaned away and built again for years fills no list.
+    /// Returns all publications of a digest, or the newest ones if they exceed the limit, as after years of cleanups
+    /// and rebuilds.
     private func list(_ range: RangeAnswer, _ revision: Int64, of digest: StageDigest) async throws -> PublicationList {
         guard range.hasMore else { return PublicationList(try publications(in: range.pairs), version: .init(revision)) }
         let (newest, revision) = try await read(Get(keys.list(digest), limit: Self.pairsMax, isDescending: true))
@@ -32,7 +35,7 @@ package struct EtcdLedger: ListedLedger {
     /// Two keys for each publication.
     private static let pairsMax = Int64(2 * PublicationLimits.publicationsMax)
 
-    /// Under the known epoch. Throws `LedgerError`.
+    /// Reads under the known epoch. Throws `LedgerError`.
     func read(_ get: Get, limit: Duration? = nil) async throws -> (RangeAnswer, revision: Int64) {
         do {
             let answer = try await mesh.client.transact(mesh.epoch.guarded([.get(get)]), limit: limit)
@@ -71,8 +74,9 @@ package struct EtcdLedger: ListedLedger {
         guard publication.state.isUsable else {
             throw LedgerError.refused("cannot propose a publication in state \(publication.state)")
         }
-        let (id, text) = (publication.id, try publication.text())
-        // Repos had other names when that list was read: it may have been another one, and this one unchanged since.
+        let id = publication.id
+        let text = try publication.text()
+        // The aliases changed after that list was read, so it may have been the list of another name.
         guard version.number >= mesh.epoch.namesRevision else {
             return .lost(try await publications(of: id.digest))
         }
@@ -92,7 +96,7 @@ package struct EtcdLedger: ListedLedger {
         return try await proposed(publication, on: version, answer)
     }
 
-    /// On a version that is yet to come every list would be unchanged.
+    /// Refuses a future version, on which every list would count as unchanged.
     private func requireKnown(_ version: PublicationList.Version, of id: StageID) async throws {
         if mesh.isKnown(version) { return }
         _ = try await read(Get(keys.list(id.digest), isCountOnly: true), limit: MeshLedger.answerTime)
@@ -127,11 +131,13 @@ package struct EtcdLedger: ListedLedger {
         return .lost(list)
     }
 
-    /// One that was cleaned away as of `version`: while the list is that, it is still so, or was forgotten.
+    /// Revives a publication that was cleaned as of `version`. If the list is unchanged, it is still cleaned or was
+    /// forgotten.
     private func bringBack(
         _ publication: Publication, on version: PublicationList.Version
     ) async throws -> Proposed {
-        let (id, state) = (publication.id, StateText(publication.manifest, publication.state).bytes)
+        let id = publication.id
+        let state = StateText(publication.manifest, publication.state).bytes
         let cleaned = StateText(publication.manifest, .cleaned).bytes
         let transaction = Transaction(
             [.isUnchanged(keys.list(id.digest), since: version.number), .value(of: keys.state(id), is: cleaned)],
@@ -149,12 +155,12 @@ package struct EtcdLedger: ListedLedger {
         try await mark(publication.id, publication.manifest, seen: publication.state, as: state)
     }
 
-    /// - Parameter seen: how whoever says so knew it. Where it is that, nothing has to be read.
+    /// - Parameter seen: the state that the caller knows. If it is current, no read is needed.
     package func mark(
         _ id: StageID, _ manifest: BlobDigest, seen: Publication.State, as state: Publication.State
     ) async throws -> Publication.State {
         let key = keys.state(id)
-        // Whoever says that it was cleaned away has seen it tagged.
+        // A caller that marks it as cleaned has seen it tagged.
         var known = StateText(manifest, state == .cleaned ? .tagged : seen)
         for _ in 0..<Self.markRoundsMax {
             let next = StateText(manifest, seen.marked(state, from: known.state))

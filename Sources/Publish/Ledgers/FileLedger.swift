@@ -1,4 +1,4 @@
-// The ledger of one host: a small file per digest, changed under flock, on the disk before anybody hears of it.
+// Implements the ledger of a single host.
 package import Digests
 import Glibc
 import Linux
@@ -6,6 +6,8 @@ package import SystemPackage
 
 // Safety: paths are passed to system calls for the length of the call only.
 
+/// The ledger keeps one small file per digest. A change is made under flock, replaces the file atomically, and is
+/// synced before the caller hears of it.
 package struct FileLedger: Ledger {
     private let folder: FilePath
 
@@ -34,7 +36,7 @@ package struct FileLedger: Ledger {
     package func propose(
         _ publication: Publication, on version: PublicationList.Version
     ) async throws -> Proposed {
-        // Written before, so that what no ledger takes is refused here as everywhere.
+        // The record is encoded first, so that this ledger refuses the same records as all others.
         _ = try publication.text()
         return try await locked(publication.id.digest) {
             var record = try read(publication.id.digest)

@@ -1,16 +1,16 @@
-// Which proposals go into one transaction of etcd: a pure machine. While transactions are under way proposals gather; the
-// next one takes all that fit.
+// Decides which proposals share one etcd transaction.
 package import Digests
 
-/// A transaction of etcd costs a round of agreement and a write to every voter's disk, whatever it holds. So proposals are
-/// nested in one outer transaction, each with its conditions. etcd judges all conditions by the state before it: two
-/// proposals for one digest would both win, and a child would not see its parent. Such proposals never share one.
+/// This pure state machine batches proposals, because each etcd transaction costs a Raft round and a write to every
+/// voter's disk, whatever it holds. Proposals queue while transactions are under way, and the next one nests all that
+/// fit, each with its conditions. etcd evaluates all conditions on the state before the transaction, so two proposals
+/// for one digest would both win, and a child would not see its parent. Such proposals never share a transaction.
 package struct GroupCommit: Sendable {
     package typealias Ticket = Int
 
     package struct Limits: Sendable {
-        /// `--max-txn-ops` of an etcd that somebody else runs, who didn't choose: what is nested may use what the outer
-        /// transaction leaves. More would not help: bytes are the first to run out.
+        /// etcd's default for `--max-txn-ops`, which an external etcd may have. Nested transactions may use what the
+        /// outer one leaves. More would not help, since the bytes run out first.
         package var operationsMax = 128
         /// Bytes of one transaction, unless a single proposal has more. etcd takes 1.5 MiB; it also keeps the last 5,000
         /// transactions and more in memory, which this bounds.
@@ -22,12 +22,15 @@ package struct GroupCommit: Sendable {
         package init() {}
     }
 
-    /// What a proposal is about: the list of one digest.
+    /// A subject is what a proposal reads or changes: the list of one digest in one repo.
     package struct Subject: Hashable, Sendable {
         package let repo: RepoID
         package let digest: StageDigest
 
-        package init(repo: RepoID, digest: StageDigest) { (self.repo, self.digest) = (repo, digest) }
+        package init(repo: RepoID, digest: StageDigest) {
+            self.repo = repo
+            self.digest = digest
+        }
     }
 
     package struct Entry: Sendable {
@@ -48,13 +51,13 @@ package struct GroupCommit: Sendable {
 
     package enum Event: Sendable {
         case arrived(Entry)
-        /// Who asked is gone.
+        /// The caller was cancelled.
         case withdrawn(Ticket)
         case answered(transaction: Int, Voters)
     }
 
-    /// What the end of a transaction says of those who should carry it out. While they are down nobody waits for them here:
-    /// they hear it, and decide.
+    /// This is what a transaction's outcome says about the voters. While they are down, queued proposals are refused at
+    /// once, and their callers decide whether to wait.
     package enum Voters: Sendable {
         case up
         /// No answer in time: the leader died, or a disk is slow.
@@ -77,7 +80,7 @@ package struct GroupCommit: Sendable {
     private var waiting: [Entry] = []
     private var underWay: Set<Int> = []
     private var transactionCount = 0
-    /// The newest transaction when one had no answer, and none had since.
+    /// The number of the newest transaction at the first timeout. It is nil again after an answer.
     private var silentSince: Int?
 
     package init(_ limits: Limits = Limits()) { self.limits = limits }
@@ -98,7 +101,7 @@ package struct GroupCommit: Sendable {
         return commits()
     }
 
-    /// Silence counts when it goes on after it was noticed.
+    /// A timeout counts as an outage only for a transaction that began after an earlier timeout.
     private mutating func areDown(_ voters: Voters, after transaction: Int) -> Bool {
         switch voters {
         case .up: silentSince = nil
@@ -120,13 +123,15 @@ package struct GroupCommit: Sendable {
         return effects
     }
 
-    /// The next transaction: at least the oldest that waits, and the younger ones that fit. Who can't share it is
-    /// overtaken only by those that have nothing to do with him.
+    /// Takes the oldest waiting proposal, and the younger ones that fit. A proposal that cannot share the transaction
+    /// is overtaken only by unrelated ones.
     private mutating func take() -> [Ticket] {
         var taken: [Ticket] = []
         var left: [Entry] = []
-        var (bytes, nestedMax) = (0, 0)
-        var (changed, read): (Set<Subject>, Set<Subject>) = ([], [])
+        var bytes = 0
+        var nestedMax = 0
+        var changed: Set<Subject> = []
+        var read: Set<Subject> = []
         var isFull = false
         for entry in waiting {
             let nested = max(nestedMax, entry.operationCount)

@@ -1,10 +1,10 @@
-// Who decides. A lock only keeps others from wasting work; a publication counts when it is recorded here.
+// Defines the ledger, which decides which publication of a stage counts. A lock only saves work.
 package import Digests
 
-/// The publications of a digest, the oldest first, as of one version of the ledger: the newest
-/// `PublicationLimits.publicationsMax` at most.
+/// The list has the publications of one digest at one version of the ledger, the oldest first. It holds at most the
+/// newest `PublicationLimits.publicationsMax`.
 package struct PublicationList: Hashable, Sendable {
-    /// Grows with each change of the list.
+    /// The version grows with each change of the list.
     package struct Version: Hashable, Comparable, Sendable {
         package let number: Int64
 
@@ -31,35 +31,36 @@ package struct PublicationList: Hashable, Sendable {
         publications.count >= PublicationLimits.publicationsMax && publications.allSatisfy { id < $0.id }
     }
 
-    /// Whether it has one for certain: the proposal of `id` on this list was lost, though the list has not changed.
+    /// Whether the ledger certainly has such a record: the proposal of `id` lost although the list has not changed.
     package func omits(_ id: StageID, given proposed: Proposed) -> Bool {
         guard case .lost(let list) = proposed else { return false }
         return mayOmit(id) && list.publications == publications
     }
 }
 
-/// What became of a proposal.
+/// This is the outcome of a proposal.
 package enum Proposed: Hashable, Sendable {
     case won
-    /// Somebody changed the list since: this is it now.
+    /// The list has changed. The value is the current one.
     case lost(PublicationList)
-    /// A parent is not there, cleaned away, rejected, or another one.
+    /// A parent is missing, cleaned or rejected, or has another manifest.
     case parentChanged(StageID)
 }
 
-/// The record of one repo.
+/// A ledger records the publications of one repo. Reads are linearizable, and a proposal is a compare-and-set on its
+/// digest's list, so at most one proposal wins on each version.
 package protocol Ledger: Sendable {
-    /// Which ledger this is, for a repo that is to be published to by one ledger only; nil for one that may share it with
-    /// others, since it speaks for one host.
+    /// Returns the ledger's identity, which binds a repo to this one ledger. It is nil for a host's ledger, which may
+    /// share a repo with others.
     func epoch() async throws -> String?
 
-    /// It was restored from a copy of the ledger of another epoch.
+    /// Whether the ledger was restored from a backup of the ledger with that epoch.
     func succeeds(_ epoch: String) async throws -> Bool
 
     /// Throws where nothing could be recorded now, as `propose` would: a ledger that is full still answers who reads.
     func requireReady() async throws
 
-    /// Everything that was recorded before the question is in it.
+    /// The list has everything that was recorded before the call.
     func publications(of digest: StageDigest) async throws -> PublicationList
 
     /// Records `publication` if its digest's list is still that of `version` and its parents are as it says. Of one that was
@@ -67,9 +68,9 @@ package protocol Ledger: Sendable {
     /// this throws `LedgerError.outcomeUnknown`.
     func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed
 
-    /// Writes down what became of a publication; the same twice is the same. Gives its state afterwards, which is another
-    /// one where it had gone further (`Publication.State.marked`): so it stays tagged when somebody gives it up who knew it
-    /// as won. Throws when there is no such publication.
+    /// Changes a publication's state, idempotently. Returns the resulting state, which differs from `state` if the
+    /// publication had gone further (`Publication.State.marked`): it stays tagged when a caller that knew it as won
+    /// rejects it. Throws when there is no such publication.
     @discardableResult
     func mark(_ publication: Publication, as state: Publication.State) async throws -> Publication.State
 }
@@ -86,9 +87,9 @@ extension Ledger {
     /// Before the second; each further pause is twice as long: 12 s in all, which an election takes rarely.
     private static var pauseMin: Duration { .milliseconds(100) }
 
-    /// The same as `propose`, and finds out what became of it when nobody says: the list is read back and the nonce looked
-    /// for. Not finding it proves nothing, since the proposal may be under way yet; so the same one is made again on the
-    /// same version, of which the ledger records one at most.
+    /// Like `propose`, but resolves an unknown outcome: it reads the list back and looks for the nonce. Not finding it
+    /// proves nothing, since the proposal may still be under way. So it is retried on the same version, on which the
+    /// ledger records at most one.
     package func append(
         _ publication: Publication, on version: PublicationList.Version, clock: any Clock<Duration> = ContinuousClock()
     ) async throws -> Proposed {

@@ -1,11 +1,13 @@
-// What every transaction compares: the ledger's epoch, and that repos have the names that this voter knows.
+// Guards the ledger's transactions with its epoch and with the repo aliases that this voter knows.
 import Etcd
 
-/// A random word, new whenever the ledger is made or restored.
+/// The epoch is a random word that changes whenever the ledger is created or restored. A guarded transaction does
+/// nothing if the epoch or the aliases differ from the known ones.
 struct LedgerEpoch: Sendable {
     let prefix: String
     let known: String
-    /// When the voters agreed on the names, in the ledger's history: whoever knows others looks for records elsewhere.
+    /// The revision at which the voters agreed on the aliases. A voter with other aliases would look for records under
+    /// other keys.
     let namesRevision: Int64
 
     private var key: [UInt8] { LedgerKeys.epoch(prefix) }

@@ -1,8 +1,10 @@
-// What can be wrong with a ledger, as sentences for users.
+// Defines the errors of a ledger, with their messages for users.
 package import Digests
 
+/// A ledger throws these errors. Only `unavailable` and `full` are transient, and only after `outcomeUnknown` may a
+/// proposal have been recorded.
 package enum LedgerError: Error, Hashable, CustomStringConvertible {
-    /// Nothing was recorded: it can't be reached, or its voters don't agree.
+    /// Nothing was recorded: the ledger is unreachable or has no quorum.
     case unavailable(String)
     /// Whether it was recorded could not be found out in time. The same proposal, with the same nonce, may be made again.
     case outcomeUnknown(StageID, String)
@@ -11,7 +13,7 @@ package enum LedgerError: Error, Hashable, CustomStringConvertible {
     case noSuchPublication(StageID)
     case unreadable(String, String)
     case newer(String, version: Int)
-    /// A proposal that no ledger takes.
+    /// The request is invalid or not permitted, so a retry would not help.
     case refused(String)
     /// Its database has reached the quota.
     case full
@@ -37,7 +39,7 @@ package enum LedgerError: Error, Hashable, CustomStringConvertible {
         }
     }
 
-    /// Why nothing is recorded now that may be in a while; nil for what does not pass by itself.
+    /// The reason of a transient error, or nil for a permanent one.
     var passingReason: String? {
         switch self {
         case .unavailable(let reason): reason

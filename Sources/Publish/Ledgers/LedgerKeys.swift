@@ -1,7 +1,9 @@
-// Where the ledger's records are in etcd, and the form of what stands there.
+// Defines the ledger's keys in etcd, and the format of a publication's state.
 import Digests
 import Etcd
 
+/// These are the keys of the ledger and of one repo in it.
+///
 /// ```
 /// weft/epoch                            the ledger's epoch
 /// weft/keys                             its key, and those of the ledgers that it was restored from (EpochKey)
@@ -13,13 +15,13 @@ import Etcd
 /// weft/p/REPO/DIGEST/TIMESTAMP          a publication (PublicationText), written once
 /// weft/p/REPO/DIGEST/TIMESTAMPs         its state: `sha256:MANIFEST won`
 /// ```
-/// A key for each record, and not one for a digest's whole list: a list would be written anew, manifests and all, with each
-/// publication and each mark, and could outgrow what one value may hold. "The list is still the one chosen from" needs no
-/// head: it is one condition on all keys of the digest, "none was written after the revision that I read". The state has a
-/// key of its own, so that a mark is a small compare-and-set that reads nothing, and a child's condition on its parent is a
-/// comparison of values that needs no revision. The price is two keys for a record, some 0.6 KB of a voter's memory: a million records need less than a GB.
+/// Each record has its own key. One value per digest would be rewritten, manifests included, with each publication and
+/// mark, and could outgrow etcd's limit. "The list is unchanged" needs no head key: it is one condition on all keys of
+/// the digest, that none was written after the revision that was read. The state has its own key too, so that a mark is
+/// a small compare-and-set without a read, and a child's condition on its parent compares values and needs no revision.
+/// Two keys per record cost some 0.6 KB of a voter's memory, so a million records need less than a GB.
 struct LedgerKeys: Sendable {
-    /// Of everything that is the ledger's, in an etcd that may hold more.
+    /// The prefix of all the ledger's keys, since an external etcd may hold other data.
     let prefix: String
     let repo: RepoID
 
@@ -74,14 +76,18 @@ struct LedgerKeys: Sendable {
     }
 }
 
-/// The value of a state's key.
+/// This is the value of a state's key. It begins with the manifest's digest, so one comparison checks both manifest and
+/// state.
 struct StateText: Hashable {
     let manifest: BlobDigest
     let state: Publication.State
 
     var bytes: [UInt8] { Array("\(manifest) \(state.rawValue)".utf8) }
 
-    init(_ manifest: BlobDigest, _ state: Publication.State) { (self.manifest, self.state) = (manifest, state) }
+    init(_ manifest: BlobDigest, _ state: Publication.State) {
+        self.manifest = manifest
+        self.state = state
+    }
 
     init?(_ bytes: [UInt8]) {
         let words = String(decoding: bytes, as: UTF8.self).split(separator: " ", omittingEmptySubsequences: false)
@@ -96,9 +102,9 @@ struct StateText: Hashable {
         StateText(manifest, .cleaned).isFurther(than: key)
     }
 
-    /// The publication at `key` is there with the same manifest, and has yet to come to this state: won, tagged, cleaned,
-    /// rejected. By their bytes: cleaned < rejected < tagged < won, and a blank comes before an exclamation mark. A state that
-    /// is yet to be invented is judged so, too.
+    /// Requires that the publication at `key` has the same manifest and has not yet reached this state, in the order
+    /// won, tagged, cleaned, rejected. As bytes, cleaned < rejected < tagged < won, and a space sorts before an
+    /// exclamation mark. States that later releases add are compared in the same way.
     func isFurther(than key: [UInt8]) -> [Transaction.Compare] {
         let word =
             switch state {

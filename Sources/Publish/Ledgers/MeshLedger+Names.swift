@@ -1,28 +1,30 @@
-// Repos that builds call by several names have one record: the voters agree on the names, whatever each one's config says.
+// Lets the voters agree on repo aliases, so that a repo has one set of records whatever each config says.
 package import Etcd
 package import Images
 
-/// Which names mean the same repo, as the ledger has it.
+/// These are the repo aliases that the ledger holds, which may differ from those of this node's config.
 package struct AgreedNames: Sendable {
     package let names: RepoNames
-    /// When they were agreed on, in the ledger's history; 0: never, and each repo has one name.
+    /// The revision at which they were agreed on. With 0 they never were, and each repo has one name.
     package let revision: Int64
-    /// Those that counted until this voter spoke.
+    /// The earlier aliases, if this voter has just replaced them.
     package let replaced: RepoNames?
 
     package init(
         _ names: RepoNames = RepoNames(groups: []), revision: Int64 = 0, replaced: RepoNames? = nil
     ) {
-        (self.names, self.revision, self.replaced) = (names, revision, replaced)
+        self.names = names
+        self.revision = revision
+        self.replaced = replaced
     }
 }
 
 extension MeshLedger {
-    /// Rounds of "another voter was faster".
+    /// The most attempts after conflicts with other voters.
     private static let agreeingRoundsMax = 8
 
-    /// The names that count once the config of `voter` has been heard: those that most configs say. What is there stays until
-    /// more say something else, so a host that was forgotten changes nothing.
+    /// Records the aliases of `voter`'s config, and returns those that count. The current ones stay until more configs
+    /// say something else, so one forgotten host changes nothing.
     ///
     /// - Parameter voters: names of all whose configs count, besides that of `voter`. Empty where nodes speak to an etcd that
     ///   somebody else runs: there the config that changed last decides, since two that differ would take turns for ever.
@@ -51,7 +53,8 @@ extension MeshLedger {
         let all = KeyRange.all(startingWith: key)
         let found = try await client.get(Get(all))
         let counting = found.pairs.first { $0.key == key }
-        let (text, before) = (Array(own.text.utf8), counting?.value ?? [])
+        let text = Array(own.text.utf8)
+        let before = counting?.value ?? []
         let agreed = AgreedNames(
             RepoNames(text: String(decoding: before, as: UTF8.self)), revision: counting?.modRevision ?? 0)
         let said = found.pairs.first { $0.key == ownKey }?.value
@@ -69,14 +72,14 @@ extension MeshLedger {
 
     // MARK: Records under other names
 
-    /// Records of one transaction: two writes each and the conditions that these nest, and an etcd that somebody else runs
-    /// takes 128 operations by default.
+    /// The records of one transaction. Each has two writes with nested conditions, and an external etcd takes 128
+    /// operations by default.
     private static let movedAtOnce: Int64 = 60
     /// Bytes of their keys and values: etcd takes requests of 1.5 MiB, and conditions repeat some.
     private static let movedBytesMax = 1 << 20
 
-    /// Brings what was recorded under a repo's other names, before they were agreed on, to the one that counts. Nobody writes
-    /// there any more: a voter that does this before it answers has all records of a repo in one place.
+    /// Moves the records under a repo's aliases to its canonical name. Nobody writes under an alias any more, so a
+    /// voter that does this before it answers has all records of a repo in one place.
     package func gather() async throws {
         let all = LedgerKeys.repoNames(epoch.prefix)
         var keys = KeyRange.all(startingWith: all)
@@ -91,10 +94,11 @@ extension MeshLedger {
         }
     }
 
-    /// Several voters may be at it, and any may be cut short: the other name goes last.
+    /// Several voters may do this at once, and any may crash, so the alias's own key is deleted last.
     private func moveRecords(of name: String) async throws {
         try await note(repo: name)
-        let (old, new) = (repo(RepoID(name: name)).keys, repo(named: name).keys)
+        let old = repo(RepoID(name: name)).keys
+        let new = repo(named: name).keys
         var left: ArraySlice<KeyValue> = []
         while true {
             if left.isEmpty {

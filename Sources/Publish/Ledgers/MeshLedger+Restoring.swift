@@ -1,4 +1,4 @@
-// Filling a ledger that is to be made with the records of an older one.
+// Fills an uninitialized ledger with the records of an older one.
 package import Etcd
 
 extension MeshLedger {
@@ -18,10 +18,10 @@ extension MeshLedger {
         String(decoding: value, as: UTF8.self).split(separator: " ").prefix(EpochKey.keysMax).map(String.init)
     }
 
-    /// Records of one transaction: two writes each, and an etcd that somebody else runs takes 128 by default.
+    /// The records of one transaction. Each has two writes, and an external etcd takes 128 operations by default.
     private static let restoredAtOnce = 60
 
-    /// Writes records as they were, before the ledger is made; done twice it is done once.
+    /// Writes saved records unchanged. It is idempotent, and is refused once the ledger is initialized.
     package static func restore(
         _ publications: [Publication], of repo: String, to client: EtcdClient, prefix: String = "weft/"
     ) async throws {

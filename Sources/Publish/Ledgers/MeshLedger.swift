@@ -1,13 +1,15 @@
-// The mesh's ledger: the records of all repos in one etcd.
+// Implements the mesh's ledger, which keeps the records of all repos in one etcd.
 package import Etcd
 package import Images
 import Synchronization
 
+/// An instance is one voter's access to the ledger under one epoch and one set of aliases. When either changes, its
+/// reads and writes of records fail, and the voter must open a new one.
 package final class MeshLedger: Sendable {
     let client: EtcdClient
     let epoch: LedgerEpoch
     let commits: EtcdCommits
-    /// Those of repos, as the voters agreed.
+    /// The repo aliases that the voters agreed on.
     package let names: RepoNames
     /// Repos whose names are known to stand in the ledger.
     private let named = Mutex<Set<RepoID>>([])
@@ -15,8 +17,8 @@ package final class MeshLedger: Sendable {
     private let newest = Atomic<Int64>(0)
     let now: @Sendable () -> Int64
 
-    /// What a leader that died had not answered is asked again after this: etcd itself would wait for 7 s, an election
-    /// takes one or two.
+    /// The timeout of a request, so that one to a dead leader is retried: etcd itself would wait for 7 s, and an
+    /// election takes one or two.
     static let answerTime = Duration.seconds(2)
     /// Names of repos in one listing.
     static let reposMax: Int64 = 10_000
@@ -46,11 +48,11 @@ package final class MeshLedger: Sendable {
 
     func isKnown(_ version: PublicationList.Version) -> Bool { version.number <= newest.load(ordering: .relaxed) }
 
-    /// What is compared in every transaction.
+    /// The epoch that guarded transactions compare.
     package var epochKnown: String { epoch.known }
 
-    /// Throws where nothing could be recorded now. Asks by what would write if a key had a version below the first: who only
-    /// reads is answered by a full etcd, too. The key is one of the ledger's: in a user's etcd others may be forbidden.
+    /// Throws if nothing could be recorded now. It sends a write whose condition never holds, because a full etcd still
+    /// answers reads. The key is one of the ledger's, since an external etcd may forbid others.
     package func requireReady() async throws {
         let key = LedgerKeys.epoch(epoch.prefix)
         let write = Transaction(
@@ -87,7 +89,7 @@ package final class MeshLedger: Sendable {
         return found
     }
 
-    /// For what done twice is done once: an outcome that nobody knows is no trouble.
+    /// Runs idempotent operations, for which an unknown outcome is only a transient error.
     func perform(_ operations: [Transaction.Operation]) async throws -> [TransactionAnswer.Part] {
         do {
             let answer = try await client.transact(epoch.guarded(operations))
@@ -104,7 +106,7 @@ package final class MeshLedger: Sendable {
         return try await client.transact(epoch.guarded([.get(get)])).succeeded
     }
 
-    /// Makes the ledger if there is none. Gives the epoch that it has now: another one than `epoch` when it was there.
+    /// Creates the ledger if there is none. Returns its current epoch, which differs from `epoch` if it existed.
     /// - Parameter keys: that of the epoch, and those of the ledger's predecessors.
     package static func initialise(
         _ client: EtcdClient, epoch: String, keys: [String] = [], prefix: String = "weft/"
@@ -130,7 +132,7 @@ package final class MeshLedger: Sendable {
         }
     }
 
-    /// Nil when it was never made.
+    /// Returns nil if the ledger was never initialized.
     package static func epoch(of client: EtcdClient, prefix: String = "weft/") async throws -> String? {
         do {
             let found = try await client.get(Get(.one(LedgerKeys.epoch(prefix))))
@@ -142,6 +144,6 @@ package final class MeshLedger: Sendable {
 }
 
 extension LedgerError {
-    /// Of a call that reads, or whose outcome is certain.
+    /// Converts the error of a read, or of a write whose outcome is certain.
     init(_ error: EtcdError) { self = error.isFull ? .full : .unavailable(error.description) }
 }

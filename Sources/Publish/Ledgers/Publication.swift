@@ -1,7 +1,10 @@
-// One publication: a stage id for ever tied to the bytes of one manifest, with what they were made of and by whom.
+// Defines the ledger's record of one published stage.
 package import Digests
 
+/// A publication ties a stage ID permanently to one manifest, and records its parents and its author. Only its state
+/// changes.
 package struct Publication: Hashable, Sendable {
+    /// The state says how far a publication has come. Marks move it only forward.
     package enum State: String, Sendable {
         /// Recorded; its tag may not stand yet.
         case won
@@ -15,8 +18,8 @@ package struct Publication: Hashable, Sendable {
         /// Others may be built on it.
         package var isUsable: Bool { self == .won || self == .tagged }
 
-        /// What it becomes when somebody says that it is `next`: tagged never becomes won, only what had a tag is cleaned
-        /// away, no mark brings that back, and rejected is for ever.
+        /// Returns the state after a mark. Tagged never becomes won, only a tagged publication becomes cleaned, no mark
+        /// undoes cleaned, and rejected is final.
         package func marked(_ next: State) -> State {
             switch (self, next) {
             case (.rejected, _), (_, .rejected): .rejected
@@ -26,27 +29,29 @@ package struct Publication: Hashable, Sendable {
             }
         }
 
-        /// The same of one that is `current` by now, when somebody says it who knew it as it is here. Who gives up what had
-        /// no tag gives up nothing that has got one since: a build was told that it is published.
+        /// Returns the state after a mark by a caller that knew this state, when the actual one is `current`. Rejecting
+        /// a won publication has no effect once it was tagged, because a build was told that it is published.
         package func marked(_ next: State, from current: State) -> State {
             let hadTag = current == .tagged || current == .cleaned
             return self == .won && next == .rejected && hadTag ? current : current.marked(next)
         }
     }
 
+    /// The origin says whether a build proposed the publication, or it was recorded from an existing tag.
     package enum Origin: String, Sendable {
         case proposal
         /// The repo had it before the ledger did.
         case tag
     }
 
+    /// This is what the ledger keeps of a stage's image, so that another builder can finish an interrupted publication.
     package struct Image: Hashable, Sendable {
         package let manifest: BlobDigest
-        /// The manifest itself: whoever finishes the publication for somebody who died needs it. Empty where it has more
-        /// than `PublicationLimits.manifestBytesMax` bytes, and is had from who holds the image's blobs.
+        /// The manifest, which a builder needs to finish the publication of one that crashed. It is empty above
+        /// `PublicationLimits.manifestBytesMax`, and is then fetched from a holder of the image's blobs.
         package let manifestBytes: [UInt8]
         package let config: BlobDigest
-        /// Of its layers, the lowest first.
+        /// The diff IDs of its layers, the lowest first.
         package let diffIDs: [BlobDigest]
 
         package init(manifestBytes: [UInt8], config: BlobDigest, diffIDs: [BlobDigest]) {
@@ -65,23 +70,29 @@ package struct Publication: Hashable, Sendable {
         }
     }
 
-    /// A publication that this one was built on, copied from or was told of. It has to be there, with this manifest and not rejected, when this one is
-    /// recorded.
+    /// A parent is a publication that this one was built on, copies from or refers to. It must be usable and have this
+    /// manifest when this one is recorded.
     package struct Parent: Hashable, Sendable {
         package let id: StageID
         package let manifest: BlobDigest
 
-        package init(id: StageID, manifest: BlobDigest) { (self.id, self.manifest) = (id, manifest) }
+        package init(id: StageID, manifest: BlobDigest) {
+            self.id = id
+            self.manifest = manifest
+        }
     }
 
-    /// Who published it, as the link's certificate says.
+    /// The author is the publisher's identity, which a voter takes from the link's certificate.
     package struct Author: Hashable, Sendable {
         package let name: String
         package let `class`: String
 
-        package init(name: String, class: String) { (self.name, self.class) = (name, `class`) }
+        package init(name: String, class: String) {
+            self.name = name
+            self.class = `class`
+        }
 
-        /// On one host nobody has to say who they are.
+        /// A host's own ledger records no author.
         package static let unnamed = Author(name: "", class: "")
     }
 
@@ -90,7 +101,7 @@ package struct Publication: Hashable, Sendable {
     package let nonce: String
     package let image: Image
     package let parents: [Parent]
-    /// Of git, that its stage recorded.
+    /// The git commits that its stage recorded.
     package let commits: [String]
     package let author: Author
     package let origin: Origin

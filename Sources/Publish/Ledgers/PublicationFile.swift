@@ -1,10 +1,11 @@
-// The file of one digest's publications: a line that seals the rest, then a line and the record for each.
+// Defines the format in which `FileLedger` stores the publications of one digest.
 import Digests
 
-/// A file that was cut or changed is an error, since guessing could publish twice.
+/// The file has a header line with a checksum of the rest, and then a line and a record for each publication. A
+/// truncated or changed file is an error, since guessing could publish a stage twice.
 struct PublicationFile {
     var publications: [Publication] = []
-    /// Writings of the file: its list's version.
+    /// The number of times that the file was written, which is its list's version.
     private var writeCount: Int64 = 0
 
     private static let kind = "weft-publications"
@@ -26,7 +27,7 @@ struct PublicationFile {
         }
     }
 
-    /// The next writing.
+    /// Returns the file's contents, with the next version.
     func bytes() throws(LedgerError) -> [UInt8] {
         var body: [UInt8] = []
         for publication in publications {

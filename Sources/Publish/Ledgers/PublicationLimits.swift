@@ -1,5 +1,6 @@
-// How large a publication may be: what doesn't fit is refused before it is proposed, and when it is read.
+// Bounds the size of a publication.
 
+/// A record beyond these size limits is refused before it is proposed, and again when it is read.
 package enum PublicationLimits {
     /// Bytes of a manifest that is kept whole: some 300 layers.
     package static let manifestBytesMax = 64 << 10
@@ -11,6 +12,7 @@ package enum PublicationLimits {
     package static let wordBytesMax = 128
     /// Bytes of a whole record.
     package static let recordBytesMax = manifestBytesMax + (96 << 10)
-    /// Of one digest, the newest that a ledger lists. Older stages are known by their tags, like those that werf published.
+    /// The most publications of one digest that a ledger lists. Older stages are known by their tags, like those that
+    /// werf published.
     package static let publicationsMax = 500
 }

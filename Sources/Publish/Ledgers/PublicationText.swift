@@ -1,4 +1,4 @@
-// The form of a publication in ledgers: lines of words, then the manifest's bytes. Its state is kept beside it.
+// Encodes a publication for ledgers, without its state: lines of words, then the manifest's bytes.
 package import Digests
 
 /// ```

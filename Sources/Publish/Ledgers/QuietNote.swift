@@ -1,7 +1,7 @@
-// Since when records have not changed: a ledger knows the order of its changes, and not their times.
+// Tells how long records have been unchanged, since etcd knows the order of its changes but not their times.
 
-/// A ledger notes its revision once in `span`. What did not change after the note before the last one has been as it is for that
-/// long, and may be forgotten where it counts no more: nobody is left who read it as something else.
+/// The ledger notes its revision once per `span`. A record that has not changed since the note before the last one is
+/// at least that old. If it is unusable it may be deleted, because no build that saw it in another state can still run.
 package struct QuietNote: Hashable, Sendable {
     /// Milliseconds of 30 days: no build lasts as long.
     package static let span: Int64 = 30 * 24 * 3_600 * 1_000
@@ -16,7 +16,7 @@ package struct QuietNote: Hashable, Sendable {
     package static func next(after last: QuietNote?, at revision: Int64, now: Int64) -> QuietNote? {
         guard let last else { return QuietNote(revision: 0, time: now) }
         guard abs(now - last.time) >= span else { return nil }
-        // One of a time to come was written by a wrong clock, and proves nothing.
+        // A note with a future time was written by a wrong clock, and proves nothing.
         return QuietNote(revision: now > last.time ? revision : last.revision, time: now)
     }
 }
@@ -24,7 +24,7 @@ package struct QuietNote: Hashable, Sendable {
 extension QuietNote {
     var bytes: [UInt8] { Array("\(revision) \(time)".utf8) }
 
-    /// Nil for what no voter wrote.
+    /// Returns nil for a malformed value.
     init?(_ bytes: [UInt8]) {
         let numbers = String(decoding: bytes, as: UTF8.self).split(separator: " ").map { Int64($0) ?? -1 }
         guard numbers.count == 2, numbers.allSatisfy({ $0 >= 0 }) else { return nil }

@@ -1,7 +1,8 @@
-// Which repo a record is about, the same for everybody whatever they call it.
+// Identifies the repo that a record belongs to.
 import Digests
 
-/// 32 hexadecimal digits, of the repo's name: the id from a config, or its canonical lower-case host:port/path.
+/// The ID is 32 hexadecimal digits of the hash of the repo's name. That name is the ID from a config, or the canonical
+/// lower-case host:port/path, so all builders get the same value.
 package struct RepoID: Hashable, Sendable, CustomStringConvertible {
     package let text: String
 

@@ -1,16 +1,18 @@
-// A ledger whose users wait while it can't be asked: voters come back, and what was built is not lost meanwhile.
+// Retries a ledger's requests during an outage, so that a build survives until the voters are back.
 package import Digests
 import Synchronization
 
+/// These events tell the user that an outage of the ledger began or ended.
 package enum LedgerNews: Hashable, Sendable {
     /// Publications wait from now on, for `limit` at most.
     case waits(reason: String, limit: Duration)
-    /// They go on, after so long.
+    /// Publications resume, after so long.
     case goesOn(after: Duration)
 }
 
-/// One that is full is waited for, too: voters make room. Waiting is over when the ledger answers, or when it did not for
-/// `limit`, whoever began to wait when: builds don't add up the patience of their stages.
+/// This wrapper retries transient errors, including a full ledger, since voters free space by themselves. The timeout
+/// `limit` counts from the start of the outage and is shared by all callers, so the waits of a build's stages do not
+/// add up.
 package final class RetryingLedger<Time: Clock>: Ledger where Time.Duration == Duration {
     private let ledger: any Ledger
     private let limit: Duration
@@ -20,7 +22,7 @@ package final class RetryingLedger<Time: Clock>: Ledger where Time.Duration == D
 
     private struct Outage {
         let start: Time.Instant
-        /// Then only a write ends it: a ledger that takes nothing may well be read.
+        /// If set, only a successful write ends the outage: a full ledger can still be read.
         var refusesWrites = false
     }
 
@@ -61,7 +63,7 @@ package final class RetryingLedger<Time: Clock>: Ledger where Time.Duration == D
             do {
                 return try await self.ledger.mark(publication, as: state)
             } catch LedgerError.outcomeUnknown(_, let reason) {
-                // Done twice it is done once.
+                // A mark is idempotent, so it can be retried.
                 throw LedgerError.unavailable(reason)
             }
         }
@@ -95,7 +97,7 @@ package final class RetryingLedger<Time: Clock>: Ledger where Time.Duration == D
         }
     }
 
-    /// Since the outage began; the first who meets it says so.
+    /// Returns the time since the outage began. The first caller reports it.
     private func waited(_ reason: String, isWrite: Bool) -> Duration {
         let now = clock.now
         let start = outage.withLock { outage in

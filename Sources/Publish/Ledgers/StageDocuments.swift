@@ -1,6 +1,7 @@
-// The manifests and configs of published stages, as a mesh serves them to hosts that have not read them yet.
+// Lets a mesh serve the manifests and configs of published stages to hosts that have not read them yet.
 package import Digests
 
+/// These are the manifest and the config of one tagged stage, as a voter returns them.
 package struct StageDocuments: Hashable, Sendable {
     /// Stages of one request.
     package static let batchMax = 64
@@ -20,9 +21,9 @@ package struct StageDocuments: Hashable, Sendable {
     }
 }
 
-/// A cache of one repo's documents. It may lose anything, and each call may fail.
+/// This is a cache of one repo's documents. It may lose anything, and each call may fail.
 package protocol StageDocumentCache: Sendable {
-    /// Of those of the stages that are recorded as tagged.
+    /// Returns the documents of those stages that are recorded as tagged.
     func documents(of stages: [StageID]) async throws -> [StageDocuments]
 
     /// Stores the configs that have the digest in their stage's record.

@@ -1,10 +1,12 @@
-// Leases of one host, for `weft synchronization`: in memory, with a journal so that a restart loses none.
+// Keeps the leases of `weft synchronization` on one host.
 package import Locks
 import Synchronization
 package import SystemPackage
 
+/// The leases live in memory. Each grant is written to a journal before it is answered, so a restart loses none.
 package final class HostLeases: LeaseKeeper {
-    /// Who is told to wait when there are more: each is some 300 bytes of memory.
+    /// The limits bound the memory, at some 300 bytes per lock. A request for a new lock beyond them is refused as
+    /// unavailable.
     package struct Limits: Sendable {
         package var clientsMax = 1_000
         package var locksPerClientMax = 20_000
@@ -25,13 +27,14 @@ package final class HostLeases: LeaseKeeper {
     private let now: @Sendable () -> SuspendingClock.Instant
     private let log: @Sendable (String) -> Void
 
-    /// Lines of the journal that say nothing any more, before it is written anew.
+    /// The journal is rewritten once it has so many stale lines.
     private static let staleLinesMax = 10_000
-    /// Of leases that ran out, when there is no room: who leaves many of them keeps nobody out for longer.
+    /// When a limit is reached, expired leases are kept only for so long, so that a client that abandons many blocks
+    /// nobody for longer.
     private static let shortMemory = Duration.seconds(60)
 
     /// - Parameters:
-    ///   - folder: of the journal; it exists, and nobody else uses it.
+    ///   - folder: the journal's directory. It exists, and nobody else uses it.
     ///   - newID: random ids of leases.
     ///   - now: a clock that stands still while the host sleeps: nobody could renew then.
     package init(
@@ -43,7 +46,10 @@ package final class HostLeases: LeaseKeeper {
         let start = now()
         for (lock, record) in records { state.set(HostLock(record, now: start), lock) }
         self.state = Mutex(state)
-        (self.limits, self.newID, self.now, self.log) = (limits, newID, now, log)
+        self.limits = limits
+        self.newID = newID
+        self.now = now
+        self.log = log
     }
 
     /// Locks that are held, or were lately.
@@ -61,7 +67,7 @@ package final class HostLeases: LeaseKeeper {
                 do {
                     try note(lock, record, &state, now)
                 } catch {
-                    // Held without a line it would be somebody else's after a restart.
+                    // A lock that is not in the journal could go to another client after a restart.
                     log("failed to grant a lock: \(error)")
                     throw LockRefusal.shouldWait
                 }

@@ -1,6 +1,7 @@
-// A lock in the memory of its only keeper: the rules, with ends of leases by one steady clock.
+// Applies the rules of `LockState` to a lock in one server's memory.
 import Locks
 
+/// This is one lock with its lease and its queue. All expiry times come from one monotonic clock.
 struct HostLock {
     typealias Instant = SuspendingClock.Instant
 
@@ -14,15 +15,15 @@ struct HostLock {
     private var waiting: [Waiting] = []
 
     static let leaseTime = Duration.seconds(LeaseRecord.seconds)
-    /// For calls that were under way when the lock was released.
+    /// How long a released lock is kept, for calls that were under way at its release.
     private static let releasedMemory = Duration.seconds(600)
-    /// For holders whose host slept.
+    /// How long an expired lease is kept, for holders whose host slept.
     static let heldMemory = Duration.seconds(24 * 3_600)
 
     /// A lock that nobody had yet.
     init(now: Instant) { leaseEnd = now }
 
-    /// As it was before a restart: whoever held it has a lease's time to say so.
+    /// Restores a lock after a restart. Its holder has one lease time to renew it.
     init(_ record: LockRecord, now: Instant) {
         self.record = record
         leaseEnd = record.holders > 0 ? now + Self.leaseTime : now
@@ -41,7 +42,8 @@ struct HostLock {
         case .wait: return nil
         case .take(let next), .join(let next):
             waiting.removeAll { $0.acquirer == wish.acquirer }
-            (record, leaseEnd) = (next, now + Self.leaseTime)
+            record = next
+            leaseEnd = now + Self.leaseTime
             return next
         }
     }
@@ -68,7 +70,7 @@ struct HostLock {
         if next.holders == 0 { leaseEnd = now }
     }
 
-    /// Nobody can want to know any more who had it.
+    /// Whether the lock has been unused for so long that its record can be dropped.
     func isForgotten(_ now: Instant, heldMemory: Duration) -> Bool {
         let memory = (record?.holders ?? 0) > 0 ? heldMemory : Self.releasedMemory
         return leaseEnd + memory <= now && waiting.allSatisfy { $0.end <= now }

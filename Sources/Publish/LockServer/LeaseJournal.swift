@@ -1,4 +1,4 @@
-// Who got and gave back which lock, a line each, on the disk before anybody hears of it.
+// Journals who acquired and released each lock, so that a lock server can restart.
 import Glibc
 import Linux
 import Locks
@@ -6,7 +6,8 @@ import SystemPackage
 
 // Safety: paths and buffers are passed to system calls for the length of the call only.
 
-/// `CLIENT PROJECT.DIGEST UUID HOLDERS alone`; the last line of a lock counts. Renewals are not written.
+/// The journal is a file of lines `CLIENT PROJECT.DIGEST UUID HOLDERS alone`, each synced before `note` returns. A
+/// lock's last line counts, and renewals are not written. Only one process can have the journal open.
 struct LeaseJournal: Sendable {
     private let folder: FilePath
     /// Locked as long as this value lives.
@@ -36,7 +37,10 @@ struct LeaseJournal: Sendable {
     }
 
     private init(folder: FilePath, owner: Flock, file: OpenedFile, lineCount: Int) {
-        (self.folder, self.owner, self.file, self.lineCount) = (folder, owner, file, lineCount)
+        self.folder = folder
+        self.owner = owner
+        self.file = file
+        self.lineCount = lineCount
     }
 
     private static func read(
@@ -59,7 +63,7 @@ struct LeaseJournal: Sendable {
         let lines = String(decoding: bytes[..<count], as: UTF8.self).split(separator: "\n")
         for line in lines {
             let words = line.split(separator: " ", maxSplits: 2)
-            // A line that was cut off was never answered for.
+            // A truncated line was never acknowledged to a client.
             guard words.count == 3, let lock = try? LockID(client: String(words[0]), name: String(words[1])),
                 let record = LockRecord(words[2])
             else { continue }
@@ -78,14 +82,17 @@ struct LeaseJournal: Sendable {
 
     /// Only `records` are kept.
     mutating func rewrite(_ records: [(LockID, LockRecord)]) throws {
-        let (old, new) = (folder.appending("leases"), folder.appending("leases.new"))
+        let old = folder.appending("leases")
+        let new = folder.appending("leases.new")
         do {
             let draft = try AtomicFile(old, draft: new, durability: .content)
             try draft.append(Array(records.map { Self.line($0, $1) }.joined().utf8))
             // Opened before the commit: after it, nothing may fail and leave `file` on the replaced journal.
             let next = try OpenedFile(new, .readWrite, [.append])
             try draft.commit()
-            (file, lineCount, isTorn) = (next, records.count, false)
+            file = next
+            lineCount = records.count
+            isTorn = false
         } catch let error as SystemError { throw LockError("\(error)") }
         try? Kernel.syncDirectory(folder)
     }
@@ -102,7 +109,7 @@ struct LeaseJournal: Sendable {
     }
 }
 
-/// Closed when nobody has it any more.
+/// The descriptor is closed when the last reference goes.
 private final class OpenedFile: Sendable {
     let descriptor: FileDescriptor
 

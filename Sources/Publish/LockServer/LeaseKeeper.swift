@@ -1,7 +1,8 @@
-// Whoever keeps leases for the lock API: one host in its memory, or a mesh's voters in etcd.
+// Defines the storage behind the lock API: one host's memory, or the etcd of a mesh's voters.
 package import Locks
 
-/// All throw `LockFault` when they can't say. A lease runs out when it is not renewed for `LeaseRecord.seconds`.
+/// A keeper grants, renews and releases leases. A lease expires when it is not renewed for `LeaseRecord.seconds`. All
+/// methods throw `LockFault` when they cannot decide.
 package protocol LeaseKeeper: Sendable {
     /// Throws `LockRefusal.shouldWait` while somebody else holds it, and `TransientKeeperError` while it can give none.
     func acquire(_ lock: LockID, _ wish: LockWish) async throws -> LockHandle
@@ -13,7 +14,8 @@ package protocol LeaseKeeper: Sendable {
     func release(_ lock: LockID, uuid: String) async throws
 }
 
-/// The caller is told to wait, since werf ends its build at any other answer, and why: another keeper may do better.
+/// The keeper cannot grant locks at the moment. The client is told to wait, since werf ends its build at any other
+/// answer. It also gets the reason, so that it can try another keeper.
 struct TransientKeeperError: Error, Hashable {
     let reason: String
 }

@@ -1,7 +1,8 @@
-// What a request to werf's lock API asks for: path and body → a call, or why it is none (Publishing.md#http-api).
+// Parses the requests of werf's lock API (Publishing.md#http-api).
 import FoundationEssentials
 import Locks
 
+/// A call is a parsed request. Its client ID, lock name and acquirer have been validated.
 package enum LockCall: Hashable, Sendable {
     case page
     case health(echo: String)
@@ -52,6 +53,7 @@ package enum LockCall: Hashable, Sendable {
     private struct Echo: Decodable { let echo: String? }
 }
 
+/// This is the response to `/health`.
 struct HealthAnswer: Encodable {
     let err = ""
     let echo: String

@@ -1,16 +1,20 @@
-// Why a request gets no answer of the protocol: a status of HTTP and a sentence.
+// Defines the HTTP errors of the lock API.
 package import HTTPTypes
 
+/// A fault is answered with an HTTP error status and a sentence, unlike a `LockRefusal`, which is part of the protocol.
 package struct LockFault: Error, Hashable, Sendable {
     package let status: HTTPResponse.Status
     package let words: String
 
-    private init(_ status: HTTPResponse.Status, _ words: String) { (self.status, self.words) = (status, words) }
+    private init(_ status: HTTPResponse.Status, _ words: String) {
+        self.status = status
+        self.words = words
+    }
 
     static func malformed(_ words: String) -> LockFault { LockFault(.badRequest, words) }
     static func unknown(_ words: String) -> LockFault { LockFault(.notFound, words) }
     static let tooLarge = LockFault(.contentTooLarge, "a request has at most \(LockCall.bodyBytesMax) bytes")
 
-    /// Clients that renew go on after it, and ask again.
+    /// A client whose renewal gets this status goes on, and retries.
     package static func unavailable(_ words: String) -> LockFault { LockFault(.serviceUnavailable, words) }
 }

@@ -1,10 +1,10 @@
-// What callers name, checked before anything is kept under it: client ids, locks, acquirers.
+// Validates the untrusted client IDs, lock names and acquirers before anything is stored under them.
 import Digests
 
-/// A lock of one fleet: all that publish to one repo have the same client id (Publishing.md#client-id).
+/// The ID names one lock. All builds that publish to one repo have the same client ID (Publishing.md#client-id).
 package struct LockID: Hashable, Sendable {
-    /// Any word: a repo's tag may bear an id that another server gave out, and whoever asks here for a new one gets it. So
-    /// what one host may take is bounded (MeshLeases), and not by whose name.
+    /// Any valid word is accepted: a repo's tag may hold an ID from another server, and anybody can get a new one here.
+    /// So `MeshLeases` also bounds locks by the caller's address.
     package let client: String
     /// `PROJECT.DIGEST`, of a stage.
     package let name: String
@@ -22,30 +22,35 @@ package struct LockID: Hashable, Sendable {
             throw .malformed(
                 "the name of a lock is PROJECT.DIGEST, of a stage, with at most \(Self.nameBytesMax) bytes")
         }
-        (self.client, self.name) = (client, name)
+        self.client = client
+        self.name = name
     }
 
-    /// Of words that were checked before.
-    init(known client: String, _ name: String) { (self.client, self.name) = (client, name) }
+    /// Skips the validation, for values that have passed it before.
+    init(known client: String, _ name: String) {
+        self.client = client
+        self.name = name
+    }
 }
 
-/// How a lock is wanted.
+/// These are the options of a request to acquire a lock.
 package struct LockWish: Hashable, Sendable {
     package let isShared: Bool
-    /// Whoever gives a name keeps his place while he asks; empty: he waits without one, as werf does.
+    /// A named acquirer keeps its place in the queue while it goes on asking. werf sends no name, and has no place.
     package let acquirer: String
-    /// Of the host that asks; empty: it is not known.
+    /// The caller's address, or empty if it is not known.
     package var address = ""
 
     package init(isShared: Bool = false, acquirer: String = "") throws(LockFault) {
         guard acquirer.isEmpty || LockWord.isWord(acquirer) else {
             throw .malformed("invalid acquirer id: \(LockWord.rule)")
         }
-        (self.isShared, self.acquirer) = (isShared, acquirer)
+        self.isShared = isShared
+        self.acquirer = acquirer
     }
 }
 
-/// Ids become parts of keys and lines.
+/// IDs become parts of etcd keys and journal lines, so they are short and contain no separator.
 enum LockWord {
     private static let bytesMax = 64
 

@@ -1,6 +1,8 @@
-// Where a lock is in etcd, and the transactions by which it changes hands.
+// Defines the etcd keys of a lock, and the transactions that change its holder.
 import Etcd
 
+/// These are the keys of one lock.
+///
 /// ```
 /// weft/l/CLIENT/PROJECT.DIGEST/holder       who has it, or had it last: `UUID 1 alone`
 /// weft/l/CLIENT/PROJECT.DIGEST/lease        there while that holder's lease lives: the address that he called from
@@ -8,24 +10,24 @@ import Etcd
 /// weft/l/@ADDRESS/CLIENT/PROJECT.DIGEST     there until whoever took it from that address gives it back, or is forgotten
 /// weft/l/@@ADDRESS/CLIENT/PROJECT.DIGEST    there from then on, as long as it is known that he gave it back
 /// ```
-/// Only etcd counts the time: leases and waits go with their leases. Whoever changes hands compares the holder's key with the
-/// one that he read, so of two that were quick one finds it changed.
+/// Only etcd measures time: the keys `lease` and `wait` expire with their etcd leases. Each change compares the
+/// holder's key with the one that was read, so of two concurrent changes of the holder one fails.
 struct LockKeys: Sendable {
     private let prefix: String
     private let path: String
     private var top: String { "\(prefix)l/\(path)/" }
 
-    /// Of all locks, and of those of one fleet.
+    /// The keys of all locks, or of those of one client ID.
     static func all(_ prefix: String) -> KeyRange { range("\(prefix)l/") }
     static func all(_ prefix: String, of client: String) -> KeyRange { range("\(prefix)l/\(client)/") }
-    /// Of those that were taken from an address and not given back.
+    /// One key for each lock that was taken from the address and not released.
     static func taken(_ prefix: String, from address: String) -> KeyRange { range(Tally.taken.top(prefix, address)) }
-    /// Of those that were given back a short while ago.
+    /// One key for each lock that the address released recently.
     static func released(_ prefix: String, by address: String) -> KeyRange {
         range(Tally.released.top(prefix, address))
     }
 
-    /// What is counted for each address. No client id has these signs.
+    /// A tally counts the locks of each address. Its marks cannot occur in a client ID.
     private enum Tally: String {
         case taken = "@"
         case released = "@@"
@@ -52,16 +54,16 @@ struct LockKeys: Sendable {
 
     // MARK: Reading
 
-    /// A lock as it was at one moment.
+    /// This is a lock as one read of its keys found it.
     struct Found {
         var state = LockState()
-        /// Of the holder's key; 0: there is none.
+        /// The revision of the holder's key, or 0 if there is none.
         var revision: Int64 = 0
-        /// Etcd's, of the holder and of each that waits.
+        /// The etcd lease of the holder. `waitLeases` has those of the waiters.
         var lease: Int64 = 0
-        /// Under which it is known who the holder is.
+        /// The etcd lease that keeps the holder's key.
         var memory: Int64 = 0
-        /// From which the holder took it; empty: that is not known.
+        /// The address from which the holder took the lock, or empty if it is not known.
         var address = ""
         var waitLeases: [String: Int64] = [:]
     }
@@ -71,9 +73,11 @@ struct LockKeys: Sendable {
         for pair in pairs {
             if pair.key == holder {
                 found.state.record = LockRecord(String(decoding: pair.value, as: UTF8.self))
-                (found.revision, found.memory) = (pair.modRevision, pair.lease)
+                found.revision = pair.modRevision
+                found.memory = pair.lease
             } else if pair.key == lease {
-                (found.state.isLeased, found.lease) = (true, pair.lease)
+                found.state.isLeased = true
+                found.lease = pair.lease
                 found.address = String(decoding: pair.value, as: UTF8.self)
             }
         }
@@ -90,8 +94,8 @@ struct LockKeys: Sendable {
     // MARK: Changing
 
     /// - Parameters:
-    ///   - lease: of the new holder.
-    ///   - memory: for how long it is known who it was.
+    ///   - lease: the etcd lease of the new holder.
+    ///   - memory: the etcd lease that keeps the holder's key after that one has expired.
     func take(_ record: LockRecord, _ found: Found, _ wish: LockWish, lease: Int64, memory: Int64) -> Transaction {
         var change = Transaction(
             [.isAbsent(self.lease), isUnchanged(found)],

@@ -1,10 +1,11 @@
-// werf's lock API over HTTP: an unmodified werf takes its locks here (`--synchronization http://HOST:PORT`).
+// Serves werf's lock API over HTTP, so that an unmodified werf can take its locks here.
 package import HTTPMessages
 import HTTPTypes
 import Locks
 
+/// The service answers `--synchronization http://HOST:PORT`. It keeps no state: its `LeaseKeeper` makes all decisions.
 package struct LockService: HTTPService {
-    /// What became of a lock, for logs.
+    /// These are the events of a lock that the server logs.
     package enum News: String, Sendable {
         case taken = "lock acquired"
         case released = "lock released"
@@ -20,7 +21,9 @@ package struct LockService: HTTPService {
         _ leases: any LeaseKeeper, newID: @escaping @Sendable () -> String,
         tell: @escaping @Sendable (News, LockID) -> Void = { _, _ in }
     ) {
-        (self.leases, self.newID, self.tell) = (leases, newID, tell)
+        self.leases = leases
+        self.newID = newID
+        self.tell = tell
     }
 
     package func answer(_ request: ServedRequest) async -> ServedResponse {

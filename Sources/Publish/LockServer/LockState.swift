@@ -1,18 +1,21 @@
-// One lock and the rules by which it changes hands, whoever keeps it (Publishing.md#servers).
+// Defines the rules by which a lock changes its holder, for both kinds of keeper (Publishing.md#servers).
 import Locks
 
-/// Who has a lock, or had it last: stays when the lease has run out, so that a holder whom nobody followed can go on.
+/// The record says who holds a lock or held it last. It outlives the lease, so that a holder whose lease expired can go
+/// on if nobody has taken the lock since.
 struct LockRecord: Hashable, Sendable {
     let uuid: String
     let isShared: Bool
-    /// All with the same uuid, as in werf; 0: it was released.
+    /// The number of holders, which share the uuid as in werf. It is 0 after the release.
     var holders: Int
 
-    /// `UUID 1 alone`. The last word is no beginning of another one: what was cut off is no record.
+    /// `UUID 1 alone`. Neither last word is a prefix of the other, so a truncated text does not parse.
     var text: String { "\(uuid) \(holders) \(isShared ? "shared" : "alone")" }
 
     init(uuid: String, isShared: Bool, holders: Int) {
-        (self.uuid, self.isShared, self.holders) = (uuid, isShared, holders)
+        self.uuid = uuid
+        self.isShared = isShared
+        self.holders = holders
     }
 
     init?(_ text: some StringProtocol) {
@@ -24,14 +27,15 @@ struct LockRecord: Hashable, Sendable {
     }
 }
 
+/// This is a snapshot of one lock. Its methods are pure: they decide a change, and the keeper applies it.
 struct LockState: Hashable, Sendable {
     var record: LockRecord?
     /// The lease of the record's holders has not run out.
     var isLeased = false
-    /// Acquirers with names who asked within a lease's time; who came first is first.
+    /// The named acquirers that asked within one lease time, the earliest first.
     var waiting: [String] = []
 
-    /// Most that share one lock, and that wait for it with a name.
+    /// The most holders of a shared lock, and the most named waiters.
     static let holdersMax = 10_000
     static let waitingMax = 100
 

@@ -1,4 +1,4 @@
-// Locks that are given back: at once, or as soon as the voters agree again.
+// Releases a mesh's locks: at once, or as soon as the voters have quorum again.
 import Etcd
 import Synchronization
 
@@ -11,12 +11,12 @@ extension MeshLeases {
             try await giveBack(lock, uuid)
         } catch let error as EtcdError {
             note(error)
-            // One that finds no room ends with its lease.
+            // If the queue is full, the lock ends with its lease.
             late.withLock { if $0.count < Self.lateMax { $0[lock] = uuid } }
         }
     }
 
-    /// Makes up for late releases until the task is cancelled.
+    /// Retries the failed releases until the task is cancelled.
     package func run() async {
         while (try? await Task.sleep(for: Self.latePause)) != nil {
             while let (lock, uuid) = late.withLock({ $0.first }) {
@@ -34,7 +34,7 @@ extension MeshLeases {
             do {
                 if try await change(keys.release(record, found, memory: try await releasedMemory.id)) { return }
             } catch let error as EtcdError where error.outcome == .unknown && record.holders > 0 {
-                // Done twice it would take the lock from the others; not done, it ends with their lease.
+                // A retry could release a shared lock for another holder. Without one, it ends with the others' lease.
                 return
             }
         }

@@ -1,15 +1,17 @@
-// Leases of a mesh, in the etcd of its voters: they outlive any node, and any leader (Publishing.md#servers).
+// Keeps a mesh's leases in the etcd of its voters (Publishing.md#servers).
 package import Etcd
 package import Locks
 import Synchronization
 
+/// The leases are in etcd, so every voter serves the same locks, and they survive a restart or a change of leader.
+/// Their keys are bounded in total, per client ID and per address, so locks cannot fill the ledger's quota.
 package final class MeshLeases: LeaseKeeper {
     let client: EtcdClient
     let prefix: String
     private let keysMax: Int64
     private let newID: @Sendable () -> String
     private let log: @Sendable (String) -> Void
-    /// For who is known to have had a lock whose lease ran out, and who gave it back.
+    /// These etcd leases keep the record of a lock's last holder, after its lease expired and after its release.
     private let heldMemory: RollingLease
     let releasedMemory: RollingLease
     /// Releases that etcd has not heard of: lock → uuid.
@@ -18,20 +20,20 @@ package final class MeshLeases: LeaseKeeper {
 
     /// What one key takes of the database, its history included. A lock that is held has three, a released one has two.
     private static let keyBytes: Int64 = 1_024
-    /// What one fleet may have of all keys, and what one host may take and not give back: others need locks, too.
+    /// The divisors of `keysMax` for one client ID's keys, and for the locks that one address has not released.
     private static let fleetShare: Int64 = 2
     private static let hostShare: Int64 = 20
-    /// What one host may have given back within the time that this is known: many builds may come from one address.
+    /// The divisor for the locks that one address has released recently: many builds may come from one address.
     private static let releasedShare: Int64 = 5
-    /// Counting them takes some milliseconds, whenever a stage's first lock is taken.
+    /// The most keys at any quota. Counting them takes some milliseconds whenever a stage's first lock is taken.
     private static let keysMost: Int64 = 100_000
-    /// Others that were quicker, or a voter that fell silent.
+    /// The most attempts after conflicts and unknown outcomes.
     private static let triesMax = 5
-    /// As long as a lease: who still waits then asks again himself.
+    /// The timeout of a renewal, about one lease time. A client that still waits then retries by itself.
     private static let renewalTime = Duration.seconds(8)
     private static let renewalPause = Duration.milliseconds(100)
 
-    /// For the client: a voter that is silent for so long is asked again, within a lease's time.
+    /// The timeout for the etcd client, short enough for a retry within one lease time.
     package static let callTime = Duration.seconds(2)
 
     /// - Parameters:
@@ -43,7 +45,10 @@ package final class MeshLeases: LeaseKeeper {
         _ client: EtcdClient, prefix: String, quota: Int64, newID: @escaping @Sendable () -> String,
         heldMemory: Duration = .seconds(12 * 3_600), log: @escaping @Sendable (String) -> Void
     ) {
-        (self.client, self.prefix, self.newID, self.log) = (client, prefix, newID, log)
+        self.client = client
+        self.prefix = prefix
+        self.newID = newID
+        self.log = log
         keysMax = min(quota / 20 / Self.keyBytes, Self.keysMost)
         self.heldMemory = RollingLease(client, heldMemory)
         releasedMemory = RollingLease(client, .seconds(600))
@@ -64,7 +69,7 @@ package final class MeshLeases: LeaseKeeper {
                 failure = nil
             } catch let error as EtcdError {
                 failure = error
-                // Whether it was done shows the next look: it has this uuid then.
+                // The next read shows whether it succeeded: the lock then has this uuid.
                 guard error.outcome == .unknown else { break }
             }
         }
@@ -73,7 +78,7 @@ package final class MeshLeases: LeaseKeeper {
         throw TransientKeeperError(reason: "a voter's etcd gives none: \(failure.reason)")
     }
 
-    /// Nil when somebody was quicker.
+    /// Returns nil when a concurrent request changed the lock first.
     private func acquire(
         _ lock: LockID, _ keys: LockKeys, _ found: LockKeys.Found, _ wish: LockWish, _ uuid: String
     ) async throws -> LockRecord? {
@@ -178,7 +183,7 @@ package final class MeshLeases: LeaseKeeper {
         }
     }
 
-    /// Says it once, until all is well again.
+    /// Logs the error once, until a write succeeds again.
     func note(_ error: EtcdError) {
         if !isInTrouble.exchange(true, ordering: .relaxed) {
             log("locks temporarily cannot be granted or renewed: \(error)")

@@ -1,7 +1,9 @@
-// A lease of etcd that many keys share, so that what nobody needs any more goes by itself.
+// Lets many keys share one etcd lease, so that unused keys expire by themselves.
 import Etcd
 import Synchronization
 
+/// A new etcd lease is granted once per `time`, for twice that time. So a key lives for at least `time`, and for at
+/// most twice as long unless it is prolonged.
 final class RollingLease: Sendable {
     private let client: EtcdClient
     private let time: Duration
@@ -9,8 +11,10 @@ final class RollingLease: Sendable {
     /// When leases were prolonged here.
     private let prolonged = Mutex<[Int64: ContinuousClock.Instant]>([:])
 
-    /// What is put under it lives for `time` at least, and for twice as long at most.
-    init(_ client: EtcdClient, _ time: Duration) { (self.client, self.time) = (client, time) }
+    init(_ client: EtcdClient, _ time: Duration) {
+        self.client = client
+        self.time = time
+    }
 
     var id: Int64 {
         get async throws {
@@ -22,9 +26,10 @@ final class RollingLease: Sendable {
         }
     }
 
-    /// Lets what was put under a lease live on, whoever granted it; asks etcd now and then only.
+    /// Keeps a lease alive, whichever voter granted it. It asks etcd at most once in half of `time`.
     func prolong(_ lease: Int64) async throws {
-        let (now, pause) = (ContinuousClock.now, time / 2)
+        let now = ContinuousClock.now
+        let pause = time / 2
         let isDue = prolonged.withLock { prolonged in
             if let last = prolonged[lease], last.duration(to: now) < pause { return false }
             prolonged = prolonged.filter { $0.value.duration(to: now) < pause }
@@ -34,6 +39,6 @@ final class RollingLease: Sendable {
         if isDue { _ = try await client.keepLease(lease) }
     }
 
-    /// Etcd does not know it any more.
+    /// Drops the current lease, because etcd no longer knows it.
     func renew() { current.withLock { $0 = nil } }
 }

@@ -1,8 +1,10 @@
-// The name of a repo's space of locks at a synchronization server: it stands in the repo's tags (Publishing.md#client-id).
+// Defines the client ID, which names a repo's namespace at a lock server (Publishing.md#client-id).
 
+/// A client ID is stored as a tag of the repo. All builders use the oldest one, so they take their locks in the same
+/// namespace.
 package struct ClientID: Hashable, Sendable {
     package let name: String
-    /// werf's count, which is no time.
+    /// It orders the IDs. By werf's formula it is not a real time: see `init`.
     package let timestamp: Int64
 
     package static let prefix = "client-id-"
@@ -28,12 +30,12 @@ package struct ClientID: Hashable, Sendable {
 
     package var tag: String { Self.prefix + name + "-" + String(timestamp) }
 
-    /// What everybody uses; of two of one moment the one that stands first in lists.
+    /// Returns the ID that all builders use. The name breaks a tie, as in a listing.
     package static func oldest(in tags: [String]) -> ClientID? {
         tags.compactMap { ClientID(tag: $0) }.min { ($0.timestamp, $0.name) < ($1.timestamp, $1.name) }
     }
 
-    /// It can be a part of a tag and of an address's path.
+    /// Whether the name can be part of a tag and of a URL's path.
     static func isName(_ name: String) -> Bool {
         !name.isEmpty && name.utf8.count <= nameBytesMax
             && name.utf8.allSatisfy { byte in

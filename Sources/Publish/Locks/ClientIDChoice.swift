@@ -1,12 +1,13 @@
-// Finds the client id that everybody uses for a repo, or is the first to write one there (Publishing.md#client-id).
+// Finds the client ID of a repo, or writes the first one (Publishing.md#client-id).
 
-/// The small tags of a repo.
+/// This is the access to a repo's tags that choosing a client ID needs.
 package protocol ClientIDTags: Sendable {
     func tags() async throws -> [String]
     func put(_ tag: String) async throws
 }
 
-/// Asked by many stages at once it looks once: two looks could write two ids.
+/// The actor chooses the client ID once, however many stages ask at the same time: two concurrent choices could write
+/// two IDs.
 actor ClientIDChoice {
     private let tags: any ClientIDTags
     private let pause: Duration
@@ -44,7 +45,7 @@ actor ClientIDChoice {
         if let known = ClientID.oldest(in: try await tags.tags()) { return known.name }
         let own = ClientID(try await make(), now: now())
         try await tags.put(own.tag)
-        // Others may have found none, too: after this all have written theirs, and see the same.
+        // Others may have found none either. After the pause all have written theirs, and see the same oldest one.
         try await ContinuousClock().sleep(for: pause)
         return ClientID.oldest(in: try await tags.tags())?.name ?? own.name
     }

@@ -1,10 +1,10 @@
-// Locks as files, which werf on the same host takes, too.
+// Implements publish locks as files, which werf on the same host takes too.
 package import Digests
 import Linux
 package import SystemPackage
 
-/// werf's own lock files (Publishing.md#lock-protocol): `HOME/service/locks/MURMUR(project.digest)`, flock(2). werf on the same host
-/// waits for us, and we for it.
+/// The locks are werf's own lock files, `HOME/service/locks/MURMUR(project.digest)`, taken with flock(2)
+/// (Publishing.md#lock-protocol). So werf and weft on one host wait for each other.
 package struct FileLocks: PublishLock {
     private let directory: FilePath
 

@@ -1,6 +1,7 @@
-// Locks of a synchronization server, which werf on other hosts takes, too.
+// Implements publish locks at a synchronization server, which werf on other hosts uses too.
 package import Digests
 
+/// The locks are leases at a lock server, with werf's names and under the repo's client ID, so they also exclude werf.
 package struct HTTPLocks: PublishLock, LeasedLocks {
     private let server: LockServer
     private let client: ClientIDChoice
@@ -9,9 +10,9 @@ package struct HTTPLocks: PublishLock, LeasedLocks {
     let report: @Sendable (LockNews) -> Void
 
     /// - Parameters:
-    ///   - tags: of the repo that is published to: everybody finds the id of its space of locks there.
+    ///   - tags: the tags of the repo that is published to, which hold its client ID.
     ///   - now: unix milliseconds.
-    ///   - readiness: of voters that are the server, waits until they can write.
+    ///   - readiness: if a mesh's voters are the server, waits until they can write.
     package init(
         _ server: LockServer, tags: any ClientIDTags, times: LeaseTimes = LeaseTimes(),
         now: @escaping @Sendable () -> Int64, report: @escaping @Sendable (LockNews) -> Void,

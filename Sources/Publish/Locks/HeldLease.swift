@@ -1,9 +1,10 @@
-// What the holder of a lease knows of it: when to renew it, and whether it is still his.
+// Tells the holder of a lease when to renew it, and whether it still holds it.
 
-/// Moments are counted from any one start, by a clock that never goes back: the server's clock is not asked.
+/// This is the holder's view of one lease. Times come from the holder's monotonic clock, from any origin, and never
+/// from the server's. A confirmation counts from when its request was sent.
 struct HeldLease: Sendable {
     private let times: LeaseTimes
-    /// When the last good answer was asked for.
+    /// When the last successful request was sent.
     private var confirmed: Duration
     private var next: Duration
     private(set) var isLost = false
@@ -24,12 +25,12 @@ struct HeldLease: Sendable {
         next = max(next, asked + times.renewal)
     }
 
-    /// Nobody answered: the lease may hold or not.
+    /// A renewal got no answer, so the lease may or may not hold.
     mutating func unanswered(at now: Duration) { next = now + times.renewalAgain }
 
-    /// Somebody else has it, or nobody knows of it.
+    /// The server says that another client holds the lock, or that it knows no such lease.
     mutating func lost() { isLost = true }
 
-    /// It was his a moment ago: there is no need to ask.
+    /// Whether the lease was confirmed so recently that there is no need to ask.
     func isSure(at now: Duration) -> Bool { !isLost && now - confirmed < times.sure }
 }

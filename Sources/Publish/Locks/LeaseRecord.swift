@@ -1,6 +1,7 @@
-// One lock's record as werf's servers and its ConfigMaps keep it, and the rules by which it changes (Publishing.md#leases).
+// Defines werf's record of one lock, and the rules by which it changes (Publishing.md#leases).
 
-/// Times are seconds since 1970, by the clock of whoever keeps the record.
+/// werf's servers and ConfigMaps keep one such record per lock, and the property names are werf's JSON keys. Times are
+/// Unix seconds by the clock of the process that changes the record.
 package struct LeaseRecord: Hashable, Codable, Sendable {
     package struct Waiting: Hashable, Codable, Sendable {
         package var AcquirerId: String
@@ -29,7 +30,7 @@ package struct LeaseRecord: Hashable, Codable, Sendable {
         QueueMembers = queue
     }
 
-    /// What becomes of the record, and who holds the lock: nil when the caller has to wait.
+    /// Returns the new record and the caller's handle, which is nil when the caller has to wait.
     /// - Parameter uuid: a new one, for whoever gets the lock alone or first.
     package static func acquiring(
         _ request: AcquireRequest, _ record: LeaseRecord?, uuid: String, now: Int64
@@ -68,7 +69,7 @@ package struct LeaseRecord: Hashable, Codable, Sendable {
         return record
     }
 
-    /// Nil: the record goes.
+    /// Returns nil when the record is to be deleted.
     package static func releasing(
         _ handle: LockHandle, _ record: LeaseRecord?, now: Int64
     ) throws(LockRefusal) -> LeaseRecord? {
@@ -78,7 +79,7 @@ package struct LeaseRecord: Hashable, Codable, Sendable {
         record.forgetLost(now: now)
         guard record.SharedHoldersCount <= 0 else { return record }
         guard record.QueueMembers?.isEmpty == false else { return nil }
-        // Run out, so that the first of the queue can take it.
+        // The lease is marked as expired, so that the first of the queue can take it.
         record.ExpireAtTimestamp = now - 1
         return record
     }
@@ -89,7 +90,7 @@ package struct LeaseRecord: Hashable, Codable, Sendable {
         return record
     }
 
-    /// Who names himself keeps his place while he asks; others wait without one.
+    /// A named acquirer keeps its place in the queue while it goes on asking. Others wait without a place.
     private mutating func wait(_ acquirer: String, now: Int64) {
         guard !acquirer.isEmpty else { return }
         let since = QueueMembers?[acquirer]?.AcquiredAtTimestamp ?? now
@@ -102,7 +103,7 @@ package struct LeaseRecord: Hashable, Codable, Sendable {
         QueueMembers = QueueMembers?.filter { now <= $0.value.ExpireAtTimestamp }
     }
 
-    /// Who waits for longest; of two that began in one second the lesser name, so that all agree.
+    /// The acquirer that has waited longest. The name breaks a tie, so that all clients agree.
     private var first: String? {
         QueueMembers?.values.min { ($0.AcquiredAtTimestamp, $0.AcquirerId) < ($1.AcquiredAtTimestamp, $1.AcquirerId) }?
             .AcquirerId

@@ -1,15 +1,15 @@
-// Locks as leases that somebody else keeps: a server or a ConfigMap. Taken, renewed and given back by werf's rules.
+// Takes, renews and releases locks that a server or a ConfigMap keeps as leases, by werf's rules.
 import Digests
 import Synchronization
 
-/// `acquire`, `renew` and `release` ask once. They throw `TransientLockError` where no answer came, `CancellationError`, and the
-/// last two `LockRefusal`.
+/// A conforming type sends single requests, and `lease` adds the retries and renewals. `acquire`, `renew` and `release`
+/// throw `TransientLockError` when they get no usable answer, and `CancellationError`. The last two also throw `LockRefusal`.
 protocol LeasedLocks: Sendable {
     var times: LeaseTimes { get }
     var report: @Sendable (LockNews) -> Void { get }
     /// Who keeps the leases, as the subject of a sentence.
     var keeper: String { get }
-    /// They are the voters of a mesh.
+    /// Whether the voters of a mesh keep the leases.
     var isMesh: Bool { get }
     func lockName(project: String, digest: StageDigest) -> String
     /// Nil when somebody holds the lock.
@@ -20,16 +20,16 @@ protocol LeasedLocks: Sendable {
     func waitForKeeper() async throws
 }
 
-/// For whoever watches the build.
+/// This is a message about a lock for the build's log.
 package enum LockNews: Hashable, Sendable {
     case detail(String)
     case warning(String)
 }
 
-/// No answer, or one of no use.
+/// A request for a lock got no answer, or an unusable one. The error is transient unless `isLasting`.
 struct TransientLockError: Error, Hashable, CustomStringConvertible {
     let reason: String
-    /// The next answer would be the same.
+    /// A retry would fail in the same way.
     let isLasting: Bool
 
     init(_ reason: String, isLasting: Bool = false) {
@@ -75,8 +75,8 @@ extension LeasedLocks {
         }
     }
 
-    /// The answer is waited for also when the build is stopped meanwhile: a lock that nobody knows of would keep others
-    /// waiting until its lease ends. Who gets it gives it back.
+    /// Waits for the answer even when the build is stopped meanwhile, so that the caller can release the lock. A lock
+    /// that its holder does not know of would block others until its lease ends.
     private func acquireInFull(_ name: String) async throws -> LockHandle? {
         let asked = Task(name: "ask for a lock") { try await acquire(name) }
         return try await withTaskCancellationHandler {
@@ -104,7 +104,7 @@ extension LeasedLocks {
     }
 }
 
-/// A lease that is renewed while `keep` runs.
+/// This is a held lease, which is renewed while `keep` runs.
 private final class KeptLease<Keeper: LeasedLocks>: HeldLock {
     private let locks: Keeper
     private let handle: LockHandle
@@ -133,7 +133,7 @@ private final class KeptLease<Keeper: LeasedLocks>: HeldLock {
         return await renew()
     }
 
-    /// False when nobody says that the lock is still this one's.
+    /// Returns false unless the keeper confirms the lease.
     @discardableResult
     private func renew() async -> Bool {
         let asked = now
@@ -150,12 +150,11 @@ private final class KeptLease<Keeper: LeasedLocks>: HeldLock {
         return false
     }
 
-    /// Where it fails the lease runs out by itself: the build goes on.
+    /// A failure does not stop the build: the lease then expires by itself.
     func release() async {
         guard !lease.withLock({ $0.isLost }) else { return }
-        let (locks, handle) = (locks, handle)
         // A task of its own: when the build was stopped, others should not wait for the lease's end.
-        let released = Task(name: "release a lock") {
+        let released = Task(name: "release a lock") { [locks, handle] in
             do {
                 try await locks.release(handle)
             } catch is TransientLockError {

@@ -1,14 +1,15 @@
-// Where one space of locks is served: at one address, or at several that give the same locks, as a mesh's voters do.
+// Keeps the addresses of a lock server: a single one, or those of a mesh's voters, which are equivalent.
 import Synchronization
 
+/// The list is looked up on first use and then cached. An address that fails moves to its end.
 final class LockAddresses: Sendable {
     private let find: @Sendable () async throws -> [String]
-    /// The one to ask first comes first; empty: they are to be found.
+    /// The addresses in the order in which they are tried. It is empty until they are looked up.
     private let known = Mutex<[String]>([])
 
     init(_ find: @escaping @Sendable () async throws -> [String]) { self.find = find }
 
-    /// Throws `LockError` when there are none for good, and `TransientLockError` while nobody says where they are.
+    /// Throws `LockError` for a permanent failure of the lookup, and `TransientLockError` for a transient one.
     func all() async throws -> [String] {
         let known = known.withLock { $0 }
         guard known.isEmpty else { return known }
@@ -24,7 +25,7 @@ final class LockAddresses: Sendable {
         }
     }
 
-    /// Others are asked before `address` from now on. Of many who find it silent at once one is heard.
+    /// Moves `address` to the end if it is the first, so concurrent failures of one address move it only once.
     func postpone(_ address: String) {
         known.withLock { known in
             guard known.first == address else { return }
@@ -32,6 +33,6 @@ final class LockAddresses: Sendable {
         }
     }
 
-    /// They are found anew for who asks next.
+    /// Makes the next caller look the addresses up again.
     func forget() { known.withLock { $0 = [] } }
 }

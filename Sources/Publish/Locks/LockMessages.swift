@@ -1,6 +1,6 @@
-// What clients and servers of werf's lock API tell each other: JSON bodies (Publishing.md#http-api).
+// Defines the JSON bodies of werf's lock API (Publishing.md#http-api).
 
-/// A lock that somebody holds: the uuid is his proof.
+/// A handle identifies a held lock. Its `uuid` is the holder's proof for renewing and releasing it.
 package struct LockHandle: Hashable, Codable, Sendable {
     package var uuid: String
     package var lockName: String
@@ -10,23 +10,25 @@ package struct LockHandle: Hashable, Codable, Sendable {
         self.lockName = lockName
     }
 
-    /// Stands in refusals.
+    /// The empty handle that a refusal carries.
     package static let none = LockHandle(uuid: "", lockName: "")
 }
 
-/// What is refused as a part of the protocol: clients compare these texts.
+/// These refusals are part of the protocol. Clients compare the texts, so they must not change.
 package enum LockRefusal: String, Error, Hashable, Sendable {
     case shouldWait = "should wait"
     case leasedByOther = "lock already leased"
     case notLeased = "no existing lock lease found"
 }
 
+/// A verb is the last part of a request's path.
 package enum LockVerb: String, CaseIterable, Sendable {
     case acquire
     case renew = "renew-lease"
     case release
 }
 
+/// This is the request body of `acquire`.
 package struct AcquireRequest: Hashable, Codable, Sendable {
     package struct Options: Hashable, Codable, Sendable {
         package var shared: Bool?
@@ -47,18 +49,19 @@ package struct AcquireRequest: Hashable, Codable, Sendable {
     }
 }
 
-/// Of `renew-lease` and `release`.
+/// This is the request body of `renew-lease` and `release`.
 package struct HandleRequest: Hashable, Codable, Sendable {
     package var lockHandle: LockHandle
 
     package init(_ handle: LockHandle) { lockHandle = handle }
 }
 
-/// `err` is empty after success; `lockHandle` stands in answers to `acquire` only.
+/// This is the response to all three verbs. `err` is empty after success, and only `acquire` returns a `lockHandle`.
 package struct LockAnswer: Hashable, Codable, Sendable {
     package var lockHandle: LockHandle?
     package var err: String
-    /// Beside "should wait": it is the server that can't, whoever holds the lock. weft's own; werf reads past it.
+    /// Accompanies "should wait" when the cause is the server and not another holder. It is weft's extension, which
+    /// werf ignores.
     package var trouble: String?
 
     package init(lockHandle: LockHandle? = nil, err: String = "") {
@@ -67,7 +70,7 @@ package struct LockAnswer: Hashable, Codable, Sendable {
     }
 }
 
-/// Of `new-client-id`.
+/// This is the response to `new-client-id`.
 package struct ClientIDAnswer: Hashable, Codable, Sendable {
     package var err: String
     package var clientID: String

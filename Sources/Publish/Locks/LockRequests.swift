@@ -1,4 +1,4 @@
-// The limits of requests to a lock server or a ConfigMap, and their failures as those of a lock.
+// Sets the limits of HTTP requests for locks, and converts their failures to `TransientLockError`.
 import HTTPClient
 
 extension APIClient.Limits {
@@ -19,6 +19,8 @@ extension TransientLockError {
     static func catching(_ request: () async throws -> APIResponse) async throws -> APIResponse {
         do {
             return try await request()
-        } catch let failure as APIFailure { throw TransientLockError(failure.description, isLasting: failure.isPermanent) }
+        } catch let failure as APIFailure {
+            throw TransientLockError(failure.description, isLasting: failure.isPermanent)
+        }
     }
 }

@@ -1,11 +1,13 @@
-// A client of werf's lock API (Publishing.md#http-api): of `werf synchronization`, of weft's own, or of a mesh's voters.
+// A client of werf's lock API, as `werf synchronization`, weft and a mesh's voters serve it
+// (Publishing.md#http-api).
 import FoundationEssentials
 import HTTPClient
 import HTTPTypes
 import TLS
 
+/// The client sends each request to one address after another until one answers. It does not retry beyond that.
 package struct LockServer: Sendable {
-    /// As the subject of a sentence.
+    /// The server's name, as the subject of a sentence.
     let name: String
     let isMesh: Bool
     private let addresses: LockAddresses
@@ -13,7 +15,8 @@ package struct LockServer: Sendable {
 
     /// A server that waits for its own quorum may take a while to answer.
     private static let answerTime = Duration.seconds(10)
-    /// Who renews has to know before the lease ends, and nobody should wait for a release.
+    /// The timeout of renewals and releases: a holder must know before its lease ends, and a release should delay
+    /// nobody.
     private static let quickAnswerTime = Duration.seconds(4)
 
     /// `address`: as `SynchronizationAddress` gives it. `environment` may name proxies.
@@ -25,8 +28,8 @@ package struct LockServer: Sendable {
         addresses = LockAddresses { [address] }
     }
 
-    /// The voters of a mesh, of whom each gives the locks of all. `addresses`: where they do, as far as they answer; throws
-    /// `LockError` when none of them does.
+    /// Uses the voters of a mesh, each of which serves all locks. `addresses` returns the URLs of those that answer,
+    /// and throws `LockError` when none serves locks.
     package init(ofMesh addresses: @escaping @Sendable () async throws -> [String]) {
         name = "the mesh"
         isMesh = true
@@ -35,7 +38,7 @@ package struct LockServer: Sendable {
         self.addresses = LockAddresses(addresses)
     }
 
-    /// A new name for a space of locks.
+    /// Asks the server for a new client ID.
     func newClientID() async throws -> String {
         let (answer, _) = try await ask(ClientIDAnswer.self, "new-client-id", [String: String](), Self.answerTime)
         guard answer.err.isEmpty, ClientID.isName(answer.clientID) else {
@@ -73,12 +76,13 @@ package struct LockServer: Sendable {
     }
 
     private static func trouble(_ answer: LockAnswer) -> TransientLockError {
-        TransientLockError(answer.err.isEmpty ? "it returned a different lock" : APIClient.shown(Array(answer.err.utf8)))
+        TransientLockError(
+            answer.err.isEmpty ? "it returned a different lock" : APIClient.shown(Array(answer.err.utf8)))
     }
 
     private static func path(_ verb: LockVerb, _ client: String) -> String { client + "/locker/" + verb.rawValue }
 
-    /// The first answer that passes `check`, and whose it is.
+    /// Returns the first answer that passes `check`, with the address that gave it.
     private func ask<Written: Decodable>(
         _ type: Written.Type, _ path: String, _ body: some Encodable, _ limit: Duration,
         check: (Written) throws -> Void = { _ in }
@@ -92,7 +96,8 @@ package struct LockServer: Sendable {
                 return (answer, address)
             } catch let error as TransientLockError {
                 trouble =
-                    isMesh ? TransientLockError("its voter at \(address): \(error.reason)", isLasting: error.isLasting) : error
+                    isMesh
+                    ? TransientLockError("its voter at \(address): \(error.reason)", isLasting: error.isLasting) : error
                 guard !trouble.isLasting else { throw trouble }
                 addresses.postpone(address)
             }

@@ -1,6 +1,7 @@
-// When to ask again for a lock that was not given.
+// Decides when to ask again for a lock that was not granted.
 
-/// Moments are counted from any one start.
+/// Retries back off exponentially. They go on for as long as another client holds the lock, and time out only when the
+/// server does not answer. Times are measured from any fixed origin.
 struct LockTries: Sendable {
     enum Answer: Hashable, Sendable {
         case heldByOther
@@ -17,8 +18,7 @@ struct LockTries: Sendable {
         pause = times.firstPause
     }
 
-    /// How long to wait before the next try; nil when nobody has answered for too long. Whoever holds the lock may do so
-    /// for ever. `isNew`: the try before ended otherwise.
+    /// Returns the pause before the next try, or nil after the timeout. `isNew`: the previous try ended differently.
     mutating func next(after answer: Answer, at now: Duration) -> (pause: Duration, isNew: Bool)? {
         let isNew = answer != last
         last = answer

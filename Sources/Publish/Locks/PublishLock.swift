@@ -1,12 +1,14 @@
-// Locks that guard a publication. They keep others from wasting work; what is true is decided by the ledger.
+// Defines the lock under which a stage is published.
 package import Digests
 
+/// A publish lock keeps builders from publishing one digest at the same time. It only saves work: the ledger decides
+/// which publication counts.
 package protocol PublishLock: Sendable {
     /// Waits for the lock of a stage digest.
     func take(project: String, digest: StageDigest) async throws -> any HeldLock
 }
 
-/// Others get it after `release`, or a while after its holder has died.
+/// A held lock becomes free after `release`, or some time after its holder has died.
 package protocol HeldLock: Sendable {
     /// Keeps the lock alive until the task is cancelled.
     func keep() async
@@ -45,6 +47,7 @@ extension PublishLock {
     }
 }
 
+/// A lock cannot be set up or taken. The description is a message for the user.
 package struct LockError: Error, Sendable, CustomStringConvertible {
     package let description: String
 

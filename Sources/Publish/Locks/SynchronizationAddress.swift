@@ -1,11 +1,12 @@
-// The value of --synchronization: as werf writes it (Werf.md#sharing-a-repo), or `mesh`.
+// Parses the value of --synchronization.
 package import Kubernetes
 
+/// The address says where publish locks are held. It has one of werf's forms (Werf.md#sharing-a-repo), or is `mesh`.
 package enum SynchronizationAddress: Hashable, Sendable {
     case local
-    /// At the voters of the mesh that builds.
+    /// The voters of the build's mesh hold the locks.
     case mesh
-    /// Without a slash at its end.
+    /// The URL of a lock server, without a trailing slash.
     case server(String)
     case kubernetes(KubernetesAddress)
 

@@ -1,9 +1,10 @@
-// A repo that can take over a stage of another repo, under its own name.
+// Defines a repo that can copy a stage from a secondary repo.
 package import Digests
 package import Fetching
 package import Solver
 package import Stages
 
+/// This repo can adopt another repo's stage under the same tag, so that the stage need not be built.
 package protocol AdoptingRepo: RejectingRepo {
     /// The stages that the build found broken.
     var broken: BrokenStages { get }

@@ -1,9 +1,11 @@
-// A stage that was chosen in a secondary repo, and the second choice before it gets its tag in the build's own.
+// Repeats the choice of a secondary repo's stage before that stage gets its tag in the build's own repo.
 import Digests
 import Reports
 import Solver
 import Stages
 
+/// An adoption is a stage that is being copied, with the rule that chose it. It goes ahead only if that rule prefers no
+/// stage that was published meanwhile.
 struct Adoption: Sendable {
     let id: StageID
     let summary: StageSummary

@@ -1,4 +1,4 @@
-// Copies stages to cache repos that lack them: their blobs, and the manifest under the stage's own tag.
+// Copies stages to the cache repos that lack them: their blobs, and the manifest under the stage's own tag.
 package import BlobStore
 import Digests
 package import Fetching

@@ -1,10 +1,12 @@
-// Gives images their further tags, and tells werf's cleanup whose they are (Tags.md#custom-tags).
+// Gives images their custom tags, and tells werf's cleanup which stage each belongs to (Tags.md#custom-tags).
 import Digests
 import Images
 import Registry
 import Reports
 package import Solver
 
+/// The tagger writes a custom tag and then its service tag, as werf does. If a build ends between the two, the next one
+/// writes both.
 package struct CustomTagger: Sendable {
     private let tags: CustomTags
     /// Where the images are that get them: the final repo, or the build's own.
@@ -36,7 +38,8 @@ package struct CustomTagger: Sendable {
 
     /// Whether the tag has the image, in whatever manifest: a check asks for no more, as in werf (Tags.md#custom-tags).
     func leads(_ tag: String, to record: ImageRecord) async throws -> Bool {
-        let (client, repository) = (images.client, images.repository)
+        let client = images.client
+        let repository = images.repository
         guard record.facts.id.isIndex else {
             return try await client.imageManifest(at: tag, of: repository)?.config.digest == record.facts.imageID
         }

@@ -1,10 +1,12 @@
-// Images in one tar, as `docker load` reads them: configurations, layers, and manifest.json that joins both.
+// Writes images into one tar, as `docker load` reads them.
 import BlobStore
 import Digests
 package import Images
 import Layers
 package import SystemPackage
 
+/// The archive has each config and layer once, and a manifest.json that joins them. It replaces its file only when it
+/// is complete.
 package struct DockerArchive: Sendable {
     /// An image and its name in the archive.
     package struct Entry: Sendable {

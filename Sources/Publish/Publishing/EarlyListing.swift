@@ -1,9 +1,10 @@
-// A build's first listing of its repo, requested while the client connects to the mesh.
+// Requests a build's first listing of its repo while the client connects to the mesh.
 package import Images
 package import Registry
 import Synchronization
 import Tasks
 
+/// The early listing is handed out only once, so every later listing is a new one.
 package final class EarlyListing: Sendable {
     private let client: RegistryClient
     private let repository: RepositoryName

@@ -1,7 +1,8 @@
-// The one layer of service images and of images without files: a tar without entries, compressed.
+// Provides the one layer of service images and of images without files.
 package import Digests
 package import Images
 
+/// The layer is a compressed tar without entries. It exists because some registries reject a manifest without layers.
 package struct EmptyLayer {
     package let document: EncodedDocument
     package let diffID: BlobDigest

@@ -1,8 +1,9 @@
-// An image as an output gets it, with its final config.
+// Defines an image as an output gets it.
 import Digests
 package import Images
 package import Stages
 
+/// The image has its final config, whose diff IDs are those of its layers.
 package struct ExportedImage: Sendable {
     /// The configuration that containers get.
     let config: ImageConfig
@@ -24,7 +25,7 @@ package struct ExportedImage: Sendable {
     }
 }
 
-/// What one name stands for in an export.
+/// This is what one name stands for in an export: one image, or an index of platforms.
 package enum ExportedContent: Sendable {
     case image(ExportedImage)
     /// In the order of the platforms' names.

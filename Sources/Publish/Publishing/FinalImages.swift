@@ -1,10 +1,12 @@
-// What becomes of final images when all are built: they are copied to the final repo, and get their further tags.
+// Copies final images to the final repo and gives them their custom tags, once all are built.
 import Images
 package import Reports
 import Solver
 import Stages
 import Tasks
 
+/// The delivery copies the images, then their referrers, and moves custom tags last, so no custom tag names an image
+/// whose signatures are yet to come. A check writes nothing.
 package struct FinalImages: Sendable {
     /// Nil where they stay in the build's own repo only.
     private let repo: FinalRepo?

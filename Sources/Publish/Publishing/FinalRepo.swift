@@ -1,4 +1,4 @@
-// The repo that final images are copied to (`--final-repo`): each under the name of its last stage (Registries.md).
+// Copies final images to `--final-repo` (Registries.md).
 import BlobStore
 import Digests
 import Fetching
@@ -8,6 +8,8 @@ import Reports
 import Solver
 import Stages
 
+/// The final repo has each image under the tag of its last stage. A tag that holds a stage with other inputs is an
+/// error, and is not overwritten.
 package struct FinalRepo: Sendable {
     /// As the user wrote it: the report's name of the repo.
     let name: String

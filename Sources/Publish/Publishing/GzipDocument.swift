@@ -1,10 +1,11 @@
-// A small layer that is compressed in memory.
+// Compresses a small layer in memory.
 package import Digests
 package import Images
 import Layers
 
 // Safety: buffers are passed on for the length of a call only.
 
+/// This is a gzip blob in memory, with the digest of its uncompressed bytes.
 package struct GzipDocument: Sendable {
     package let document: EncodedDocument
     package let diffID: BlobDigest

@@ -1,12 +1,12 @@
-// Makes the config of an image that is not published, with a time that follows from its layers.
+// Builds the config of an image that is not published, with a time that follows from its layers.
 package import BlobStore
 import Digests
 import Images
 package import Solver
 package import Stages
 
-/// The time is all that could differ between two builds of the same cache hits. It comes from the steps' records, so all
-/// clients give the image one digest.
+/// The assembler gives the same cache hits the same image on every client. Only the image's time could differ, so it is
+/// taken from the steps' records.
 package struct ImageAssembler: Sendable {
     /// The local repo in which releases up to 917a0f25 kept these images. It is read for their times, and is cache.
     static let legacyRepo = "docker_build"
@@ -45,7 +45,9 @@ package struct ImageAssembler: Sendable {
         let draft = ImageDraft(order.content, on: base, root: root, created: Timestamp.text(milliseconds: stamp.time))
         var config = draft.config
         // A base that is a stage of a repo has these labels, and they would be wrong here.
-        for name in [StageLabel.parentName, InputRecord.label, WrittenCacheMounts.label] { config.config.labels[name] = nil }
+        for name in [StageLabel.parentName, InputRecord.label, WrittenCacheMounts.label] {
+            config.config.labels[name] = nil
+        }
         config.config.labels.merge(order.labels) { $1 }
         return FinishedImage(
             platform: order.platform, config: config, key: stamp.key,

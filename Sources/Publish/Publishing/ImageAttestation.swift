@@ -1,7 +1,9 @@
-// The in-toto statements about each image of an index, stored as BuildKit does (its attestation-storage.md).
+// Stores the in-toto statements about each image of an index, as BuildKit does (its attestation-storage.md).
 package import Digests
 package import Images
 
+/// An attestation is one more manifest in the index, which refers to its image by digest. Its platform is
+/// unknown/unknown, so no engine runs it.
 package struct ImageAttestation: Sendable {
     package typealias Statement = (predicateType: String, bytes: [UInt8])
     package typealias Source = @Sendable (Platform, _ manifest: BlobDigest, _ layers: [Descriptor]) -> [Statement]
@@ -23,7 +25,8 @@ package struct ImageAttestation: Sendable {
 
     /// - Parameter isArtifact: false for the older form, which has an image's config and no subject.
     package init(isArtifact: Bool, statements: @escaping Source) {
-        (self.isArtifact, self.statements) = (isArtifact, statements)
+        self.isArtifact = isArtifact
+        self.statements = statements
     }
 
     func documents(about image: Descriptor, layers: [Descriptor], for platform: Platform) -> Documents {

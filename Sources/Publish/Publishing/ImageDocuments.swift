@@ -1,16 +1,17 @@
-// The configs, manifests and index of exported content, as files hold them.
+// Builds the configs, manifests and index of exported content, as files hold them.
 package import Digests
 package import Images
 import Tasks
 
-/// What a name stands for after an export.
+/// These are the digests that a name stands for after an export.
 package struct ImageIdentity: Hashable, Sendable {
-    /// Of the manifest, or of the index.
+    /// The descriptor of the manifest or the index.
     package let descriptor: Descriptor
     /// Nil for an index.
     package let config: BlobDigest?
 }
 
+/// These are all documents and layers of one exported name. Each document comes after those that it refers to.
 package struct ImageDocuments: Sendable {
     typealias NamedLayer = (blob: Descriptor, layer: ImageLayer)
 

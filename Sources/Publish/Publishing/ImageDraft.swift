@@ -1,11 +1,11 @@
-// From the content of a stage to the config and manifest of an image.
+// Turns the content of a stage into the config and the layers of an image.
 import BlobStore
 import Digests
 import Images
 import Solver
 import Stages
 
-/// What an image will be: its configuration, and its layers from the lowest to the highest.
+/// A draft is an image before its layers have blobs. It has the config, and the layers from the lowest to the highest.
 struct ImageDraft: Sendable {
     var config: ImageConfig
     let layers: [ImageLayer]

@@ -1,4 +1,4 @@
-// Takes images to registries and files. Layers come to this host only where an output reads them.
+// Takes images to registries and files.
 package import BlobStore
 import Digests
 package import Fetching
@@ -9,8 +9,9 @@ package import Reports
 package import Stages
 import Tasks
 
+/// An export fetches a layer to this host only if an output reads or rewrites it.
 package struct ImageExport: Sendable {
-    /// What an output changes in a finished image.
+    /// These are the changes that an output makes to a finished image.
     package struct Changes: Sendable {
         package var labels: [String: String] = [:]
         /// `SOURCE_DATE_EPOCH`

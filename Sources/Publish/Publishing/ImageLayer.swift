@@ -1,8 +1,9 @@
-// A layer of an image on its way to a registry or a file, and where its bytes are.
+// Defines a layer of an image on its way to a registry or a file.
 import Digests
 import Images
 import Stages
 
+/// The value says where a layer's bytes are, and holds none of them. A built layer has no blob until one is needed.
 struct ImageLayer: Sendable {
     enum Source: Sendable {
         /// A blob of a registry's image.

@@ -1,7 +1,8 @@
-// The media types, annotations and attestations with which an image's manifests and index are written.
+// Chooses the media types, annotations and attestations of an image's manifests and index.
 import Digests
 package import Images
 
+/// This is one annotation, with the level and the platform that it applies to.
 package struct ImageAnnotation: Hashable, Sendable {
     package enum Level: String, CaseIterable, Sendable {
         case manifest, index
@@ -16,10 +17,15 @@ package struct ImageAnnotation: Hashable, Sendable {
     package let value: String
 
     package init(level: Level, platform: Platform?, key: String, value: String) {
-        (self.level, self.platform, self.key, self.value) = (level, platform, key, value)
+        self.level = level
+        self.platform = platform
+        self.key = key
+        self.value = value
     }
 }
 
+/// A style writes manifests in Docker's form where it can. It uses OCI's when that is asked for, or when layers,
+/// annotations or attestations need it.
 package struct ImageStyle: Sendable {
     private let isOCI: Bool
     private let annotations: [ImageAnnotation]

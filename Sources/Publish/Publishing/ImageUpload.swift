@@ -1,4 +1,4 @@
-// Pushes an exported image to one repository: its blobs several at a time, then the manifests that name them.
+// Pushes an exported image to one repository.
 import BlobStore
 import Digests
 import Fetching
@@ -6,6 +6,8 @@ import Images
 import Registry
 import Tasks
 
+/// An upload pushes several blobs at a time, and each manifest after the blobs that it names. A blob that the registry
+/// then misses is sent again.
 struct ImageUpload: Sendable {
     private let pusher: LayerPusher
 
@@ -74,7 +76,8 @@ struct ImageUpload: Sendable {
     private func push(_ layers: [ImageLayer], and config: EncodedDocument) async throws -> [Descriptor] {
         async let pushedConfig: Void = client.push(config, to: repository)
         let order = layers.indices.sorted { layers[$0].byteCount > layers[$1].byteCount }
-        let (diffIDs, uploaded) = (layers.map(\.diffID), UploadedLayers())
+        let diffIDs = layers.map(\.diffID)
+        let uploaded = UploadedLayers()
         let blobs = try await mapBounded(order, atOnce: Self.layersAtOnce) { place in
             try await uploaded.ensure(layers[place]) { try await push(layers[place], beside: diffIDs) }.descriptor
         }
@@ -147,7 +150,8 @@ struct ImageUpload: Sendable {
 
     /// Gives the form that was stored.
     private func put(_ index: ManifestIndex, at target: ManifestTarget?) async throws -> EncodedDocument {
-        let (given, other) = (index.encoded(), index.inOCIForm.encoded())
+        let given = index.encoded()
+        let other = index.inOCIForm.encoded()
         if let target {
             return try await client.putIndex(index, at: target, of: repository) == given.digest ? given : other
         }

@@ -1,4 +1,4 @@
-// Computes the checksum of an import from the files of its source image, on a node that has them or on this host.
+// Computes the checksum of an import from the files of its source image.
 package import Digests
 package import Fetching
 package import FileTrees
@@ -7,6 +7,8 @@ package import Reports
 package import Stages
 import Tasks
 
+/// The files are hashed on a node that has them, or else on this host. Results are cached by the source's layers and
+/// the import's selection.
 package struct ImportHashing: Sendable {
     /// The layers are named by their diff ids, lowest first.
     package typealias Local = @Sendable ([BlobDigest], ImportSelection) async throws -> (md5: String, exact: BlobDigest)

@@ -1,11 +1,11 @@
-// The `import-metadata-` tags of a repo (Tags.md#service-tags).
+// Reads and writes the `import-metadata-` tags of a repo (Tags.md#service-tags).
 package import Digests
 import Registry
 import Reports
 import Solver
 package import Stages
 
-/// What the tag of one import says.
+/// This is the content of one import's tag: its checksum, and the stage whose files were hashed.
 package struct ImportMetadata: Equatable, Sendable {
     package var checksum: ImportChecksum
     /// Whose files were hashed: `ImportSource.stageID` of the build that wrote the tag.
@@ -20,7 +20,9 @@ package struct ImportMetadata: Equatable, Sendable {
     private static let rsyncLabel = "weft.import-rsync-digest"
 
     package init(_ checksum: ImportChecksum, sourceStageID: String, hasRsyncGlobs: Bool = false) {
-        (self.checksum, self.sourceStageID, self.hasRsyncGlobs) = (checksum, sourceStageID, hasRsyncGlobs)
+        self.checksum = checksum
+        self.sourceStageID = sourceStageID
+        self.hasRsyncGlobs = hasRsyncGlobs
     }
 
     /// Nil without a checksum: werf writes such a tag again, too.
@@ -39,7 +41,7 @@ package struct ImportMetadata: Equatable, Sendable {
     }
 }
 
-/// `id` is werf's importSourceID.
+/// This is a repo's access to its import tags. `id` is werf's importSourceID.
 package protocol ImportTags: Sendable {
     /// By the build's last listing of the repo, without a request.
     func isListed(import id: String) async -> Bool
@@ -53,9 +55,9 @@ package protocol ImportTags: Sendable {
 extension RegistryRepo: ImportTags {
     package var importTags: (any ImportTags)? { self }
 
-    package func isListed(import id: String) async -> Bool { await seen.contains(ServiceTags.importPrefix + id) }
+    package func isListed(import id: String) async -> Bool { await otherTags().contains(ServiceTags.importPrefix + id) }
 
-    package func isListed(_ stage: StageID) async -> Bool { await seen.listing?.contains(stage) ?? false }
+    package func isListed(_ stage: StageID) async -> Bool { await registry.lastListed()?.contains(stage) ?? false }
 
     package func metadata(ofImport id: String) async throws -> ImportMetadata? {
         try await markers.labels(at: ServiceTags.importPrefix + id).flatMap(ImportMetadata.init(labels:))

@@ -1,4 +1,4 @@
-// Gets the blob of a layer into this host's store when something reads it: fetched, compressed or rewritten.
+// Gets the blob of a layer into this host's store when something reads it.
 import BlobStore
 import Digests
 import Fetching
@@ -9,6 +9,8 @@ import Stages
 import SystemPackage
 import Tasks
 
+/// A blob is fetched, compressed or rewritten on demand. The tasks of one process do not compress the same layer at the
+/// same time.
 struct LayerBlobs: Sendable {
     let store: Store
     var fetcher: LayerFetcher

@@ -1,4 +1,4 @@
-// Gets layers into one repository by the cheapest way: found there, mounted, uploaded by a node, or sent from this host.
+// Gets layers into one repository.
 import BlobStore
 import Digests
 import Fetching
@@ -7,6 +7,8 @@ import Registry
 import Reports
 import Tasks
 
+/// The pusher takes the cheapest way for each layer: it finds the blob in the repository, mounts it, has a node upload
+/// it, or sends it from this host.
 struct LayerPusher: Sendable {
     /// The blob in which the repository has the layer. `isPulled`: this host had to download it from another registry.
     typealias Pushed = (descriptor: Descriptor, isPulled: Bool)

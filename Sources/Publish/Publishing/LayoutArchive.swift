@@ -1,4 +1,4 @@
-// An OCI image layout in one tar, as buildx writes it for `type=oci` and `type=docker`.
+// Writes an OCI image layout into one tar, as buildx does for `type=oci` and `type=docker`.
 import BlobStore
 package import Digests
 package import Images
@@ -7,6 +7,8 @@ import Tasks
 
 // Safety: bytes are handed on within the call that gives them.
 
+/// All layers that the archive holds are fetched and verified when it is created, so a lost one is noticed before any
+/// byte is written.
 package struct LayoutArchive: Sendable {
     private let export: ImageExport
     private let image: ImageDocuments

@@ -1,4 +1,4 @@
-// The files of an OCI image layout (image-spec, image-layout.md): oci-layout, index.json and blobs.
+// Reads and writes the files of an OCI image layout: oci-layout, index.json and blobs (image-spec, image-layout.md).
 import BlobStore
 package import Digests
 import Glibc
@@ -9,6 +9,8 @@ package import SystemPackage
 
 // Safety: paths are passed to system calls for the length of the call only.
 
+/// Documents and the index are replaced atomically, so readers need no lock. A writer that changes the index must hold
+/// `withLock`.
 package struct LayoutDirectory: Sendable {
     /// The annotation with an entry's tag.
     package static let nameKey = ImageDocuments.referenceKey

@@ -1,6 +1,7 @@
-// A blob that is brought here only when somebody asks for its bytes.
+// Defers fetching a blob until its bytes are read.
 package import BlobStore
 
+/// The blob is opened on the first read, so an upload that the registry does not need fetches nothing.
 package actor LazyBlob {
     private let open: @Sendable () async throws -> (file: OwnedBlob, isFetched: Bool)
     private var opened: OwnedBlob?
@@ -13,7 +14,8 @@ package actor LazyBlob {
     package func file() async throws -> OwnedBlob {
         if let opened { return opened }
         let made = try await open()
-        (opened, isFetched) = (made.file, made.isFetched)
+        opened = made.file
+        isFetched = made.isFetched
         return made.file
     }
 }

@@ -1,4 +1,4 @@
-// The images of a local repo, read from the store.
+// Reads the images of a local repo from the store.
 package import BlobStore
 package import Digests
 import Fetching
@@ -7,7 +7,8 @@ package import Stages
 import Synchronization
 import SystemPackage
 
-/// The images of a local repo, as bases and for commands that use them.
+/// These are a local repo's images, for use as bases and by commands. A stage that has lost a document or a layer
+/// counts as missing.
 package struct LocalImages: PublishedLayers, OwnStages {
     private let store: Store
     private let project: String
@@ -75,7 +76,8 @@ package struct LocalImages: PublishedLayers, OwnStages {
     package func repository() throws -> RepositoryName { try RepositoryName("\(RepositoryName.localStore)/\(project)") }
 }
 
-/// The stages that were read: what a stage is never changes, and a chain of stages asks for its parents again and again.
+/// This caches the stages that were read. A stage never changes, and a chain of stages asks for its parents again and
+/// again.
 private final class KnownStages: Sendable {
     private let images = Mutex<[StageID: StoredImage]>([:])
 

@@ -1,4 +1,4 @@
-// The index of an image's platforms in a local repo: a tag that names their last stages (Storage.md).
+// Keeps the index of an image's platforms in a local repo, as a tag that names their last stages (Storage.md).
 import BlobStore
 import Digests
 import Images
@@ -8,7 +8,8 @@ import Stages
 
 extension LocalRepo {
     package func index(_ request: IndexRequest) async throws -> IndexOutcome? {
-        let (stages, tag) = (request.stages, request.stages.id.description)
+        let stages = request.stages
+        let tag = request.stages.id.description
         var manifests: [Descriptor] = []
         for entry in stages.entries {
             let image = try await images.image(of: entry.stage)

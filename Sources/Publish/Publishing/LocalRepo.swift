@@ -1,4 +1,4 @@
-// The repo of a node without a registry: tags are files, images lie in the store, nothing is compressed.
+// Keeps a build's stages on this host, without a registry.
 package import BlobStore
 package import Digests
 package import Fetching
@@ -9,6 +9,8 @@ package import Reports
 package import Solver
 package import Stages
 
+/// In this repo tags are files, images lie in the store, and nothing is compressed. It needs no ledger, because a tag's
+/// file is created exclusively and never overwritten.
 package struct LocalRepo: AdoptingRepo {
     let store: Store
     let project: String
@@ -116,8 +118,10 @@ package struct LocalRepo: AdoptingRepo {
         return (try write(order, root, after: listing), false)
     }
 
-    private func write(_ order: PublishRequest, _ root: BaseImage?, after listing: TagListing) throws -> PublishedStage {
-        var timestamp = PublishProtocol.timestamp(of: order, now: now(), after: [listing.greatestTimestamp(of: order.digest)])
+    private func write(_ order: PublishRequest, _ root: BaseImage?, after listing: TagListing) throws -> PublishedStage
+    {
+        var timestamp = PublishProtocol.timestamp(
+            of: order, now: now(), after: [listing.greatestTimestamp(of: order.digest)])
         let draft = ImageDraft(
             order, root: root, platform: platform, created: Timestamp.text(milliseconds: timestamp))
         let config = draft.config.encoded()

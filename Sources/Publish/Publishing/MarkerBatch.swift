@@ -1,12 +1,14 @@
-// Many service tags of which only the names say something, with one request for each (Tags.md#service-tags).
+// Writes many service tags that have no labels, with one request for each (Tags.md#service-tags).
 import Images
 import Registry
 import Synchronization
 import Tasks
 
-/// The tags share a config and a layer. Registries delete by digest, so an annotation gives each a manifest of its own.
+/// The tags of a batch share a config and a layer. Registries delete by digest, so an annotation gives each a manifest
+/// of its own.
 final class MarkerBatch: Sendable {
-    /// In the order in which they are tried. Docker's schema 2 does not define annotations, and a registry may reject them.
+    /// These are the forms of a manifest, in the order in which they are tried. Docker's schema 2 does not define
+    /// annotations, and a registry may reject them.
     private enum Form: Int {
         case docker, oci, ownConfig
     }
@@ -52,7 +54,8 @@ final class MarkerBatch: Sendable {
     }
 
     private func put(_ manifest: EncodedDocument, at tag: String, _ blobs: MarkerImages.Blobs) async throws {
-        let (client, repository) = (markers.client, markers.repository)
+        let client = markers.client
+        let repository = markers.repository
         do {
             try await client.putManifest(manifest, at: .tag(tag), of: repository)
         } catch let error as RegistryError where error.isForUnknownBlob {

@@ -1,9 +1,11 @@
-// Tiny images of which only the tag and the labels say something, as werf writes them into a repo (Tags.md).
+// Reads and writes service tags, as werf keeps them in a repo (Tags.md).
 package import Digests
 package import Images
 import Locks
 package import Registry
 
+/// A marker is an image with one empty layer, whose tag and labels carry all its meaning. No two markers may share a
+/// manifest, because registries delete by digest.
 package struct MarkerImages: Sendable {
     package let client: RegistryClient
     package let repository: RepositoryName

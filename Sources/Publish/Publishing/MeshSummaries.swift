@@ -1,4 +1,4 @@
-// Stage summaries from a mesh's ledger, for a host whose store lacks them (Publishing.md#reading-stages).
+// Gets stage summaries from a mesh's ledger, for a host whose store lacks them (Publishing.md#reading-stages).
 package import Digests
 import Images
 package import Ledgers
@@ -8,8 +8,8 @@ package import Solver
 import Synchronization
 import Tasks
 
-/// For planning only. The documents are not stored, so whatever builds on a stage, copies it or records it still reads
-/// its tag. Every failure is a cache miss.
+/// These summaries are for planning only. The documents are not stored, so whatever builds on a stage, copies it or
+/// records it still reads its tag. Every failure is a cache miss.
 package final class MeshSummaries: Sendable {
     /// Answers of one build that are also read from the registry: a repo that was copied in another form has other
     /// manifests under the same tags, and one that was restored may lack blobs.
@@ -53,7 +53,7 @@ package final class MeshSummaries: Sendable {
     }
 
     package func note(tags: [String]) {
-        let isLedgersRepo = RegistryRepo.hasLedger(tags) && (isLockNamed || !RegistryRepo.hasLockClients(tags))
+        let isLedgersRepo = RegistryRepo.hasLedger(tags) && (isLockNamed || !RegistryTags.hasLockClients(tags))
         state.withLock { $0.isLedgersRepo = isLedgersRepo }
     }
 

@@ -4,6 +4,8 @@ package import Digests
 package import Images
 package import SystemPackage
 
+/// The layout's index is replaced last and atomically, so readers never see half an image. Images with other names are
+/// kept.
 package struct OCILayout: Sendable {
     /// An image and its name in the layout.
     package struct Entry: Sendable {

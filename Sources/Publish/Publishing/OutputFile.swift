@@ -1,10 +1,11 @@
-// A file of an export, at a path that the user chose: it appears whole or not at all.
+// Writes one file of an export, at a path that the user chose.
 import Glibc
 import Linux
 import SystemPackage
 
 // Safety: paths and buffers are passed to system calls for the length of the call only.
 
+/// The file appears whole or not at all. It replaces only a regular file.
 final class OutputFile {
     private let file: AtomicFile
 

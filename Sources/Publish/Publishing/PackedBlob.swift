@@ -1,8 +1,9 @@
-// Layer blobs of the store: their bytes, with a check on the way.
+// Copies a layer's blob out of the store.
 import BlobStore
 import Digests
 import Images
 
+/// The copy is hashed on the way. A mismatch is found only at the end, so the caller must then discard what it has got.
 enum PackedBlob {
     /// Bytes that are read and hashed at a time.
     private static let chunkBytes = 256 << 10

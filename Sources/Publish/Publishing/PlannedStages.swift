@@ -1,9 +1,11 @@
-// The bases of a dry run: it names a stage of a secondary repo as if it had been copied, and copies nothing.
+// Resolves the bases of a dry run.
 import Digests
 package import Fetching
 package import Images
 package import Stages
 
+/// A dry run copies nothing, so this names a stage of a secondary repo as if it had been copied. Digests are then those
+/// of a real build.
 package struct PlannedStages: OwnStages {
     private let own: any OwnStages
     private let repo: String

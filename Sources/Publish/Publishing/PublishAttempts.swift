@@ -1,8 +1,9 @@
-// Limits and spaces the attempts at one publication. All variants of a digest share one compare-and-set, so a publisher
-// can lose to each of the others in turn.
+// Limits and spaces the attempts at one publication.
 import Digests
 import Ledgers
 
+/// All variants of a digest share one compare-and-set, so a publisher can lose to each of the others in turn. The limit
+/// on attempts is therefore high while others make progress, and low while nobody does.
 struct PublishAttempts {
     /// Attempts on a list that has no newer record than the one before.
     private static let stalledMax = 16
@@ -29,7 +30,8 @@ struct PublishAttempts {
     /// False when no attempt is left.
     mutating func begin(on list: PublicationList) -> Bool {
         if count > 0, list.greatestTimestamp == newest { stalled += 1 }
-        (count, newest) = (count + 1, list.greatestTimestamp)
+        count = count + 1
+        newest = list.greatestTimestamp
         return stalled < Self.stalledMax && count <= Self.countMax
     }
 

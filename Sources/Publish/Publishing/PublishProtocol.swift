@@ -1,4 +1,5 @@
-// How builders agree on one publication of a stage: candidates, choice, record, tag, check (Publishing.md).
+// The protocol by which builders agree on one publication of a stage: list, choose, record, tag and check
+// (Publishing.md).
 import Digests
 import Images
 import Ledgers
@@ -6,25 +7,32 @@ import Locks
 import Reports
 import Solver
 
+/// An agreement either adopts a stage that another builder has published, or records this build's in the ledger and
+/// then tags it. The record always comes before the tag, so of the builders that share a ledger only one wins, even if
+/// the lock is lost.
 struct PublishProtocol: Sendable {
     let tags: any StageTags
     let ledger: any Ledger
     let locks: any PublishLock
     let project: String
-    /// Builders that nobody told us of may publish to the repo, too: it is listed once more after each tag.
+    /// Builders without these locks may publish to the repo too, so it is listed once more after each tag.
     let isSharedUnknown: Bool
     /// Unix milliseconds.
     let now: @Sendable () -> Int64
     let nonce: @Sendable () -> String
-    /// Measures the pauses between two looks.
+    /// Measures the pauses between polls and retries.
     let clock: any Clock<Duration>
     let report: @Sendable (BuildEvent) -> Void
 
     /// Times that the lock is taken for one publication.
     private static let lockingsMax = 16
 
-    /// Under the lock: look again, choose, and only where nobody published record and tag. A lock that was lost on the way
-    /// is taken again, and everything is looked at again.
+    var records: StageRecords { StageRecords(tags: tags, ledger: ledger, nonce: nonce, clock: clock, report: report) }
+
+    var writer: TagWriter { TagWriter(tags: tags, ledger: ledger, records: records, clock: clock, report: report) }
+
+    /// Under the lock, lists the digest again and chooses. Only if nothing is chosen does it record and tag this
+    /// build's stage. If the lock is lost on the way, it is taken again and the choice starts over.
     func decide(
         _ order: PublishRequest, _ manifest: EncodedDocument, _ image: Publication.Image
     ) async throws -> (PublishedStage, isAdopted: Bool) {
@@ -63,7 +71,7 @@ struct PublishProtocol: Sendable {
             if let published = try await record(order, manifest, image, list, listing) {
                 let isSure = await held.isHeld() && !isSharedUnknown && !tags.hasStrangers(listing)
                 guard !isSure, try await isOutrun(published, order) else { return (published, false) }
-                // Chosen like any other, and recorded.
+                // The next attempt chooses again, and records the other builder's stage if it prefers that.
                 own = published.id
             }
         }
@@ -73,7 +81,7 @@ struct PublishProtocol: Sendable {
     /// The digest's records for another attempt; nil when there were too many.
     private func nextList(of digest: StageDigest, _ attempts: inout PublishAttempts) async throws -> PublicationList? {
         if let pause = attempts.pause(seed: nonce) { try await clock.sleep(for: pause) }
-        let list = try await finishInterrupted(of: digest)
+        let list = try await writer.finishInterrupted(of: digest)
         return attempts.begin(on: list) ? list : nil
     }
 
@@ -86,7 +94,8 @@ struct PublishProtocol: Sendable {
     }
 
     private func adoptAlone(_ adoption: Adoption, _ manifest: EncodedDocument) async throws -> PublishedStage? {
-        let (id, summary) = (adoption.id, adoption.summary)
+        let id = adoption.id
+        let summary = adoption.summary
         var attempts = PublishAttempts()
         while let list = try await nextList(of: id.digest, &attempts) {
             let known = list.find(id)
@@ -98,9 +107,9 @@ struct PublishProtocol: Sendable {
             let listing = try await listing(of: id.digest, list)
             try await requireLedger(listing)
             guard known?.state != .rejected, !listing.isRejected(id) else { return nil }
-            if isThere { return adoption.accepted(try await describe(id)) }
-            let rivals = try await candidates(of: id.digest, list.publications.filter { $0.id != id }, listing)
-            guard try await adoption.isStillChosen(beside: rivals, reading: { try await read($0, list) }) else {
+            if isThere { return adoption.accepted(try await records.describe(id)) }
+            let rivals = try await records.candidates(of: id.digest, list.publications.filter { $0.id != id }, listing)
+            guard try await adoption.isStillChosen(beside: rivals, reading: { try await records.read($0, list) }) else {
                 return nil
             }
             let manifest = try await tags.acceptedForm(of: manifest)
@@ -113,14 +122,14 @@ struct PublishProtocol: Sendable {
             let proposed = try await ledger.append(publication, on: list.version, clock: clock)
             if list.omits(id, given: proposed) { return nil }
             guard case .won = proposed else { continue }
-            guard try await putTag(publication, manifest) else { return nil }
+            guard try await writer.putTag(publication, manifest) else { return nil }
             return try tags.remember(id, manifest.digest).published(id, repo: tags.name, isRemote: true, added: nil)
         }
         throw attempts.exhausted(id.description)
     }
 
-    /// Equal digests and other bytes: whoever built later goes on with what was published first. That accuses nobody: files
-    /// bear the time at which a step wrote them, and theirs are not here to be compared.
+    /// Warns when the adopted stage has other layers than this build's. That need not be a fault: layers hold the times
+    /// at which a step wrote its files, and the other build's files are not here to be compared.
     private func noteDifference(
         _ published: PublishedStage, _ image: Publication.Image, _ order: PublishRequest
     ) async throws {
@@ -139,6 +148,6 @@ struct PublishProtocol: Sendable {
         if try await tags.listed(startingWith: order.digest.hex) == [own.id.description] { return false }
         var search = StageSearch(order, among: try await tags.listed().candidates(of: order.digest))
         search.add(own)
-        return try await search.next(reading: describe).map { $0.id != own.id } ?? false
+        return try await search.next(reading: records.describe).map { $0.id != own.id } ?? false
     }
 }

@@ -1,5 +1,6 @@
-// Why nothing was published, or written out, in words for people.
+// Defines the general error of publishing and exporting.
 
+/// Something could not be published or written. The description is a message for the user.
 package struct PublishingError: Error, Sendable, CustomStringConvertible {
     package let description: String
 

@@ -1,9 +1,11 @@
-// An image on its way into a registry: its documents, changed where registries would reject them.
+// Prepares an image's documents for a registry.
 import BlobStore
 import Digests
 import Images
 import Registry
 
+/// These are the manifest and config of an image on its way to a registry. An existing image keeps its bytes, unless it
+/// needs a placeholder layer.
 struct PushedImage: Sendable {
     let manifest: Manifest
     let document: EncodedDocument
@@ -15,7 +17,9 @@ struct PushedImage: Sendable {
     init(_ config: EncodedDocument, layers: [Descriptor], style: ImageStyle = .standard, platform: Platform? = nil) {
         manifest = style.manifest(config: config.descriptor, layers: layers, for: platform)
         document = manifest.encoded()
-        (self.config, self.style, self.platform) = (config, style, platform)
+        self.config = config
+        self.style = style
+        self.platform = platform
     }
 
     /// Byte for byte as the store has it.

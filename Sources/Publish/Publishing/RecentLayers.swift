@@ -1,8 +1,8 @@
-// The layers that were found in the store a moment ago: the stages of one image ask for the same ones, one after the other.
+// Caches which layers were just found in the store, since an image's stages ask for the same ones.
 import Digests
 import Synchronization
 
-/// Only presence is kept, and so briefly that a layer could as well have been removed right after it was looked for.
+/// The cache keeps only presence, and so briefly that a layer could as well have been removed right after the check.
 final class RecentLayers: Sendable {
     static let millisecondsMax: Int64 = 100
 

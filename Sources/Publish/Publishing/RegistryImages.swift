@@ -1,4 +1,4 @@
-// Images of stages in a registry's repository; manifests are immutable, so each is fetched once per node.
+// Reads the images of stages from a repository of a registry.
 package import BlobStore
 package import Digests
 import Fetching
@@ -6,13 +6,16 @@ package import Images
 package import Registry
 package import Stages
 
+/// A stage's manifest does not change, so its documents are fetched once and cached in the store. A cached stage is no
+/// proof that its tag still exists.
 package struct RegistryImages: PublishedLayers, OwnStages {
     package var isLocal: Bool { false }
 
     let client: RegistryClient
     let repository: RepositoryName
     private let store: Store
-    /// The folder of remembered tags; named by the repository's hash, since names may be longer than a file's.
+    /// The directory of cached tags. It is named by the repository's hash, since a repository's name may be too long
+    /// for a file.
     private let cache: String
     static let cachePrefix = "cache-"
 
@@ -141,7 +144,7 @@ package struct RegistryImages: PublishedLayers, OwnStages {
     }
 }
 
-/// What bears a stage's name is no stage.
+/// A tag has the name of a stage, but does not hold a usable image.
 struct UnusableStage: Error, CustomStringConvertible {
     let description: String
     /// Its tag holds nothing: not any more, or not yet.

@@ -1,4 +1,4 @@
-// The index of an image's platforms in a registry's repository: checked against its stages, and written if it differs.
+// Checks the index of an image's platforms in a registry against its stages, and writes it if it differs.
 import Digests
 import Fetching
 import Images
@@ -7,7 +7,8 @@ import Registry
 import Reports
 package import Solver
 
-/// Nothing of an index is cached between builds: werf pushes it again in each of its builds, with other bytes.
+/// The index lists the last stage of each platform. Nothing of it is cached between builds, because werf pushes it
+/// again in each of its builds, with other bytes.
 struct RegistryIndex: Sendable {
     let images: RegistryImages
     /// As the user wrote it.
@@ -93,14 +94,16 @@ struct RegistryIndex: Sendable {
 
 extension RegistryRepo {
     package func index(_ request: IndexRequest) async throws -> IndexOutcome? {
-        let index = RegistryIndex(images: images, repo: name, stages: request.stages)
+        let index = RegistryIndex(images: registry.images, repo: place.name, stages: request.stages)
         let id = request.stages.id
         if request.isCheck { return try await index.find().map { IndexOutcome(facts: $0, isWritten: false) } }
-        if await seen.contains(id.description), let facts = try await index.find() {
+        if await otherTags().contains(id.description), let facts = try await index.find() {
             return IndexOutcome(facts: facts, isWritten: false)
         }
         do {
-            return try await locks.holding(project: project, digest: id.digest) { _ in try await index.write() }
+            return try await agreement.locks.holding(project: place.project, digest: id.digest) { _ in
+                try await index.write()
+            }
         } catch let gone as RegistryIndex.StageGone {
             fetcher.broken.note(gone.stage, reason: "its tag holds no manifest")
             throw gone

@@ -1,4 +1,4 @@
-// The warning that werf would deploy another variant of a stage (Werf.md#where-digests-differ).
+// Warns that werf would deploy another variant of a stage (Werf.md#where-digests-differ).
 import Digests
 import Reports
 import Solver
@@ -11,7 +11,8 @@ extension RegistryRepo {
     func warnOfVariants(
         of id: StageID, _ selection: Selection, _ isAncestor: @escaping AncestryCheck, title: StageTitle?
     ) async {
-        let listed = await seen.listing?.candidates(of: id.digest, notBefore: selection.parent?.timestamp ?? 0) ?? []
+        let listed =
+            await registry.lastListed()?.candidates(of: id.digest, notBefore: selection.parent?.timestamp ?? 0) ?? []
         // A copied stage keeps its timestamp, and may become the first itself. One that is broken is no variant.
         var search = StageSearch(
             Selection(commits: selection.commits), among: listed.filter { title == nil ? $0 != id : $0 < id },
@@ -22,8 +23,8 @@ extension RegistryRepo {
         let stage = title.map { "the stage \($0)" } ?? "a stage copied from a secondary repo"
         report(
             .warning(
-                "\(stage) is a second variant of its digest in \(name): \(id) beside \(other). werf takes the first "
-                    + "variant whatever it was built from, so deploy by the build report (weft build "
+                "\(stage) is a second variant of its digest in \(place.name): \(id) beside \(other). werf takes the "
+                    + "first variant whatever it was built from, so deploy by the build report (weft build "
                     + "--save-build-report, werf converge --use-build-report)"))
     }
 }

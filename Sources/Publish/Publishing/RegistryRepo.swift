@@ -1,4 +1,4 @@
-// A repository of a registry as the place of stages: blobs first, then one publication under the lock, then its tag.
+// Keeps a build's stages in a repository of a registry.
 package import BlobStore
 package import Digests
 package import Fetching
@@ -10,55 +10,37 @@ package import Reports
 package import Solver
 import Stages
 import Synchronization
-import Tasks
 
+/// This is one build's repo in a registry. It pushes a stage's blobs first and without a lock. Then `PublishProtocol` decides
+/// under the lock whether the stage is recorded and tagged.
 package final class RegistryRepo: RejectingRepo {
-    let client: RegistryClient
-    let repository: RepositoryName
-    /// As the user wrote it: the report's and the dependencies' name of the repo.
-    let name: String
-    let project: String
-    let store: Store
-    let isSharedUnknown: Bool
-    let isLockNamed: Bool
-    private let isOfThisHost: Bool
-    /// It was said that others may publish at the same time.
+    let place: Place
+    let registry: RegistryTags
+    let agreement: PublishProtocol
+    /// The warning that others may publish at the same time was given.
     private let isWarned = Atomic(false)
-    /// The images of which it was said that a stage has several variants; nil stands for copied stages.
+    /// The images that have had the warning about several variants. Nil stands for copied stages.
     let imagesWithVariants = Mutex<Set<String?>>([])
-    let locks: any PublishLock
-    let ledger: any Ledger
-    let nonce: @Sendable () -> String
     let fetcher: LayerFetcher
-    let platform: Platform
+    private let platform: Platform
     let markers: MarkerImages
     let protection: ImageProtection
-    /// The digests of stages that a cleanup has marked. A replacement must have another manifest.
-    let markedDigests = Mutex<Set<StageDigest>>([])
     /// A cleanup took stages of this build, which starts over.
     let hasLostStages = Atomic(false)
-    let now: @Sendable () -> Int64
-    /// Of the host's clock from those of nodes, in milliseconds.
-    let nodesClockOffsets: @Sendable () -> [String: Int64]
     let report: @Sendable (BuildEvent) -> Void
-    let seen = SeenTags()
-    let lister: TagLister
-    let listings = SharedRead<(names: [String], listing: TagListing)>()
-    let uploadedLayers = UploadedLayers()
-    let markerWrites = SingleFlight<String>()
-    /// Tags that `putMarker` has written.
-    let writtenMarkers = Mutex<Set<String>>([])
-    private let isClockReported = Atomic(false)
+    private let uploadedLayers = UploadedLayers()
 
+    /// The place says which repository is meant, and who else may publish to it.
     package struct Place: Sendable {
         package let client: RegistryClient
         package let repository: RepositoryName
+        /// As the user wrote it: the report's and the dependencies' name of the repo.
         package let name: String
         package let project: String
         package let store: Store
-        /// Builders that nobody told us of may publish to the repo, too: it is listed once more after each tag.
+        /// Builders without these locks may publish to the repo too, so it is listed once more after each tag.
         package let isSharedUnknown: Bool
-        /// Somebody said where locks are held.
+        /// The user has said where locks are held.
         package let isLockNamed: Bool
         /// No other host reaches its registry.
         package let isOfThisHost: Bool
@@ -85,80 +67,68 @@ package final class RegistryRepo: RejectingRepo {
         nodesClockOffsets: @escaping @Sendable () -> [String: Int64],
         nonce: @escaping @Sendable () -> String, report: @escaping @Sendable (BuildEvent) -> Void
     ) {
-        client = place.client
-        repository = place.repository
-        lister = TagLister(client: client, repository: repository, early: place.earlyListing)
-        name = place.name
-        project = place.project
-        store = place.store
-        isSharedUnknown = place.isSharedUnknown
-        isLockNamed = place.isLockNamed
-        isOfThisHost = place.isOfThisHost
-        self.locks = locks
-        self.ledger = ledger
-        self.nonce = nonce
+        self.place = place
         self.fetcher = fetcher
         self.platform = platform
         markers = meta.primary
         protection = ImageProtection(meta, cleanup: cleanup, nonce: nonce) { report(.warning($0)) }
-        self.now = now
-        self.nodesClockOffsets = nodesClockOffsets
+        registry = RegistryTags(
+            place, fetcher: fetcher, markers: markers, pins: protection.pins, now: now,
+            nodesClockOffsets: nodesClockOffsets, report: report)
+        agreement = PublishProtocol(
+            tags: registry, ledger: ledger, locks: locks, project: place.project,
+            isSharedUnknown: place.isSharedUnknown, now: now, nonce: nonce, clock: ContinuousClock(),
+            report: report)
         self.report = report
     }
 
     package func tags() async throws -> [String] {
         // A build that starts over may have met a lost blob.
         uploadedLayers.forget()
-        let (names, listing) = try await list()
+        let (names, listing) = try await registry.list()
         try await protection.verifyMetaRepo(among: names)
-        if hasStrangers(listing) { noteOtherLocks() }
+        if registry.hasStrangers(listing) { noteOtherLocks() }
         return names
     }
 
-    package func otherTags() async -> Set<String> { await seen.listing?.others ?? [] }
+    /// Whether a repo with these tags is published to by a mesh's ledger.
+    package static func hasLedger(_ tags: [String]) -> Bool {
+        tags.contains { $0.hasPrefix(PublishProtocol.ledgerTagPrefix) }
+    }
+
+    package func otherTags() async -> Set<String> { await registry.lastListed()?.others ?? [] }
 
     /// Without their locks this build may publish what somebody else is publishing.
     private func noteOtherLocks() {
         isWarned.store(true, ordering: .relaxed)
         report(
             .warning(
-                "other builds publish to \(name) using a synchronization server, and this build does not: pass the "
-                    + "same server with --synchronization (werf's default is https://synchronization.werf.io), or "
-                    + ":local if only this host publishes"))
+                "other builds publish to \(place.name) using a synchronization server, and this build does not: "
+                    + "pass the same server with --synchronization (werf's default is "
+                    + "https://synchronization.werf.io), or :local if only this host publishes"))
     }
 
-    /// Of a build that publishes something: who only uses what is there is in nobody's way.
+    /// Warns only a build that publishes something: one that only reuses stages cannot conflict with others.
     func noteUnknownBuilders() {
-        guard isSharedUnknown, !isOfThisHost, !isWarned.exchange(true, ordering: .relaxed) else { return }
+        guard place.isSharedUnknown, !place.isOfThisHost, !isWarned.exchange(true, ordering: .relaxed) else { return }
         report(
             .warning(
-                "other hosts may publish to \(name) at the same time, and this build uses local locks: pass a shared "
-                    + "lock server with --synchronization, or :local if only this host publishes"))
+                "other hosts may publish to \(place.name) at the same time, and this build uses local locks: pass "
+                    + "a shared lock server with --synchronization, or :local if only this host publishes"))
     }
 
-    func warnOfClock(_ warning: String) {
-        if !isClockReported.exchange(true, ordering: .relaxed) { report(.warning(warning)) }
-    }
-
-    var images: RegistryImages { RegistryImages(client: client, repository: repository, store: store) }
-
-    var agreement: PublishProtocol {
-        PublishProtocol(
-            tags: self, ledger: ledger, locks: locks, project: project, isSharedUnknown: isSharedUnknown, now: now,
-            nonce: nonce, clock: ContinuousClock(), report: report)
-    }
-
-    package func describe(_ id: StageID) async throws -> PublishedStage? { try await agreement.describe(id) }
+    package func describe(_ id: StageID) async throws -> PublishedStage? { try await agreement.records.describe(id) }
 
     package func reject(_ id: StageID, reason: String) async throws {
-        try await agreement.reject(id, reason: reason)
+        try await agreement.records.reject(id, reason: reason)
     }
 
     package func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {
-        guard let listing = await seen.listing else { return nil }
+        guard let listing = await registry.lastListed() else { return nil }
         let page = try await agreement.sweep(records, listing, after: last)
         if page.count > 0 {
-            report(.detail("\(page.count) stages were dropped from the ledger: their tags are missing from \(name)"))
+            report(
+                .detail("\(page.count) stages were dropped from the ledger: their tags are missing from \(place.name)"))
         }
         return page.last
     }
@@ -166,39 +136,33 @@ package final class RegistryRepo: RejectingRepo {
     /// Layers of one image that go up at once: each may hold a connection, and compress on several threads.
     static let layersAtOnce = 4
 
-    func pusher(for subject: String) -> LayerPusher {
-        LayerPusher(
-            blobs: LayerBlobs(store: store, fetcher: fetcher, report: report), client: client, repository: repository,
-            subject: subject)
-    }
-
     package func publish(_ order: PublishRequest) async throws -> PublishOutcome {
         let clock = ContinuousClock()
         let start = clock.now
         noteUnknownBuilders()
         let root = try await fetcher.image(of: order.content)
-        let created = Timestamp.text(milliseconds: now())
+        let created = Timestamp.text(milliseconds: agreement.now())
         var draft = ImageDraft(order, root: root, platform: platform, created: created)
         // `imageSpec` inherits the time, and would give the very manifest that the cleanup deletes.
-        if markedDigests.withLock({ $0.contains(order.digest) }) { draft.config.created = created }
+        if registry.isMarked(order.digest) { draft.config.created = created }
         // A config that holds the present time is not in the registry yet.
-        let (pushed, layers) = try await pusher(for: order.title.description).push(
+        let (pushed, layers) = try await registry.pusher(for: order.title.description).push(
             draft, built: order.content.layers.map(\.diffID), isConfigNew: draft.config.created == created,
             uploadedLayers)
         let pulledFrom: BaseSource? = layers.contains(where: \.isPulled) ? .registry : nil
-        let descriptors = layers.map(\.descriptor)
-        let (config, manifest) = (pushed.config, pushed.document)
-        let diffIDs = try pushed.keep(in: store).config.diffIDs
+        let config = pushed.config
+        let manifest = pushed.document
+        let diffIDs = try pushed.keep(in: place.store).config.diffIDs
         // The ledger's record names them: whoever finishes the publication after a crash must find them.
-        try store.blobs.sync([config.digest, manifest.digest])
+        try place.store.blobs.sync([config.digest, manifest.digest])
         do {
             let image = Publication.Image(
                 manifestBytes: manifest.bytes, config: config.digest, diffIDs: diffIDs)
             let (published, isAdopted) = try await agreement.decide(order, manifest, image)
             await warnOfVariants(of: published.id, order.selection, order.isAncestor, title: order.title)
-            let isAsMade = try await isAdopted ? summary(published.id).diffIDs == image.diffIDs : true
+            let isAsMade = try await isAdopted ? registry.summary(published.id).diffIDs == image.diffIDs : true
             fetcher.note(order.content.layers, publishedIn: published.facts.id)
-            let made = descriptors.suffix(order.content.layers.count).map(\.digest)
+            let made = layers.suffix(order.content.layers.count).map(\.descriptor.digest)
             fetcher.caches?.note(published.facts.id, made: made)
             return PublishOutcome(
                 published: published, isAdopted: isAdopted, layers: isAsMade ? order.content.layers : nil,
@@ -215,18 +179,8 @@ package final class RegistryRepo: RejectingRepo {
     /// The registry refused the manifest: perhaps it has lost a layer of the stage that this one is built on.
     private func noteLoss(_ order: PublishRequest, _ root: BaseImage?, _ error: RegistryError) async throws {
         for layer in root?.manifest.layers ?? [] {
-            guard try await !client.blobExists(layer.digest, of: repository) else { continue }
+            guard try await !place.client.blobExists(layer.digest, of: place.repository) else { continue }
             return fetcher.note(error, in: order.content)
         }
     }
-}
-
-/// The last listing of the repo's tags.
-actor SeenTags {
-    private(set) var listing: TagListing?
-
-    func set(_ listing: TagListing) { self.listing = listing }
-
-    /// - Parameter tag: of no stage.
-    func contains(_ tag: String) -> Bool { listing?.others.contains(tag) ?? false }
 }

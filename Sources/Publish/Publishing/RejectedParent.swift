@@ -1,7 +1,9 @@
-// Why a stage was not published that stands on one that counts no more since it was planned: planned again, it can be.
+// Defines the error for a stage whose parent became unusable during the build.
 import Digests
 import Stages
 
+/// A stage was not published because its parent was rejected or deleted after the build was planned. Planning again
+/// resolves that.
 struct RejectedParent: Error, CustomStringConvertible {
     let parent: StageID
     let child: StageTitle

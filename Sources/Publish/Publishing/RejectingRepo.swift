@@ -1,8 +1,9 @@
-// A repo that can be told that one of its stages is of no use.
+// Defines a repo in which unusable stages can be rejected.
 package import Digests
 package import Ledgers
 package import Solver
 
+/// This repo can mark a stage so that no build chooses it again, and can tell the ledger which stages it has lost.
 package protocol RejectingRepo: StageRepo {
     /// Nil for `:local`, which has no service tags.
     var importTags: (any ImportTags)? { get }

@@ -6,7 +6,8 @@ package import Stages
 import Synchronization
 import Tasks
 
-/// One for each build (StapelFiles.md#checksums).
+/// Each build has one instance, which gives the same answer for an import throughout the build
+/// (StapelFiles.md#checksums).
 package final class RepoImportChecksums: ImportChecksums {
     package typealias Compute = @Sendable (ImportSource) async throws -> ImportChecksum
 
@@ -85,7 +86,7 @@ package final class RepoImportChecksums: ImportChecksums {
     }
 }
 
-/// What this store knows about one import from one source stage.
+/// This is what the store has cached about one import from one source stage.
 private struct ImportRecord: Equatable {
     /// The repo's tag that had this checksum.
     enum Tag: Equatable {
@@ -97,7 +98,10 @@ private struct ImportRecord: Equatable {
     let checksum: ImportChecksum
     let tag: Tag
 
-    init(_ checksum: ImportChecksum, tag: Tag = .unknown) { (self.checksum, self.tag) = (checksum, tag) }
+    init(_ checksum: ImportChecksum, tag: Tag = .unknown) {
+        self.checksum = checksum
+        self.tag = tag
+    }
 
     /// Cleanup deletes a tag together with the stage that it names. While that stage exists, a listed tag is the same one.
     func isCurrent(in tags: any ImportTags) async -> Bool {

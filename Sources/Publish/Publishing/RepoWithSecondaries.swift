@@ -1,4 +1,4 @@
-// A repo beside which others are looked at (werf's secondary repos): a stage of theirs that is chosen is copied first.
+// Adds werf's secondary repos to a build's own repo.
 import BlobStore
 package import Digests
 import Images
@@ -11,7 +11,8 @@ package import Stages
 import Synchronization
 import Tasks
 
-/// Nothing is written to the secondary repos. One that does not answer has no stages, and the build goes on.
+/// A stage that is chosen in a secondary repo is copied to the own repo first, and nothing is written to a secondary
+/// one. A secondary repo that does not answer has no stages, and the build goes on.
 package final class RepoWithSecondaries: RejectingRepo {
     private let own: any AdoptingRepo
     private let others: [SecondaryRepo]
@@ -59,7 +60,8 @@ package final class RepoWithSecondaries: RejectingRepo {
     package func adopt(_ id: StageID, from repo: Int, selection: Selection, isAncestor: @escaping AncestryCheck)
         async throws -> PublishedStage?
     {
-        let (other, listed) = (others[repo - 1], listed.withLock { $0 })
+        let other = others[repo - 1]
+        let listed = listed.withLock { $0 }
         let stage = try await unlessUnusable(id, of: other) {
             try await own.adopt(id, from: other, selection: selection, isAncestor: isAncestor, beside: listed)
         }

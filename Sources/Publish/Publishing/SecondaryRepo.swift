@@ -1,10 +1,11 @@
-// A repo that is only read: a registry's, or the `:local` one.
+// Defines a repo from which stages are only read.
 package import BlobStore
 import Digests
 package import Images
 package import Registry
 import Stages
 
+/// A secondary repo is a registry's repository or the `:local` one. A build never writes to it.
 package enum SecondaryRepo: Sendable {
     case registry(RegistryImages)
     case local(LocalImages)

@@ -1,4 +1,4 @@
-// One read of changing state for all callers that wait for it, such as the tag listings of concurrent publications.
+// Lets concurrent callers share one read of changing state, such as a listing of tags.
 import Synchronization
 import Tasks
 

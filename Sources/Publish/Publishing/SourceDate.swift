@@ -1,11 +1,12 @@
-// `SOURCE_DATE_EPOCH` in an export: the time, and the part of an image that gets it (Dockerfiles.md#source_date_epoch).
+// Applies `SOURCE_DATE_EPOCH` to an export (Dockerfiles.md#source_date_epoch).
 import Digests
 import Fetching
 import Images
 import Reports
 import Stages
 
-/// Stages keep their real times, by which cleanup tells their age.
+/// The date applies to the part of an exported image that the project built. Stages keep their real times, by which
+/// cleanup tells their age.
 struct SourceDate: Sendable {
     /// Since 1970.
     let seconds: Int64

@@ -1,10 +1,12 @@
-// Reads a repo's images for `weft export`: without service labels, and with the user's time and compression.
+// Reads a repo's images for `weft export`.
 import Digests
 package import Fetching
 package import Images
 package import Reports
 import Stages
 
+/// The exported images have no service labels, and have the user's time and compression. The stages themselves are not
+/// changed.
 package struct StageExport: Sendable {
     let images: any PublishedLayers
     package let export: ImageExport

@@ -1,9 +1,10 @@
-// Applies a `Selection` to one repo: reads the candidates and checks the commits that the rule asks about.
+// Applies a `Selection` to one repo.
 import Digests
 import Solver
 import Stages
 import Tasks
 
+/// The search reads candidates and checks commits only when the rule asks for them, and reads no candidate twice.
 struct StageSearch {
     /// Nil for a stage that is gone or broken.
     typealias Read = @Sendable (StageID) async throws -> PublishedStage?

@@ -1,10 +1,11 @@
-// What a build must know of a stage that it only reuses, kept with the stage's name: its documents are not read then.
+// Defines what a build must know of a stage that it only reuses, without reading its documents.
 import Digests
 import Reports
 import Solver
 import Stages
 
-/// Drawn from a manifest and its config, which never change under one stage id.
+/// A summary is derived from a manifest and its config. Those never change under one stage ID, so it is cached with the
+/// stage's tag.
 struct StageSummary: Hashable, Sendable {
     let manifestDigest: BlobDigest
     let configDigest: BlobDigest
@@ -130,7 +131,8 @@ extension StageSummary {
 
     private static func unescaped(_ text: ArraySlice<UInt8>) -> String {
         guard firstIndex(of: percent, in: text) != nil else { return string(text) }
-        var (bytes, rest): ([UInt8], _) = ([], text)
+        var bytes: [UInt8] = []
+        var rest = text
         while let plain = take(upTo: percent, from: &rest) {
             bytes += plain + [UInt8(string(rest.prefix(2)), radix: 16) ?? percent]
             rest = rest.dropFirst(2)

@@ -1,9 +1,11 @@
-// What builders need of a repo to agree on a stage: its tags, and the images behind them.
+// Defines what `PublishProtocol` needs of a repo: its tags, and the images behind them.
 import Digests
 import Images
 import Ledgers
 import Solver
 
+/// This is a repo as the publication protocol sees it. `RegistryTags` implements it for a registry, and the simulation
+/// for a model of one.
 protocol StageTags: Sendable {
     /// As the user wrote it: the report's and the dependents' name of the repo.
     var name: String { get }
@@ -42,4 +44,5 @@ protocol StageTags: Sendable {
     func warnOfClock(_ warning: String)
 }
 
+/// The tag is immutable, and already has another manifest.
 struct TagTaken: Error {}

@@ -1,9 +1,10 @@
-// The manifest and config of a published stage, kept in the store: what later builds need is read from there.
+// Keeps the manifest and config of a published stage in the store, for later builds.
 import BlobStore
 import Digests
 import Images
 import Stages
 
+/// This is a stage's decoded manifest and config, with the digests of their original bytes.
 struct StoredImage: Sendable {
     let manifest: Manifest
     let manifestDigest: BlobDigest

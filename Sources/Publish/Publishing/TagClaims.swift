@@ -1,9 +1,11 @@
-// Images of local repos, and what is remembered of registries, as those who clean the store see them.
+// Tells the store's garbage collection what the tags of local repos and the cached tags of registries need.
 package import BlobStore
 import Digests
 import Images
 import Solver
 
+/// A local stage claims its documents and layers. A registry's cached stage claims only its documents, and a rejected
+/// stage claims nothing.
 package struct TagClaims: StoreClaims {
     private let store: Store
 

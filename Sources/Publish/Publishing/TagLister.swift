@@ -3,6 +3,8 @@ import Images
 import Registry
 import Synchronization
 
+/// The lister asks for a prefix only if the last full listing was sorted and paged by `last=`. Otherwise the caller
+/// must list all tags.
 final class TagLister: Sendable {
     private struct State {
         /// The last listing, if it came in byte order and in pages by `last=`.

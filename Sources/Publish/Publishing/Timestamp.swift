@@ -1,6 +1,7 @@
-// Times as RFC 3339 texts and back, in UTC.
+// Converts times to and from RFC 3339 texts.
 import GoCompat
 
+/// Texts are written in UTC with milliseconds, and are read with any offset.
 package enum Timestamp {
     private static let secondsPerDay: Int64 = 86_400
 

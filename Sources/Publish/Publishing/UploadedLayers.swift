@@ -1,9 +1,10 @@
-// Layers that a build has just uploaded or found in its repo: images on one base do not each ask for its layers.
+// Caches which layers a build has just uploaded or found in its repo.
 import Digests
 import Images
 import Synchronization
 import Tasks
 
+/// Images on one base ask the registry for each of its layers only once. An answer expires after `ageMax`.
 final class UploadedLayers: Sendable {
     typealias Upload = LayerPusher.Pushed
 

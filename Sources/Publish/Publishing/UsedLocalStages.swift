@@ -1,11 +1,12 @@
-// The local stages that one attempt of a build has used, and the search for damage among them after it has failed.
+// Tracks the local stages that an attempt of a build has used, and checks them for damage if it fails.
 import BlobStore
 import Digests
 import Synchronization
 
-/// Reusing a stage reads none of its blobs, so damage shows only when a step or an output fails on it. A power cut damages
-/// many stages, and a build has few attempts. So one search covers all that were used, and after a find the later attempts
-/// verify each stage before they use it.
+/// The set holds the local stages that were used since the last search. Reusing a stage reads none of its blobs, so
+/// damage shows only when a step or an output fails on it. A power cut damages many stages, and a build has few
+/// attempts. So one search covers all that were used, and after a find the later attempts verify each stage before they
+/// use it.
 final class UsedLocalStages: Sendable {
     private let store: Store
     private let images: LocalImages

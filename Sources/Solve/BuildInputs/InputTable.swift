@@ -20,7 +20,10 @@ package final class InputTable: Sendable {
 
         /// - Parameter context: called at the first use; nil for an image without a build context.
         package init(name: String, place: String, secrets: [Secret], context: (@Sendable () throws -> ContextSpec)?) {
-            (self.name, self.place, self.secrets, self.context) = (name, place, secrets, context)
+            self.name = name
+            self.place = place
+            self.secrets = secrets
+            self.context = context
         }
     }
 
@@ -46,11 +49,16 @@ package final class InputTable: Sendable {
         hasher: TreeHasher, downloads: RemoteFiles, repositories: AddedRepositories, sshAgents: SSHAgents?,
         environment: [String: String], requested: RequestedInputs? = nil
     ) {
-        (self.requested, self.hasher) = (requested, hasher)
+        self.requested = requested
+        self.hasher = hasher
         source = commit.map { ContextSource($0, hashes: hashes, hasher: hasher) }
         self.directories = Mutex(directories.mapValues { DirectoryContext($0, hasher: hasher) })
-        (self.images, self.hashes, self.downloads, self.repositories) = (images, hashes, downloads, repositories)
-        (self.sshAgents, self.environment) = (sshAgents, environment)
+        self.images = images
+        self.hashes = hashes
+        self.downloads = downloads
+        self.repositories = repositories
+        self.sshAgents = sshAgents
+        self.environment = environment
         contexts = Dictionary(images.map { ($0.name, OnceValue()) }) { first, _ in first }
     }
 

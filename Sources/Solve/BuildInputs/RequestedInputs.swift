@@ -27,7 +27,8 @@ package final class RequestedInputs: Sendable {
 
     /// - Parameter onSecret: gets each value before any step does.
     package init(_ caller: any RemoteInputs, onSecret: @escaping @Sendable ([UInt8]) -> Void) {
-        (self.caller, self.onSecret) = (caller, onSecret)
+        self.caller = caller
+        self.onSecret = onSecret
     }
 
     func directory(_ name: String, of image: Int) -> DirectoryContext? {
@@ -52,7 +53,8 @@ package final class RequestedInputs: Sendable {
             let context = DirectoryContext(spec, hasher: hasher)
             self.directories.withLock { $0[Place(image: image, name: name)] = context }
         }
-        var (given, agents) = ([String](), [String]())
+        var given = [String]()
+        var agents = [String]()
         for id in Set(works.flatMap(\.secretIDs) + tokens).sorted() {
             guard let value = try await caller.secret(id) else { continue }
             onSecret(value)

@@ -56,10 +56,13 @@ package final class BaseImages: Sendable {
 
     private func resolved(_ name: String, _ platform: Platform) async throws -> (image: BaseImage, index: BlobDigest?) {
         try await flights.run(name) {
-            var (index, images): (BlobDigest?, [Platform: BaseImage]) = (nil, [:])
+            var index: BlobDigest? = nil
+            var images: [Platform: BaseImage] = [:]
             switch known.withLock({ $0[name] }) {
             case .single(let image): return (image, nil)
-            case .index(let digest, let found): (index, images) = (digest, found)
+            case .index(let digest, let found):
+                index = digest
+                images = found
             case nil: break
             }
             if let image = images[platform] { return (image, index) }

@@ -24,7 +24,8 @@ package enum HostDirectory {
 
     /// Whether another file system than the parent's is seen at `path`.
     package static func isMountPoint(_ path: FilePath) -> Bool {
-        var (own, parent) = (stat(), stat())
+        var own = stat()
+        var parent = stat()
         guard unsafe lstat(path.string, &own) == 0,
             unsafe lstat(path.removingLastComponent().string, &parent) == 0
         else { return true }

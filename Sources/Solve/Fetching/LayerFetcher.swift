@@ -9,13 +9,17 @@ package import Stages
 import Synchronization
 package import Tasks
 
+/// These are the layers of a stage's content, once the store has them all.
 package struct SuppliedLayers: Sendable {
     /// Lowest first, all of them in the store.
     package let diffIDs: [BlobDigest]
-    /// From where some were fetched for this call; nil when all were here.
+    /// The source from which this call fetched layers of the base, or nil if all were here.
     package let pulledFrom: BaseSource?
 }
 
+/// The fetcher gets each missing layer from the first place that has it: other nodes, remote caches, the build's
+/// published stages, or repositories that this host pushed it to. It notes a published stage that lacks a part as
+/// broken.
 package struct LayerFetcher: Sendable {
     private let store: Store
     private let published: (any PublishedLayers)?
@@ -23,10 +27,10 @@ package struct LayerFetcher: Sendable {
     package let caches: CacheRepos?
     /// Nil on a host without a mesh.
     package let uploads: (any LayerUploads)?
-    /// Of layers that are published or exported; nil when the user chose none.
+    /// The compression of layers that are published or exported, or nil if the user chose none.
     package var compression: CompressionSetting?
     package var remoteCaches: [any CachedLayers] = []
-    private let copies = RegistryCopies()
+    private let copies: RegistryCopies
     private var unpacker: ImageUnpacker
     package var blobs: BlobDownloader {
         get { unpacker.blobs }
@@ -48,6 +52,7 @@ package struct LayerFetcher: Sendable {
         syncsInBackground: Bool = false
     ) {
         self.store = store
+        copies = RegistryCopies(PushHistory(store))
         let blobs = BlobDownloader(store: store, registry: registry, caches: caches)
         unpacker = ImageUnpacker(store: store, blobs: blobs, elsewhere: elsewhere, syncsInBackground: syncsInBackground)
         self.published = published
@@ -141,7 +146,8 @@ package struct LayerFetcher: Sendable {
             }
             if isHere { return }
             if try await bringPublished(layer.diffID, report) { return }
-            if try await !bringPushed(layer.diffID, report) { lowestLost.min(index, ordering: .relaxed) }
+            if try await copies.download(layer.diffID, with: unpacker, report: report) { return }
+            lowestLost.min(index, ordering: .relaxed)
         }
         if let lost = missing.dropFirst(lowestLost.load(ordering: .relaxed)).first {
             let isRemote = isInRemoteCache(lost.diffID)
@@ -154,20 +160,19 @@ package struct LayerFetcher: Sendable {
 
     /// The repo has the layers from now on, in `stage`: they are fetched from there when no node has them.
     package func note(_ layers: [LayerID], publishedIn stage: StageID) {
-        copies.stages.withLock { stages in for layer in layers { stages[layer.diffID] = stage } }
+        copies.note(layers, publishedIn: stage)
     }
 
     /// Whether `bring` is likely to succeed without any node.
     package func hasCopy(of layer: BlobDigest) -> Bool {
-        store.layers.contains(layer)
-            || !copies.hasFailed.load(ordering: .relaxed) && !PushHistory(store).pushes(of: layer).isEmpty
+        store.layers.contains(layer) || copies.isPushed(layer)
     }
 
     /// False when the layer is in no stage of this build.
     private func bringPublished(
         _ layer: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
-        guard let stage = copies.stages.withLock({ $0[layer] }) else { return false }
+        guard let stage = copies.stage(with: layer) else { return false }
         let image = try await publishedImage(stage)
         // Another builder's stage that was adopted may have other layers.
         guard let place = image.config.diffIDs.firstIndex(of: layer) else { return false }
@@ -178,24 +183,6 @@ package struct LayerFetcher: Sendable {
             note(error, in: StageContent(root: .published(stage)))
             throw error
         }
-    }
-
-    /// False when no repository that this host pushed the layer to gives it. The errors are not shown: on a server they
-    /// would name other callers' repositories.
-    private func bringPushed(
-        _ layer: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool {
-        for push in PushHistory(store).pushes(of: layer) {
-            do {
-                _ = try await unpacker.unpack(
-                    push.blob, layer, of: ImageReference(push.repository.description), report: report)
-                return true
-            } catch  where !BlobDownloader.isDiskFull(error) {
-                try Task.checkCancellation()
-                copies.hasFailed.store(true, ordering: .relaxed)
-            }
-        }
-        return false
     }
 
     private func publishedImage(_ stage: StageID) async throws -> BaseImage {
@@ -228,7 +215,7 @@ package struct LayerFetcher: Sendable {
 
     package func config(of stage: StageID) async throws -> ImageConfig { try await image(of: stage).config }
 
-    /// Of a stage of the build's own repo. One whose documents are lost is noted as broken.
+    /// Returns the image of a stage of the build's own repo. One whose documents are lost is noted as broken.
     package func image(of stage: StageID) async throws -> BaseImage {
         do {
             return try await publishedImage(stage)
@@ -263,12 +250,4 @@ package struct LayerFetcher: Sendable {
         case .published(let stage): stage
         }
     }
-}
-
-/// What one build has learned about copies of its layers in registries.
-private final class RegistryCopies: Sendable {
-    /// By diff ID, a stage of the repo that has the layer.
-    let stages = Mutex<[BlobDigest: StageID]>([:])
-    /// A pushed layer could not be downloaded. The build then counts on no other one, as each failure costs it a retry.
-    let hasFailed = Atomic(false)
 }

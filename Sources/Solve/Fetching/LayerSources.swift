@@ -48,6 +48,7 @@ package struct LostLayer: MissedLayer, CustomStringConvertible {
     }
 
     package init(inStore layer: BlobDigest) {
-        (self.layer, description) = (layer, "the layer \(layer) is missing from the store, or was damaged there")
+        self.layer = layer
+        description = "the layer \(layer) is missing from the store, or was damaged there"
     }
 }

@@ -64,7 +64,8 @@ package struct StageAssignment: Hashable, Sendable {
         package let isPublication: Bool
 
         package init(_ title: StageTitle, isPublication: Bool) {
-            (self.title, self.isPublication) = (title, isPublication)
+            self.title = title
+            self.isPublication = isPublication
         }
     }
 

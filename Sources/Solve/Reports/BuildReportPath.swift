@@ -23,8 +23,12 @@ package struct BuildReportPath: Equatable, Sendable {
         case nil:
             self.path = path + ".json"
             format = .json
-        case ".json": (self.path, format) = (path, .json)
-        case ".env": (self.path, format) = (path, .env)
+        case ".json":
+            self.path = path
+            format = .json
+        case ".env":
+            self.path = path
+            format = .env
         default: throw BuildReportPathError(path: path, found: found)
         }
     }

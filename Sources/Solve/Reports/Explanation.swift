@@ -51,7 +51,7 @@ package struct ExplainedStage: Encodable, Hashable, Sendable {
     }
 
     /// What a build that starts now would do about it.
-    package enum Fate: String, Encodable, Sendable {
+    package enum Resolution: String, Encodable, Sendable {
         case base, reused, remembered, run, config, same, unneeded, unnamed
     }
 
@@ -67,7 +67,7 @@ package struct ExplainedStage: Encodable, Hashable, Sendable {
     package var parent: Int?
     /// Numbers of stages that it reads files of.
     package var sources: [Int]
-    package var fate: Fate?
+    package var fate: Resolution?
     /// The stage whose result is used, or that has it in the repo.
     package var found: String?
     package var digest: String?

@@ -161,7 +161,7 @@ package struct ExplanationText: Sendable {
         }
         lines += stage.changes.flatMap(change)
         if let commit = stage.oldCommit, stage.changes.contains(where: \.isOfFiles) {
-            lines.append("    which files: git diff --stat \(commit.prefix(12))")
+            lines.append("    which files: git diff --stat --summary \(commit.prefix(12)); git status --short")
         }
         for files in stage.changedFiles ?? [] {
             let baseline = files.since == .lastBuild ? "the last build" : "the stage below"

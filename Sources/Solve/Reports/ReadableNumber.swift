@@ -64,8 +64,12 @@ package enum ReadableNumber {
         add(secondOfDay / 60 % 60, digits: 2, then: ":")
         add(secondOfDay % 60, digits: 2, then: nanosecond > 0 ? "." : " ")
         if nanosecond > 0 {
-            var (fraction, digits) = (nanosecond, 9)
-            while fraction % 10 == 0 { (fraction, digits) = (fraction / 10, digits - 1) }
+            var fraction = nanosecond
+            var digits = 9
+            while fraction % 10 == 0 {
+                fraction = fraction / 10
+                digits = digits - 1
+            }
             add(fraction, digits: digits, then: " ")
         }
         text += "+0000 UTC".utf8

@@ -75,7 +75,12 @@ struct BuildGraph: Sendable {
         let first = stages.count
         reserve(batch)
         // The arrays of a first batch are taken over as they are.
-        if first == 0 { (works, parents) = (batch.works, batch.parents) } else { works += batch.works }
+        if first == 0 {
+            works = batch.works
+            parents = batch.parents
+        } else {
+            works += batch.works
+        }
         var edge = 0
         for position in 0..<batch.count {
             let work = batch.works[position]
@@ -103,7 +108,8 @@ struct BuildGraph: Sendable {
 
     // Grows by half at least: a graph that comes stage by stage must not be copied for each.
     private mutating func reserve(_ batch: Scheduler.StageBatch) {
-        let (stagesNeeded, edgesNeeded) = (stages.count + batch.count, edges.count + batch.parents.count)
+        let stagesNeeded = stages.count + batch.count
+        let edgesNeeded = edges.count + batch.parents.count
         if stagesNeeded > stages.capacity {
             stages.reserveCapacity(max(stagesNeeded, stages.count * 3 / 2))
         }

@@ -51,7 +51,8 @@ struct BuildState: Sendable {
         init(node: Int) { self.node = node }
 
         mutating func noteFailure(on node: Int) {
-            (self.node, failures) = (node, failures + 1)
+            self.node = node
+            failures = failures + 1
             failedNodes.set(node, to: true)
         }
     }
@@ -158,7 +159,9 @@ struct BuildState: Sendable {
 
     /// Nothing is queued any more.
     mutating func stop(_ reason: Scheduler.StopReason) {
-        (stopping, parked, boundQueues) = (reason, [], [])
+        stopping = reason
+        parked = []
+        boundQueues = []
         queues = [ReadyHeap(), ReadyHeap()]
         boundNodes = [NodeBits(), NodeBits()]
     }

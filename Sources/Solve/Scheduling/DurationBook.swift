@@ -111,7 +111,8 @@ extension DurationBook {
 
     /// The same without the entries that were measured longest ago and do not fit.
     package func encode(bytesMax: Int) -> [UInt8] {
-        let (bytes, headerCount) = (encode(), DurationBook.header.utf8.count)
+        let bytes = encode()
+        let headerCount = DurationBook.header.utf8.count
         guard bytes.count > bytesMax else { return bytes }
         return Array(bytes[..<headerCount] + bytes.suffix(bytesMax - headerCount).drop { $0 != UInt8(ascii: "\n") })
     }

@@ -43,7 +43,8 @@ extension NodeLoad {
         of slot: Scheduler.SlotClass, after fetchTime: Int64, as node: Int, home: Int, avoided: Int,
         at now: Scheduler.Moment
     ) -> PlacementCost {
-        let (others, slots) = (byOthers(slot), max(slots(slot), 1))
+        let others = byOthers(slot)
+        let slots = max(slots(slot), 1)
         let used = used(slot) + others
         var time = fetchTime
         if used >= slots, others > 0, holdsSlot(at: now) {

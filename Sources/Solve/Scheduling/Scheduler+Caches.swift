@@ -14,7 +14,8 @@ extension Scheduler {
         package var allowed: Set<NodeID>?
 
         package init(savings: [NodeID: Int64], duration: Int64 = 0) {
-            (self.savings, self.duration) = (savings, duration)
+            self.savings = savings
+            self.duration = duration
         }
     }
 
@@ -30,11 +31,13 @@ extension Scheduler {
     /// expected wait is shorter than the saving, and no longer than the saving in all: a wrong estimate costs that at most.
     mutating func placeByCaches(_ offer: ShardOffer, of build: Int, usual: Int, notOn closed: NodeBits) -> Int? {
         let stage = Int(offer.shard[0].raw)
-        var (warm, usual) = (warmNodes(for: offer, of: build), usual)
+        var warm = warmNodes(for: offer, of: build)
+        var usual = usual
         if builds[build].graph.needsData(stage) {
             guard let node = placeByData(offer, of: build, usual: usual, holders: warm) else { return nil }
             // Among the nodes with the data, the warmest.
-            (warm, usual) = (warm.contains { $0.node == node } ? warm : [], node)
+            warm = warm.contains { $0.node == node } ? warm : []
+            usual = node
         }
         guard !warm.isEmpty else { return usual }
         builds[build].cacheWaiters.removeAll { $0.stage == stage }
@@ -46,7 +49,8 @@ extension Scheduler {
             let delay = delay(offer, of: build, on: candidate.node, duration) - candidate.saving
             let own = nodes[candidate.node].idleSlots(.run) > 0 ? Self.warmPreference : 0
             guard delay - own < best.delay - preference else { continue }
-            (best, preference) = ((candidate.node, delay), own)
+            best = (candidate.node, delay)
+            preference = own
         }
         let since = builds[build].cacheWaitStarts[stage] ?? now
         var awaited: (node: Int, net: Int64)?
@@ -82,7 +86,8 @@ extension Scheduler {
         let other = able.isEmpty || able.contains(usual) ? usual : able.first(where: free.contains)
         if let other, nodes[other].idleSlots(.run) > 0 { builds[build].idleWaits[stage, default: 0] += tickLength }
         if let other, builds[build].idleWaits[stage, default: 0] >= holders.map(\.saving).min() ?? 0 { return other }
-        builds[build].cacheWaiters.append(CacheMountWaiter(stage: stage, node: holders.first?.node ?? able[0], duration: 0))
+        builds[build].cacheWaiters.append(
+            CacheMountWaiter(stage: stage, node: holders.first?.node ?? able[0], duration: 0))
         hasCacheWaiters = true
         return nil
     }

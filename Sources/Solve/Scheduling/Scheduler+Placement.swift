@@ -3,7 +3,8 @@
 extension Scheduler {
     /// The cheapest of the open nodes that were looked at; nil when the memory fits on none of all open ones.
     mutating func place(_ offer: ShardOffer, of build: Int, notOn full: NodeBits) -> Int? {
-        let (stage, memory) = (Int(offer.shard[0].raw), offer.memory)
+        let stage = Int(offer.shard[0].raw)
+        let memory = offer.memory
         let work = builds[build].graph.works[stage]
         let index = work.slot.index
         let parentNode = Int(builds[build].graph.stages[stage].parentNode)

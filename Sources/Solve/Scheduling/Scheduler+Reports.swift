@@ -118,7 +118,8 @@ extension Scheduler {
 
     /// Frees what a shard that is over took.
     mutating func close(_ row: Int) {
-        let (slot, node) = (shards.rows[row].slot, shards.rows[row].node)
+        let slot = shards.rows[row].slot
+        let node = shards.rows[row].node
         if let build = build(of: row) {
             builds[build].shardsHeld[slot.index] -= 1
             if shards.rows[row].awaited { builds[build].awaited -= 1 }

@@ -99,7 +99,8 @@ package struct Scheduler: Sendable {
             if let node { lose(node, &effects) }
         case .replaced(let build, let stage): replace(build, stage, &effects)
         case .tick:
-            (tickLength, lastTick) = (lastTick.map { now.nanoseconds(since: $0) } ?? 0, now)
+            tickLength = lastTick.map { now.nanoseconds(since: $0) } ?? 0
+            lastTick = now
             if hasCacheWaiters { wakeCacheWaiters(all: true) }
         }
         dispatch(&effects)

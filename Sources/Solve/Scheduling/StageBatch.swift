@@ -80,7 +80,6 @@ extension Scheduler {
         package init(first: StageIndex = StageIndex(0)) { self.first = first }
 
         package var count: Int { works.count }
-        package var isEmpty: Bool { works.isEmpty }
 
         package mutating func reserveCapacity(stages: Int, parents count: Int) {
             works.reserveCapacity(stages)

@@ -29,7 +29,8 @@ extension BuildMachine {
     /// Why the build cannot go on; nil to wait longer.
     private func placementFailure(isOverdue: Bool) -> String? {
         if let waiting = scheduler.unsupportedStage(of: Self.build), case .run(let index) = vertices[waiting.stage] {
-            let (stage, version) = (images[index.image].stages[index.number], waiting.version)
+            let stage = images[index.image].stages[index.number]
+            let version = waiting.version
             if waiting.lacksPlatform {
                 return isOverdue || !platforms.hadWorker(for: platforms.needs(of: stage))
                     ? missingPlatform(for: index) : nil

@@ -1,4 +1,4 @@
-// Connects the build to its `CacheMountPlan`: the questions to nodes, and steps that lack their data.
+// Connects the build to its `CacheMountPlan`: it queries nodes, and handles steps that lack their data.
 import Digests
 import Reports
 import Scheduling
@@ -16,7 +16,8 @@ extension BuildMachine {
         if withSteps, images[image].cachedSteps == nil { return askStepCaches(image) }
         guard !images[image].caches.unasked.isEmpty, !request.mode.isPlan else { return [] }
         let query = carryover.caches.resolver(cacheWriters).query(images[image].caches.unasked, of: image)
-        (images[image].caches.unasked, images[image].pending) = ([], images[image].pending + 1)
+        images[image].caches.unasked = []
+        images[image].pending = images[image].pending + 1
         return [.findCaches(image: image, query)]
     }
 
@@ -48,7 +49,9 @@ extension BuildMachine {
     }
 
     /// The job's node could not get a cache mount: the step is placed again by what the nodes say now.
-    mutating func lackedCache(_ job: Job, _ message: String, _ reports: [Scheduler.NodeID: CacheMountReport]) -> [Effect] {
+    mutating func lackedCache(_ job: Job, _ message: String, _ reports: [Scheduler.NodeID: CacheMountReport])
+        -> [Effect]
+    {
         guard case .run(let index) = vertices[job.vertex] else { return [] }
         let effects: [Effect] = [
             .report(.stageStopped(title(of: index))), .report(.detail("\(title(of: index)): \(message)")),

@@ -29,7 +29,8 @@ extension BuildMachine {
         }
         var awaited: [AwaitedLayer] = []
         for stage in chain.reversed() {
-            let (definition, below) = (images[stage.image].stages[stage.number], content.layers.count)
+            let definition = images[stage.image].stages[stage.number]
+            let below = content.layers.count
             if let layer = layer(of: stage) {
                 content.add(layer: layer, of: definition)
                 continue
@@ -91,7 +92,8 @@ extension BuildMachine {
         var seen: Set<StageIndex> = []
         var open = stages
         while let index = open.popLast() {
-            let (stage, state) = (images[index.image].stages[index.number], images[index.image].states[index.number])
+            let stage = images[index.image].stages[index.number]
+            let state = images[index.image].states[index.number]
             guard !state.isAtHand, state.id == nil, seen.insert(index).inserted else { continue }
             if case .made(let run?, _) = state.fate {
                 found.insert(run)

@@ -137,7 +137,8 @@ extension BuildMachine {
             }
         }
         guard let first = built.first else { return nil }
-        let (name, need) = (images[first.image].target.displayName, images[first.need].target.displayName)
+        let name = images[first.image].target.displayName
+        let need = images[first.need].target.displayName
         return discardEarlySteps(of: Set(built.map(\.image)), "\(name) depends on \(need), \(reason)")
     }
 

@@ -49,7 +49,8 @@ extension BuildMachine {
         case .kept: return deliver()
         case .delivered: return end()
         case .layerLost(let message):
-            (failure, mustPlanAgain) = (message, true)
+            failure = message
+            mustPlanAgain = true
             return [.report(.warning(message))] + endOrRetry()
         case .writesLost(let caches): return runWritersAgain(forLinksIn: caches)
         case .failed(let message):

@@ -107,7 +107,8 @@ extension BuildMachine {
         let inner = images[image].internalRecords(in: request.repo)
         let nanoseconds = now.nanoseconds - images[image].startedAt.nanoseconds
         let record = images[image].record(as: published, in: request.repo, beside: inner, .nanoseconds(nanoseconds))
-        (images[image].published, images[image].record) = (published, record)
+        images[image].published = published
+        images[image].record = record
         if !images[image].dependents.isEmpty {
             let named = zip(images[image].stages, images[image].states).compactMap { stage, state in
                 state.published.map { (stage.title.name, $0) }

@@ -9,7 +9,8 @@ extension BuildMachine {
     /// The targets of one image of werf.yaml, which are adjacent. The first holds the state of their index.
     func platformTargets(of image: Int) -> ClosedRange<Int> {
         let name = images[image].target.name
-        var (first, last) = (image, image)
+        var first = image
+        var last = image
         while first > 0, images[first - 1].target.name == name { first -= 1 }
         while last + 1 < images.count, images[last + 1].target.name == name { last += 1 }
         return first...last

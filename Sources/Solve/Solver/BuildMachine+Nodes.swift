@@ -68,7 +68,8 @@ extension BuildMachine {
         var loss = Loss()
         guard !layers.isEmpty else { return loss }
         let needed = neededForOpenImages()
-        var (shaken, before) = (Set<StageIndex>(), -1)
+        var shaken = Set<StageIndex>()
+        var before = -1
         // An image may follow a later one: what stands on such a stage is seen in the next round.
         while shaken.count > before {
             before = shaken.count
@@ -80,7 +81,8 @@ extension BuildMachine {
 
     /// Whether something below the stage is gone, or its own layer.
     private func isShaken(_ index: StageIndex, by shaken: Set<StageIndex>, _ layers: Set<BlobDigest>) -> Bool {
-        let (stage, state) = (images[index.image].stages[index.number], images[index.image].states[index.number])
+        let stage = images[index.image].stages[index.number]
+        let state = images[index.image].states[index.number]
         switch state.fate {
         case .remembered(let layer): return layer.map { layers.contains($0.diffID) } ?? false
         case .made(_?, _) where state.id == nil && state.result != nil:
@@ -96,7 +98,8 @@ extension BuildMachine {
     private func note(
         _ index: StageIndex, _ layers: Set<BlobDigest>, _ shaken: Set<StageIndex>, _ loss: inout Loss
     ) {
-        let (stage, state) = (images[index.image].stages[index.number], images[index.image].states[index.number])
+        let stage = images[index.image].stages[index.number]
+        let state = images[index.image].states[index.number]
         switch state.fate {
         case .remembered: loss.beyondMending = index
         case .made(let vertex?, _):

@@ -32,7 +32,8 @@ extension BuildMachine {
 
     func missingPlatform(for index: StageIndex) -> String {
         let stage = images[index.image].stages[index.number]
-        let (title, platform) = (title(of: index), stage.platform?.description ?? "another platform")
+        let title = title(of: index)
+        let platform = stage.platform?.description ?? "another platform"
         guard stage.work.process != nil else {
             return "\(title) is for \(platform), and no node that accepts work announces its platforms: upgrade a node "
                 + "(see `weft mesh status`), or allow local builds with `work.here`"

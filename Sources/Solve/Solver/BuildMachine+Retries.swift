@@ -22,7 +22,10 @@ extension BuildMachine {
         var retry = retry
         switch event {
         case .cancelled(let reason):
-            if retry.isDue || mustPlanAgain { (failure, mustPlanAgain) = (reason.message, false) }
+            if retry.isDue || mustPlanAgain {
+                failure = reason.message
+                mustPlanAgain = false
+            }
             return end()
         case .rejectionFailed(let message):
             return [.report(.warning("cannot mark broken stages as rejected: \(message)"))] + end()

@@ -93,7 +93,8 @@ extension BuildMachine {
         if stage.work.changesFiles {
             let published = request.runsAhead ? [] : publications(before: stage.inputs)
             let vertex = addRun(index, after: vertices(before: stage.inputs) + published, &batch)
-            (run, before) = (vertex, [vertex])
+            run = vertex
+            before = [vertex]
         }
         images[index.image].underWay += 1
         batch.append(publishWork(index), parents: before + publications(before: stage.inputs))

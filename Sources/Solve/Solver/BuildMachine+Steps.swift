@@ -1,4 +1,4 @@
-// The steps below a stage that collects them: which are cached, which must run.
+// Decides which of the steps below a collecting stage are cache hits, and which must run.
 import Digests
 import Reports
 import Scheduling

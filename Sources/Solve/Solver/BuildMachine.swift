@@ -108,7 +108,7 @@ package struct BuildMachine: Sendable {
         self.carryover = carryover
         platforms = PlatformTable(client: nodes.clientPlatform)
         self.now = now
-        durations = ExpectedDurations([request.durations] + request.meshDurations)
+        durations = ExpectedDurations(request)
         images = request.targets.enumerated().map { ImageState(number: $0, target: $1) }
         for (index, target) in request.targets.enumerated() {
             for dependency in target.needs { images[dependency].dependents.append(index) }

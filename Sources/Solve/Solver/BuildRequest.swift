@@ -41,7 +41,7 @@ package struct BuildRequest: Sendable {
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
     package let durations: [UInt8]
     /// The books of nodes, for the stages that `durations` lacks.
-    package var meshDurations: [[UInt8]] = []
+    package var meshDurations = MeshBooks()
     /// How often the build starts over after it met a broken stage or lost layers (Publishing.md#broken-stages).
     package let retries: Int
     package let repo: String

@@ -143,10 +143,12 @@ extension BuiltStage {
             var again = order.filled(by: layers).unnamed
             for index in again.cacheNeeds.indices {
                 again.cacheNeeds[index].holders = [nodeName].filter { !$0.isEmpty && $0 != node.name }
-                (again.cacheNeeds[index].fallback, again.cacheNeeds[index].keepsSpare) = (.empty, false)
+                again.cacheNeeds[index].fallback = .empty
+                again.cacheNeeds[index].keepsSpare = false
                 again.cacheNeeds[index].patience = Self.cachePatience
                 // The first run, and the steps after it, may have overwritten the writers' files.
-                (again.cacheNeeds[index].onOverwrite, again.cacheNeeds[index].saving) = (.ignore, 0)
+                again.cacheNeeds[index].onOverwrite = .ignore
+                again.cacheNeeds[index].saving = 0
                 again.cacheNeeds[index].job.protection = .none
             }
             try await node.worker.perform([again], report: { _ in }) { progress in
@@ -160,7 +162,8 @@ extension BuiltStage {
             guard !Task.isCancelled else { return CopyEnd(node: node.id, outcome: .stopped) }
             var open = self
             open.failedAt.append(node.id)
-            if error is any RetryableFailure || error is any RefusedRequest, open.failedAt.count < Self.failedCopiesMax {
+            if error is any RetryableFailure || error is any RefusedRequest, open.failedAt.count < Self.failedCopiesMax
+            {
                 return CopyEnd(node: node.id, outcome: .again(open))
             }
             let reason = "the rebuild failed: \(Coordinator.message(of: error))"
@@ -173,7 +176,9 @@ extension ExecRequest {
     /// To be made anew: without a name no result that is known is taken, and none is kept. Its platform stays.
     fileprivate var unnamed: ExecRequest {
         var order = self
-        (order.digest, order.isRemembered, order.ignoresCache) = (nil, false, false)
+        order.digest = nil
+        order.isRemembered = false
+        order.ignoresCache = false
         order.origins = StepOrigins(platform: origins?.platform, below: [], sources: [:])
         return order
     }

@@ -6,8 +6,10 @@ import Stages
 import Synchronization
 import Tasks
 
+/// The actor drives one build. It feeds events to `BuildMachine` one at a time, and carries out the resulting effects
+/// in their order. All its tasks end before `run` returns.
 package actor Coordinator {
-    /// Between two looks at what waits or takes too long.
+    /// The interval between checks for stages that wait or take too long.
     private static let tickInterval = Duration.milliseconds(250)
     /// Before a job is tried again: what it missed may have gone with a node of which the coordinator has yet to hear.
     static let retryPause = Duration.seconds(3)
@@ -20,18 +22,11 @@ package actor Coordinator {
     private let inbox: AsyncStream<BuildMachine.Event>
     private nonisolated let sender: AsyncStream<BuildMachine.Event>.Continuation
     private(set) var nodes: [Scheduler.NodeID: NodeArrival] = [:]
-    /// Jobs that run, so that the machine can stop one.
-    private var stoppers: [BuildMachine.Job: JobStopper] = [:]
-    /// Those that their workers began with.
-    private var begun: Set<BuildMachine.Job> = []
-    private var recalled: Set<BuildMachine.Job> = []
-    /// Jobs in the queues of their nodes.
-    private var queued: [BuildMachine.Job: StageRecall] = [:]
+    private var running = RunningJobs()
     private var moves = StageMoves()
     private let isVerified: Bool
-    /// What was made, to be made again and compared, and the orders of what runs; both empty where that is not wanted.
+    /// The stages that `verify` rebuilds and compares. It stays empty unless `isVerified`.
     private(set) var made: [StageIndex: BuiltStage] = [:]
-    private var orders: [BuildMachine.Job: ExecRequest] = [:]
     /// Questions that are asked when another is answered, in order.
     private var questions: ArraySlice<BuildMachine.Effect> = []
     private var questionsUnderWay = 0
@@ -67,7 +62,7 @@ package actor Coordinator {
             for await event in inbox {
                 // Another stage's failure must not end the shell.
                 if let terminal = world.terminal { await terminal.waitUntilFree() }
-                let event = corrected(event)
+                let event = running.corrected(event)
                 note(event, in: &group)
                 if let outcome = perform(step(event), in: &group) {
                     // Questions may be under way that nobody waits for any more.
@@ -94,8 +89,7 @@ package actor Coordinator {
     /// Hears of nodes, and of time where work may move between them.
     private func watchNodes(in group: inout DiscardingTaskGroup) {
         guard let changes = world.nodes.changes else { return }
-        let (sleep, sender) = (world.nodes.sleep, sender)
-        group.addTask {
+        group.addTask { [sender] in
             for await change in changes {
                 switch change {
                 case .joined(let node): sender.yield(.nodeJoined(node))
@@ -106,7 +100,7 @@ package actor Coordinator {
                 }
             }
         }
-        group.addTask {
+        group.addTask { [sleep = world.nodes.sleep, sender] in
             while !Task.isCancelled, (try? await sleep(Self.tickInterval)) != nil { sender.yield(.tick) }
         }
     }
@@ -118,8 +112,8 @@ package actor Coordinator {
         for effect in effects {
             switch effect {
             case .report(let event): world.report(event)
-            case .stop(let job): stoppers[job]?.stop()
-            case .recall(let job): recall(job, in: &group)
+            case .stop(let job): running.stop(job)
+            case .recall(let job): running.recall(job, in: &group)
             case .run(let jobs, let orders): run(jobs, orders, in: &group)
             case .rerunWriters(let image, let caches): world.rerunWriters(image, caches)
             case .relocate(let job, let order):
@@ -151,9 +145,8 @@ package actor Coordinator {
     private func ask(in group: inout DiscardingTaskGroup) {
         while questionsUnderWay < Self.questionsMax, let question = questions.popFirst() {
             questionsUnderWay += 1
-            let (world, nodes, sender) = (world, nodes, sender)
-            let (ordered, place) = (orderedAnswers, orderedAnswers?.nextPlace() ?? 0)
-            group.addTask {
+            let place = orderedAnswers?.nextPlace() ?? 0
+            group.addTask { [world, nodes, sender, ordered = orderedAnswers] in
                 let answer = await world.answer(question, nodes)
                 guard let ordered else { return _ = sender.yield(answer) }
                 ordered.put(answer, at: place) { sender.yield($0) }
@@ -171,26 +164,17 @@ package actor Coordinator {
         // The build begins, or starts over.
         case .listed: made = [:]
         case .ran(let job, let result):
-            if let order = orders[job] {
+            if let order = running.order(of: job) {
                 let name = nodes[job.node]?.name ?? ""
                 made[order.stage] = BuiltStage(order: order, node: job.node, nodeName: name, result: result)
             }
-            forget(job)
-        case .published(let job, _), .assembled(let job, _): forget(job)
-        // With it the rest of its shard has its end.
-        case .jobFailed(let job, _, _):
-            stoppers.keys.filter { $0.attempt == job.attempt && $0.round == job.round }.forEach(forget)
-        case .waiting(let job, let wait, let recall) where stoppers[job] != nil:
-            queued[job] = wait == .slot ? recall : nil
-            // The scheduler forgets an earlier recall, and would ignore `returned`.
-            recalled.remove(job)
-        case .began(let job): begun.insert(job)
         case .nodeJoined(let node): nodes[node.id] = node
         case .nodeLeft(let node, .lost, _): nodes[node] = nil
-        // What it remembers is still asked for.
+        // A draining node is still asked for its cached steps.
         case .nodeLeft(let node, .draining, _): nodes[node]?.capacity.run = 0
         default: break
         }
+        running.note(event)
     }
 
     // MARK: Jobs
@@ -206,39 +190,15 @@ package actor Coordinator {
         return effects
     }
 
-    private func forget(_ job: BuildMachine.Job) {
-        stoppers[job] = nil
-        orders[job] = nil
-        queued[job] = nil
-        begun.remove(job)
-        recalled.remove(job)
-    }
-
-    private func recall(_ job: BuildMachine.Job, in group: inout DiscardingTaskGroup) {
-        if let recall = queued[job] { return group.addTask { await recall() } }
-        guard !begun.contains(job), let stopper = stoppers[job] else { return }
-        recalled.insert(job)
-        stopper.stop()
-    }
-
-    /// A job that was taken back did not fail, and nobody wanted it to end for good.
-    private func corrected(_ event: BuildMachine.Event) -> BuildMachine.Event {
-        // One that began after all was stopped, and is given to somebody again like any other.
-        guard case .jobFailed(let job, let message, .stopped) = event, recalled.contains(job), !begun.contains(job)
-        else { return event }
-        return .jobFailed(job, message: message, .returned)
-    }
-
     private func run(_ jobs: [BuildMachine.Job], _ orders: [ExecRequest], in group: inout DiscardingTaskGroup) {
         guard let node = nodes[jobs[0].node] else {
             sender.yield(.jobFailed(jobs[0], message: "its node was lost", .retryable))
             return
         }
         for order in orders { world.willBuild(order.stage) }
-        if isVerified { for (job, order) in zip(jobs, orders) { self.orders[job] = order } }
-        let (report, sender) = (world.report, sender)
-        let (purpose, terminal) = (machine.request.introspection, world.terminal)
-        start(jobs, in: &group) { end in
+        if isVerified { running.keep(orders, of: jobs) }
+        let purpose = machine.request.introspection
+        start(jobs, in: &group) { [report = world.report, terminal = world.terminal, sender] end in
             do {
                 try await node.perform(orders, introspecting: purpose, on: terminal, report: report) { progress in
                     switch progress {
@@ -271,10 +231,8 @@ package actor Coordinator {
         _ jobs: [BuildMachine.Job], in group: inout DiscardingTaskGroup,
         _ work: @escaping @Sendable (@escaping @Sendable (BuildMachine.Event) -> Void) async throws -> Void
     ) {
-        let stopper = JobStopper()
-        for job in jobs { stoppers[job] = stopper }
-        let (sleep, sender) = (world.nodes.sleep, sender)
-        group.addTask {
+        let stopper = running.add(jobs)
+        group.addTask { [sleep = world.nodes.sleep, sender] in
             let ended = Atomic(0)
             let result = await stopper.run {
                 do {

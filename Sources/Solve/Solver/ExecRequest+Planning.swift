@@ -7,8 +7,10 @@ extension ExecRequest {
     /// - Parameter shard: the stages that the same node makes before it.
     init?(_ index: StageIndex, after shard: [StageIndex], in machine: BuildMachine) {
         let image = machine.images[index.image]
-        let (stage, state) = (image.stages[index.number], image.states[index.number])
-        var (parent, awaited) = (StageContent(root: .scratch), [AwaitedLayer]())
+        let stage = image.stages[index.number]
+        let state = image.states[index.number]
+        var parent = StageContent(root: .scratch)
+        var awaited = [AwaitedLayer]()
         if let below = stage.parent {
             guard let open = machine.openContent(of: below, after: shard) else { return nil }
             (parent, awaited) = open

@@ -25,6 +25,9 @@ package enum DurationKey {
     /// Bytes, too: the peak memory of a run.
     static func memory(_ run: String) -> String { "memory of \(run)" }
 
+    /// A Docker build's image is named after its directory, which differs between CI jobs. Nodes know it by this name.
+    package static let anyImage = "*"
+
     /// The same key for an image with another name.
     package static func renamed(_ key: String, from old: String, to new: String) -> String {
         let starts = ["run ", "publish ", "image "].compactMap { key.firstRange(of: $0)?.upperBound }
@@ -37,6 +40,19 @@ package enum DurationKey {
         guard let dot = title.name.lastIndex(of: ".") else { return "\(word) \(title)" }
         let suffix = title.name[dot...]
         return "\(word) \(title.description.dropLast(suffix.count)) #\(suffix.dropFirst())"
+    }
+}
+
+/// The durations that the nodes of a mesh keep for a project.
+package struct MeshBooks: Sendable {
+    /// Each is an encoded `DurationBook`.
+    let books: [[UInt8]]
+    /// The image that the books call `DurationKey.anyImage`.
+    let dockerImage: String?
+
+    package init(_ books: [[UInt8]] = [], dockerImage: String? = nil) {
+        self.books = books
+        self.dockerImage = dockerImage
     }
 }
 
@@ -60,9 +76,13 @@ struct MeasuredRun {
 struct ExpectedDurations: Sendable {
     private var encoded: [[UInt8]]
     private var books: [DurationBook] = []
+    private let dockerImage: String?
 
     /// This host's book comes first, and the first that has a key counts.
-    init(_ encoded: [[UInt8]]) { self.encoded = encoded }
+    init(_ request: BuildRequest) {
+        encoded = [request.durations] + request.meshDurations.books
+        dockerImage = request.meshDurations.dockerImage
+    }
 
     /// Nanoseconds; 0: unknown.
     mutating func expected(_ key: String) -> Int64 { known(key) ?? 0 }
@@ -86,7 +106,12 @@ struct ExpectedDurations: Sendable {
         if !encoded.isEmpty {
             books = exchange(&encoded, with: []).map { (try? DurationBook(decoding: $0)) ?? DurationBook() }
         }
-        for book in books { if let duration = book.expected(key) { return duration } }
+        if let duration = books.first?.expected(key) { return duration }
+        let meshKey = dockerImage.map { DurationKey.renamed(key, from: $0, to: DurationKey.anyImage) } ?? key
+        // Older clients store the image under its own name.
+        for book in books.dropFirst() {
+            if let duration = book.expected(meshKey) ?? book.expected(key) { return duration }
+        }
         return nil
     }
 }
@@ -108,7 +133,8 @@ extension BuildMachine {
             movable: !stage.work.hasSecrets && !stage.work.isStateful && request.introspection == nil,
             version: stage.protocolVersion,
             capabilities: capabilities(for: stage.work, in: index.image).rawValue)
-        (work.platforms, work.expectedEmulated) = (platformBits(of: index), emulated)
+        work.platforms = platformBits(of: index)
+        work.expectedEmulated = emulated
         if hasOtherNodes { durations.complete(&work, of: runKey(index), stage.work) }
         // No vertex publishes it yet.
         if images[index.image].early != nil { work.after = expectedAfterImages[index.image] }

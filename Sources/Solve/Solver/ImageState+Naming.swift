@@ -5,7 +5,9 @@ import Stages
 extension ImageState {
     /// Names all that can be named, from the start: also after a stage that was chosen is not there.
     mutating func nameStages() {
-        (namer, ready, postponed) = (DigestMachine(), [], [])
+        namer = DigestMachine()
+        ready = []
+        postponed = []
         for number in states.indices where !states[number].isSettled {
             let open = stages[number].inputs.count { input in
                 stages[input.number].publicity == .published && !states[input.number].isSettled
@@ -37,7 +39,7 @@ extension ImageState {
         }
     }
 
-    mutating func settle(_ number: Int, _ fate: StageState.Fate) {
+    mutating func settle(_ number: Int, _ fate: StageState.Resolution) {
         states[number].fate = fate
         for following in followings[number] { release(following) }
     }

@@ -101,7 +101,8 @@ struct ImageState: Sendable {
         whole.append(expansion)
         whole.nameStages()
         let isSame = { [self] (number: Int) in
-            let (old, new) = (stages[number], whole.stages[number])
+            let old = stages[number]
+            let new = whole.stages[number]
             return old.publicity == new.publicity && old.inputs == new.inputs
                 && (old.publicity == .base || key(of: number) == whole.key(of: number))
         }
@@ -131,7 +132,9 @@ struct ImageState: Sendable {
             followings.append([])
         }
         if let carried = carriedState.take(), !states.isEmpty { states[states.count - 1] = carried }
-        (cachedSteps, expectedAfter, cacheGraph) = (nil, [], CacheMountGraph(stages))
+        cachedSteps = nil
+        expectedAfter = []
+        cacheGraph = CacheMountGraph(stages)
     }
 
     mutating func removeLast() -> Stage {

@@ -2,8 +2,9 @@
 import Digests
 import Scheduling
 
-/// A failed attempt names one layer, however many are missing, so a miss must not use an attempt. Retries are bounded all the
-/// same: misses lead to a loss, and repeated losses use attempts.
+/// This counts failed fetches by layer, and losses by producer. A failed attempt names one layer, however many are
+/// missing, so a miss must not use an attempt. Retries are bounded all the same: misses lead to a loss, and repeated
+/// losses use attempts.
 struct LayerMisses: Sendable {
     /// One miss may be a lost connection.
     private static let missesMax = 2

@@ -65,7 +65,10 @@ package struct NodeTooSmall: Error, CustomStringConvertible {
     /// Bytes.
     package let memory: Int64
 
-    package init(_ description: String, memory: Int64) { (self.description, self.memory) = (description, memory) }
+    package init(_ description: String, memory: Int64) {
+        self.description = description
+        self.memory = memory
+    }
 }
 
 /// A node that could not be reached.

@@ -57,7 +57,8 @@ struct PlatformTable: Sendable {
         announced[node.id] = .some(node.platforms)
         if node.takesWork { workers.insert(node.id) }
         var capacity = node.capacity
-        (capacity.nativePlatforms, capacity.emulatedPlatforms) = (0, 0)
+        capacity.nativePlatforms = 0
+        capacity.emulatedPlatforms = 0
         for (bit, need) in needs.enumerated() {
             switch need.mode(on: node.platforms, client: client) {
             case .native: capacity.nativePlatforms |= 1 << bit

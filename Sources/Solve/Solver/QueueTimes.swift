@@ -49,7 +49,8 @@ struct QueueTimes: Sendable {
 
     private func last(of image: Int, until place: Int) -> (place: Int, vertex: Scheduler.StageIndex)? {
         let all = finished[image] ?? []
-        var (low, high) = (0, all.count)
+        var low = 0
+        var high = all.count
         while low < high {
             let middle = (low + high) / 2
             if all[middle].place <= place { low = middle + 1 } else { high = middle }

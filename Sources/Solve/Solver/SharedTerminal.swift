@@ -21,7 +21,10 @@ extension NodeArrival {
         }
         try await terminal.lend(for: purpose, on: name) { exchange in
             var orders = orders
-            for index in orders.indices { (orders[index].introspection, orders[index].terminal) = (purpose, exchange) }
+            for index in orders.indices {
+                orders[index].introspection = purpose
+                orders[index].terminal = exchange
+            }
             try await worker.perform(orders, report: report, progress: progress)
         }
     }

@@ -39,7 +39,8 @@ package struct StageShell: Sendable {
     }
 
     private func order(_ image: ImageConfig) -> ExecRequest {
-        let (process, config) = (stage.work.process, image.config)
+        let process = stage.work.process
+        let config = image.config
         let work = RunWork(
             arguments: ["/bin/sh"], environment: process?.environment ?? config.environment.entries,
             proxies: process?.proxies ?? [],

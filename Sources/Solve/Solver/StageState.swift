@@ -5,7 +5,7 @@ import Scheduling
 import Stages
 
 struct StageState: Sendable {
-    enum Fate: Sendable {
+    enum Resolution: Sendable {
         case unknown
         /// In the repo before this build; tentative until `published` is set.
         case reused(StageID)
@@ -22,7 +22,7 @@ struct StageState: Sendable {
     var digest: StageDigest?
     /// `REPO:TAG`, as soon as others may be named by it.
     var imageName: String?
-    var fate = Fate.unknown
+    var fate = Resolution.unknown
     /// Once the repo has it and said so.
     var published: PublishedStage?
     var result: StageResult?

@@ -1,14 +1,14 @@
-// Orders of one shard are written together: what each makes is filled into the next where it runs.
+// The requests of one shard are sent together, so the node fills each stage's layer into the requests that follow it.
 
-/// A layer that an order's contents miss, because an earlier stage of its shard makes it.
+/// This is a placeholder for a layer that a request lacks, because an earlier stage of its shard produces it.
 package struct AwaitedLayer: Hashable, Sendable {
     package let maker: StageIndex
-    /// The stage whose content misses it, of those that the order reads; nil: what the order is built on.
+    /// The source stage whose content lacks the layer, or nil for the request's parent.
     package let source: StageIndex?
     /// Layers of that content that lie below it; awaited ones don't count.
     package let below: Int
-    /// Its line of the history among the content's changes, which says that there is no layer until there is one; nil
-    /// without any.
+    /// The index of its history line among the content's changes, if it has one. The line says "empty layer" until the
+    /// layer is filled in.
     package let line: Int?
 
     package init(maker: StageIndex, source: StageIndex?, below: Int, line: Int? = nil) {
@@ -20,15 +20,16 @@ package struct AwaitedLayer: Hashable, Sendable {
 }
 
 extension ExecRequest {
-    /// The order with what other stages of its shard made; it still awaits what is not in `made`.
+    /// Returns the request with the layers of `made` filled in. It still awaits the others.
     ///
     /// - Parameter made: the inner nil: the stage changed no file.
     package func filled(by made: [StageIndex: LayerID?]) -> ExecRequest {
         guard !awaited.isEmpty else { return self }
         var open: [AwaitedLayer] = []
         func fill(_ content: StageContent, _ source: StageIndex?) -> StageContent {
-            var (layers, changes) = (content.layers, content.changes)
-            // By so many more layers than before what comes next is higher up.
+            var layers = content.layers
+            var changes = content.changes
+            // The number of layers inserted so far, by which later positions move up.
             var raised = 0
             for missing in awaited where missing.source == source {
                 guard let layer = made[missing.maker] else {
@@ -54,11 +55,11 @@ extension ExecRequest {
     }
 }
 
-/// An order stands on a layer that no stage before it in its shard made.
+/// A request needs a layer that no earlier stage of its shard has produced.
 package struct UnmadeLayer: Error, CustomStringConvertible {
     let title: StageTitle
 
-    /// Nil when the order awaits nothing any more.
+    /// Returns nil when the request awaits no layer.
     package init?(_ order: ExecRequest) {
         guard !order.awaited.isEmpty else { return nil }
         title = order.title

@@ -1,23 +1,31 @@
-// The copies that a host has of one cache, and the rules by which one is chosen (MeshInternals.md#writes-and-copies).
+// Tracks a host's copies of one cache mount, and chooses the copy for a step (MeshInternals.md#writes-and-copies).
 package import Digests
 
-/// Times are Unix milliseconds.
+/// This is the pure bookkeeping of one cache on one host. It offers a step only copies that cover the writes that the
+/// step needs, and that are of its generation or a later one. Times are Unix milliseconds.
 package struct CacheMountCopies: Hashable, Sendable {
+    /// A place identifies the directory of one copy.
     package struct Place: Hashable, Sendable {
         /// The same for all copies, except that a cache with `from=` has one for each content of that source.
         package let directory: BlobDigest
         package let number: Int
 
-        package init(directory: BlobDigest, number: Int) { (self.directory, self.number) = (directory, number) }
+        package init(directory: BlobDigest, number: Int) {
+            self.directory = directory
+            self.number = number
+        }
     }
 
-    /// The state in which a copy arrived.
+    /// The origin is the state in which a copy arrived on this host.
     package struct Origin: Hashable, Sendable {
         package let head: BlobDigest
         /// The digest of its listing.
         package let files: BlobDigest
 
-        package init(head: BlobDigest, files: BlobDigest) { (self.head, self.files) = (head, files) }
+        package init(head: BlobDigest, files: BlobDigest) {
+            self.head = head
+            self.files = files
+        }
     }
 
     package struct Entry: Hashable, Sendable {
@@ -37,7 +45,10 @@ package struct CacheMountCopies: Hashable, Sendable {
         package var log = CopyLog()
 
         package init(place: Place, copy: CacheMountCopy, head: BlobDigest, usedAt: Int64) {
-            (self.place, self.copy, self.head, self.usedAt) = (place, copy, head, usedAt)
+            self.place = place
+            self.copy = copy
+            self.head = head
+            self.usedAt = usedAt
             self.copy.add([head])
         }
 
@@ -133,7 +144,9 @@ package struct CacheMountCopies: Hashable, Sendable {
     /// - Parameters:
     ///   - write: nil for a read-only mount.
     ///   - step: as for `candidates`.
-    package mutating func noteUse(of place: Place, need: CacheMountNeed, write: BlobDigest?, step: BlobDigest?, now: Int64) {
+    package mutating func noteUse(
+        of place: Place, need: CacheMountNeed, write: BlobDigest?, step: BlobDigest?, now: Int64
+    ) {
         guard var entry = self[place] else { return }
         generation = max(generation, need.generation)
         entry.usedAt = max(now, 1)
@@ -211,7 +224,8 @@ package struct CacheMountCopies: Hashable, Sendable {
             }
             entry.copy.add(source.copy.writes)
         }
-        (entry.steps, entry.origin) = (source.steps, Origin(head: source.head, files: files))
+        entry.steps = source.steps
+        entry.origin = Origin(head: source.head, files: files)
         generation = max(generation, source.copy.generation)
         self[place] = entry
     }

@@ -1,17 +1,22 @@
-// What a copy of a cache mount contains, and what a step needs it to contain (MeshInternals.md#writes-and-copies).
+// Defines what a copy of a cache mount contains, and what a step needs it to contain
+// (MeshInternals.md#writes-and-copies).
 package import Digests
 
-/// What one step left in a cache mount.
+/// A write identifies what one step left in a cache mount.
 package struct CacheMountWrite: Hashable, Sendable {
     /// Random for each run of a step; for a published stage, its image ID.
     package let id: BlobDigest
     /// Unix milliseconds. Set when the writer may have run under a release that recorded no writes.
     package var untrackedAt: Int64?
 
-    package init(id: BlobDigest, untrackedAt: Int64? = nil) { (self.id, self.untrackedAt) = (id, untrackedAt) }
+    package init(id: BlobDigest, untrackedAt: Int64? = nil) {
+        self.id = id
+        self.untrackedAt = untrackedAt
+    }
 }
 
-/// One directory of a cache on one host. A copy's files are never mixed with those of another.
+/// A copy is one directory of a cache on one host, described by the writes that it contains. Its files are never mixed
+/// with those of another copy.
 package struct CacheMountCopy: Hashable, Sendable {
     /// The least recently needed first.
     package private(set) var writes: [BlobDigest] = []
@@ -38,7 +43,9 @@ package struct CacheMountCopy: Hashable, Sendable {
     private static let severalJobs = BlobDigest(of: Array("weft-several-jobs".utf8))
 
     package init(writes: [BlobDigest] = [], missing: [BlobDigest] = [], generation: Int64 = 0) {
-        (self.writes, self.missing, self.generation) = (writes, missing, generation)
+        self.writes = writes
+        self.missing = missing
+        self.generation = generation
     }
 
     package var isComplete: Bool { missing.isEmpty }
@@ -121,9 +128,9 @@ package struct CacheMountCopy: Hashable, Sendable {
     }
 }
 
-/// What a step's request says about one of its cache mounts.
+/// A need is the part of a step's request that says which writes one cache mount must contain, and where to fetch them.
 package struct CacheMountNeed: Hashable, Sendable {
-    /// What the step may get when no copy has all that it needs.
+    /// The fallback says what the step may get when no copy has all that it needs.
     package enum Fallback: UInt8, Sendable {
         case none
         /// A copy that was started empty in place of lost writes.
@@ -132,7 +139,7 @@ package struct CacheMountNeed: Hashable, Sendable {
         case empty
     }
 
-    /// What becomes of a request whose writes were overwritten.
+    /// This says what happens to a request whose writes were overwritten.
     package enum OnOverwrite: UInt8, Sendable {
         /// They count as lost, and `fallback` applies.
         case fallBack
@@ -166,7 +173,9 @@ package struct CacheMountNeed: Hashable, Sendable {
     package static let holdersMax = 4
 
     package init(cache: BlobDigest, writes: [CacheMountWrite] = [], generation: Int64 = 0) {
-        (self.cache, self.writes, self.generation) = (cache, writes, generation)
+        self.cache = cache
+        self.writes = writes
+        self.generation = generation
     }
 
     package var mayStartEmpty: Bool { writes.isEmpty || fallback == .empty }

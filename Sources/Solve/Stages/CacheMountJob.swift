@@ -1,9 +1,11 @@
-// Who runs a step that mounts a cache, and which steps may use one copy at the same time.
+// Identifies the build behind a step that mounts a cache, for deciding which steps may share a copy.
 package import Digests
 
-/// What a step's request says about its build.
+/// A job tells a node which build and image a step belongs to. By that the node tells overwrites that a clean build has
+/// too from those of other builds.
 package struct CacheMountJob: Hashable, Sendable {
-    /// Who is kept from the copy between a step and its readers, once the build has had to run writers again.
+    /// The protection says which steps are kept from the copy between a writer and its readers, once the build has had
+    /// to run writers again.
     package enum Protection: UInt8, Sendable {
         case none
         /// All but those steps of the build that need writes there.
@@ -39,9 +41,9 @@ package struct CacheMountJob: Hashable, Sendable {
     package var ids: [BlobDigest] { [build, image] }
 }
 
-/// A step on a copy, from its start until its files have been looked at.
+/// A user is a step that runs on a copy, from its start until the checkpoint after it.
 package struct CopyUser: Hashable, Sendable {
-    /// Short hashes.
+    /// These short hashes tell whether two steps would write the same files.
     package struct Work: Hashable, Sendable {
         package var command: UInt64 = 0
         /// Of the command, with the variables and toolchains that it runs with.

@@ -1,34 +1,41 @@
-// A step's use of a cache mount, and how warm that cache is on a host (MeshInternals.md#warm-nodes).
+// Identifies a step's use of a cache mount, and says how warm that cache is on a host (MeshInternals.md#warm-nodes).
 package import Digests
 
-/// Stays the same from commit to commit, and on every client.
+/// A use identifies one cache of one step by their names, so it is the same from commit to commit and on every client.
 package struct CacheMountUse: Hashable, Sendable {
-    /// Of `RunMount.cacheID`.
+    /// The hash of `RunMount.cacheID`.
     package let cache: BlobDigest
-    /// Of the step's image and name. Unrelated images share a cache whose id is its target, and each needs its own files there.
+    /// The hash of the step's image and name. Unrelated images share a cache whose id is its target, and each needs its
+    /// own files there.
     package let step: BlobDigest
 
-    /// In one query.
+    /// The most uses in one query.
     package static let countMax = 1_024
 
-    package init(cache: BlobDigest, step: BlobDigest) { (self.cache, self.step) = (cache, step) }
+    package init(cache: BlobDigest, step: BlobDigest) {
+        self.cache = cache
+        self.step = step
+    }
 
     package init(cacheID: String, of step: StageTitle) {
         self.init(cache: BlobDigest(of: Array(cacheID.utf8)), step: BlobDigest(of: Array(step.description.utf8)))
     }
 }
 
-/// Of a cache that the host has. Times are milliseconds, and only estimates for the scheduler.
+/// The warmth describes how a step has used a cache that the host has. Times are milliseconds, and only estimates for
+/// the scheduler.
 package struct CacheMountWarmth: Hashable, Sendable {
     /// Since the step last used the cache there; nil when only other steps did.
     package var idle: Int64?
-    /// Of the step's first successful run there.
+    /// The duration of the step's first successful run there.
     package var coldRun: Int64?
     /// A moving average of its later runs.
     package var warmRun: Int64?
 
     package init(idle: Int64? = nil, coldRun: Int64? = nil, warmRun: Int64? = nil) {
-        (self.idle, self.coldRun, self.warmRun) = (idle, coldRun, warmRun)
+        self.idle = idle
+        self.coldRun = coldRun
+        self.warmRun = warmRun
     }
 }
 
@@ -42,7 +49,7 @@ extension RunMount {
     }
 }
 
-/// A cache as one step mounts it, however often.
+/// This is a cache as one step sees it. Several mounts of one cache count once, and as writable if any of them is.
 package struct MountedCache: Hashable, Sendable {
     /// Steps that mount the same one see each other's writes. It equals `CacheMountUse.cache` unless the mount has a `from=`.
     package let id: BlobDigest
@@ -53,7 +60,8 @@ package struct MountedCache: Hashable, Sendable {
     package init?(_ mount: RunMount, of step: StageTitle) {
         guard case .cache(_, let from, let source, _, _, let readOnly, _, _, _) = mount, let cacheID = mount.cacheID
         else { return nil }
-        (use, isWritable) = (CacheMountUse(cacheID: cacheID, of: step), !readOnly)
+        use = CacheMountUse(cacheID: cacheID, of: step)
+        isWritable = !readOnly
         id = from == nil ? use.cache : BlobDigest(of: Array("\(cacheID)\nfrom \(source)".utf8))
     }
 

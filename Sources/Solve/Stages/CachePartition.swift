@@ -1,7 +1,8 @@
-// The part of a mesh's caches that one build writes (Scopes.md).
+// Defines the part of a mesh's caches that one build writes (Scopes.md).
 
-/// Step records, cache mounts, fingerprints and remote caches are keyed by its `name`. That is the class alone for a client
-/// without a login, as in all earlier releases, and `CLASS/SCOPE` for a job.
+/// A partition separates the caches of builds that do not trust each other: step records, cache mounts, fingerprints
+/// and remote caches are keyed by its `name`. That is the class alone for a client without a login, as in all earlier
+/// releases, and `CLASS/SCOPE` for a job.
 package struct CachePartition: Hashable, Sendable {
     /// The longest `name`.
     package static let bytesMax = 128

@@ -1,8 +1,9 @@
-// The name of what patterns take of a context: the same for who reads the project and for who is sent its files.
+// Computes the digest of the files that patterns select from a context.
 import Digests
 
-/// SHA-256 over path, kind and content of each file, in their order. The content is git's object id, and the SHA-256 of
-/// the bytes where git has none. Permissions count where there are any, and so do the folders that have them.
+/// The digest is the same for the client that reads the project and for a node that is sent its files. It is SHA-256
+/// over the path, kind and content of each file, in their order. The content is git's object id, or the SHA-256 of the
+/// bytes where git has none. Permissions count where there are any, and so do the directories that have them.
 package struct ContextDigest: ~Copyable {
     /// In the place of a `ContextEntry.Kind`.
     private static let folderKind: UInt8 = 0

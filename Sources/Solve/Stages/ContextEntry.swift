@@ -46,7 +46,9 @@ package struct ContextDirectory: Hashable, Sendable {
     package let permissions: UInt32?
 
     package init(path: [UInt8], modified: Int64, permissions: UInt32? = nil) {
-        (self.path, self.modified, self.permissions) = (path, modified, permissions)
+        self.path = path
+        self.modified = modified
+        self.permissions = permissions
     }
 }
 

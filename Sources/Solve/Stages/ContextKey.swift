@@ -1,6 +1,8 @@
-// Names a set of files that a step reads and that only the host that started the build has.
+// Identifies the sets of files that steps read from the host that started the build.
 package import Digests
 
+/// A key names a set of files that only the build's client has, so that a node can ask for it. It says which files are
+/// meant, and is no hash of their contents.
 package enum ContextKey: Sendable {
     /// What these patterns take of the image's build context.
     case sources([String])

@@ -1,9 +1,11 @@
-// The steps on one copy of a cache mount: which may run at once, and whose writes were overwritten (MeshInternals.md#overwrites).
+// Decides which steps may run on one copy of a cache mount at once, and whose writes were overwritten
+// (MeshInternals.md#overwrites).
 package import Digests
 
-/// A *checkpoint* is a look at the copy's files, after a step. Times are Unix milliseconds.
+/// The log tracks the running and past steps of one copy. A *checkpoint* is a scan of the copy's files after a step,
+/// which shows what the step has overwritten. Times are Unix milliseconds.
 package struct CopyLog: Hashable, Sendable {
-    /// What the runs of one command have shown.
+    /// This records whether the runs of one command overwrite files or only add them.
     package struct Command: Hashable, Sendable {
         package let hash: UInt64
         /// Of the sources and the recipe of its last run.
@@ -20,19 +22,26 @@ package struct CopyLog: Hashable, Sendable {
         }
     }
 
-    /// A step of the image has needed the write.
+    /// A dependency records that a step of the image has needed the write.
     package struct Dependency: Hashable, Sendable {
         package let image: BlobDigest
         package let write: BlobDigest
 
-        package init(image: BlobDigest, write: BlobDigest) { (self.image, self.write) = (image, write) }
+        package init(image: BlobDigest, write: BlobDigest) {
+            self.image = image
+            self.write = write
+        }
     }
 
+    /// A reservation keeps other jobs off the copy between a writer and its readers, until it expires.
     package struct Reservation: Hashable, Sendable {
         package let job: CacheMountJob
         package let until: Int64
 
-        package init(job: CacheMountJob, until: Int64) { (self.job, self.until) = (job, until) }
+        package init(job: CacheMountJob, until: Int64) {
+            self.job = job
+            self.until = until
+        }
     }
 
     private enum Overlap {
@@ -77,7 +86,8 @@ package struct CopyLog: Hashable, Sendable {
     package func admits(_ user: CopyUser) -> Bool { users.allSatisfy { overlap(user, $0) != .refused } }
 
     private func overlap(_ one: CopyUser, _ other: CopyUser) -> Overlap {
-        let (both, flags) = ([one, other], one.flags.union(other.flags))
+        let both = [one, other]
+        let flags = one.flags.union(other.flags)
         let agree = one.work.agrees(with: other.work)
         if !flags.contains(.writes) { return .free }
         if one.job.image == other.job.image, one.job != .unknown { return .free }
@@ -142,7 +152,8 @@ package struct CopyLog: Hashable, Sendable {
     package mutating func noteCheckpoint(
         oldestOverwritten: Int64?, rewrittenAt: Int64? = nil, newest: Int64?, of copy: inout CacheMountCopy
     ) {
-        (checkpoint, self.newest) = (checkpoint + 1, newest)
+        checkpoint = checkpoint + 1
+        self.newest = newest
         // No step has caused an earlier ctime: the store may have been copied, for example.
         let hasRewrites = rewrittenAt.map { time in users.contains { $0.startedAt <= time } } ?? false
         guard oldestOverwritten != nil || hasRewrites else { return }

@@ -1,7 +1,7 @@
-// How a stage's digest is made of its inputs; kept as a value so that it can be explained and compared.
+// Describes how a stage's digest is computed, as a value that can be explained and compared.
 package import Digests
 
-/// One word that goes into a digest. Some are known only when another stage was named or chosen.
+/// This is one word that goes into a digest. Some words are known only once another stage has its digest or its tag.
 package enum DigestWord: Hashable, Sendable {
     case text(String)
     /// `REPO:TAG` of the stage that was chosen.
@@ -10,7 +10,7 @@ package enum DigestWord: Hashable, Sendable {
     case digest(StageIndex)
 }
 
-/// An input of a digest with the name that people see; `words` are what is hashed.
+/// This is one input of a digest. Users see the `label`, and only the `words` are hashed.
 package struct DigestRuleInput: Hashable, Sendable {
     package let label: String
     package let words: [DigestWord]
@@ -34,7 +34,8 @@ package struct DigestRuleInput: Hashable, Sendable {
     }
 }
 
-/// `SHA3(platform?, version, keyword, SHA256(inputs), previous digest?, its commits?, base?)` (Digests.md#stage-digest).
+/// A rule has all that decides a stage's digest, which is `SHA3(platform?, version, keyword, SHA256(inputs), previous
+/// digest?, its commits?, base?)` (Digests.md#stage-digest).
 package struct DigestRule: Hashable, Sendable {
     /// Nil for linux/amd64, which stays out of digests.
     package let platform: String?
@@ -55,7 +56,8 @@ package struct DigestRule: Hashable, Sendable {
     package var contentKeyword: String?
 
     package init(
-        platform: String?, keyword: String, inputs: [DigestRuleInput], previous: StageIndex? = nil, base: DigestWord? = nil
+        platform: String?, keyword: String, inputs: [DigestRuleInput], previous: StageIndex? = nil,
+        base: DigestWord? = nil
     ) {
         self.platform = platform
         self.keyword = keyword

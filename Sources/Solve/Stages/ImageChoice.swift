@@ -2,11 +2,12 @@
 package import Digests
 import Images
 
-/// A cached `COPY --from` is a hit without the layers of the stage that it read, so it could hide a refresh in that stage.
-/// This type guarantees that it does not: once any step of a stage is known to be refreshed, a reader's record counts only
-/// if current records add up to the very layers that it read.
+/// The choice picks one consistent set of cached results for an image. A cached `COPY --from` is a hit without the
+/// layers of the stage that it read, so it could hide a refresh in that stage. This type guarantees that it does not:
+/// once any step of a stage is known to be refreshed, a reader's record counts only if current records add up to the
+/// very layers that it read.
 package struct ImageChoice: Sendable {
-    /// A candidate on one of the chains that can lie below its step.
+    /// An option is a candidate on one of the chains that can lie below its step.
     private struct Option {
         let candidate: StepCandidate
         let below: BlobDigest?

@@ -1,7 +1,8 @@
-// What stands for the files of an import in a stage's digest and in its input record.
+// Defines what stands for the files of an import in a stage's digest and in its input record.
 package import Digests
 package import Images
 
+/// The checksum has two parts: werf's goes into the stage's digest, and the exact one into its input record.
 package struct ImportChecksum: Hashable, Sendable {
     /// werf's MD5 over paths and contents.
     package let werf: String
@@ -14,7 +15,7 @@ package struct ImportChecksum: Hashable, Sendable {
     }
 }
 
-/// An import as its `import-metadata-` tag names it.
+/// This is an import as its `import-metadata-` tag identifies it.
 package struct ImportSource: Hashable, Sendable {
     /// `REPO:TAG` of a stage, or an external reference.
     package let image: String
@@ -35,6 +36,7 @@ package struct ImportSource: Hashable, Sendable {
     }
 }
 
+/// This is a build's source of import checksums, which may be cached or computed from the files.
 package protocol ImportChecksums: Sendable {
     func checksum(of source: ImportSource) async throws -> ImportChecksum
 }

@@ -1,7 +1,8 @@
-// The encoding under the hash of an input record (Digests.md#input-records).
+// Encodes the values that the hash of an input record covers (Digests.md#input-records).
 package import Digests
 
-/// Every value is preceded by its length or count, so two different sequences of one shape never give the same bytes.
+/// The hasher puts a length or count before every value of variable size, so two different sequences of one shape never
+/// give the same bytes.
 package struct InputHasher: Sendable {
     private var bytes: [UInt8] = []
 

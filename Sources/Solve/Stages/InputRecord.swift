@@ -1,7 +1,8 @@
-// The label that says what a published stage really depended on (Digests.md#input-records).
+// Defines the label that says what a published stage really depended on (Digests.md#input-records).
 package import Digests
 
-/// Holds hashes only: build arguments are often tokens.
+/// The record tells apart stages that have one werf digest but different inputs. It holds only hashes of the inputs,
+/// because build arguments are often tokens.
 package struct InputRecord: Hashable, Sendable {
     package static let label = "weft.input-record"
     /// Raise it when the same inputs get another hash. A record of another version counts as none.
@@ -33,7 +34,8 @@ package struct InputRecord: Hashable, Sendable {
     /// Nil unless `labels` hold a well-formed record of this version for `digest`. Unknown fields are skipped.
     package init?(labels: [String: String], of digest: StageDigest) {
         guard let text = labels[Self.label] else { return nil }
-        var (isKnown, isOwn) = (false, false)
+        var isKnown = false
+        var isOwn = false
         var (inputs, base, supersedes): (BlobDigest?, BlobDigest?, Int64?)
         // One is parsed for each reused stage, and a string's own indices are several times slower than an array's.
         for field in Array(text.utf8).split(separator: UInt8(ascii: " ")) {

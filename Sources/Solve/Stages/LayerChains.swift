@@ -1,8 +1,9 @@
-// The chain of layers up to each stage of an image, as far as a build has chosen its layers.
+// Tracks the chain of layers up to each stage of an image, as far as a build has chosen its layers.
 import Digests
 import Images
 
-/// Call `begin` for every stage in order, and then `add` if the stage's layer is known.
+/// The chains tell whether a cached step was built on the layers that this build has chosen. Call `begin` for every
+/// stage in order, and then `add` if the stage's layer is known.
 package struct LayerChains: Sendable {
     private var chains: [BlobDigest?] = []
     /// By stage, whether all layers of its chain are known.

@@ -1,10 +1,11 @@
-// What a target and the targets that link to it tell each other about cache mounts.
+// Defines what a target and the targets that link to it tell each other about cache mounts.
 package import Digests
 
+/// A finished image passes this to the builds that link to it, so that their steps find its writes to cache mounts.
 package struct LinkedCacheMounts: Sendable {
     /// `CacheMountJob.build`.
     package let build: BlobDigest
-    /// Those that its steps, or those of its own links, wrote to. The image's key is a write in each of them.
+    /// The caches that its steps, or those of its own links, wrote to. The image's key is a write in each of them.
     package let written: [MountedCache]
     /// By cache, the generation that its steps used.
     package let generations: [BlobDigest: Int64]
@@ -20,7 +21,7 @@ package struct LinkedCacheMounts: Sendable {
     }
 }
 
-/// Thrown by the delivery of images, it makes their build run its writers of these caches again.
+/// The delivery of images throws this error to make their build run its writers of these caches again.
 package struct LostWrites: Error {
     package let caches: Set<BlobDigest>
 

@@ -1,5 +1,6 @@
-// What `--no-cache` and `--no-cache-filter` ask to be built again.
+// Parses `--no-cache` and `--no-cache-filter`.
 
+/// This value says which stages must be built again although they are cached.
 package enum NoCache: Hashable, Sendable {
     case all
     /// Dockerfile stages by their names in lower case, in every image that has one.

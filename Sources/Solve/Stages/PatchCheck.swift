@@ -28,7 +28,10 @@ package struct PathProbe: Hashable, Sendable {
     package let path: [UInt8]
     package let condition: Condition
 
-    package init(_ path: [UInt8], _ condition: Condition) { (self.path, self.condition) = (path, condition) }
+    package init(_ path: [UInt8], _ condition: Condition) {
+        self.path = path
+        self.condition = condition
+    }
 }
 
 /// The answer is the number of the first conflict whose probes all hold.
@@ -45,7 +48,11 @@ package struct PatchCheck: Hashable, Sendable {
     package let conflicts: [[PathProbe]]
 
     package init(before: Int, after: Int, owner: String, group: String, conflicts: [[PathProbe]]) {
-        (self.before, self.after, self.owner, self.group, self.conflicts) = (before, after, owner, group, conflicts)
+        self.before = before
+        self.after = after
+        self.owner = owner
+        self.group = group
+        self.conflicts = conflicts
     }
 }
 

@@ -9,5 +9,8 @@ package struct SBOMScanner: Equatable, Sendable {
     /// It gets each as the variable `BUILDKIT_SCAN_KEY`.
     package let parameters: [String: String]
 
-    package init(image: String, parameters: [String: String]) { (self.image, self.parameters) = (image, parameters) }
+    package init(image: String, parameters: [String: String]) {
+        self.image = image
+        self.parameters = parameters
+    }
 }

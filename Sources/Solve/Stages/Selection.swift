@@ -1,7 +1,8 @@
 // The rule that chooses among the published stages of one digest (Publishing.md#choosing-a-stage).
 package import Digests
 
-/// A published stage that may be chosen, with what is known about it so far. Rejected tags are no candidates.
+/// A candidate is a published stage that may be chosen, with what is known about it so far. Rejected tags are no
+/// candidates.
 package struct Candidate: Sendable {
     package enum State: Sendable {
         case unread
@@ -22,7 +23,8 @@ package struct Candidate: Sendable {
     }
 }
 
-/// A frontend sets `inputs`, `base`, `commits` and `isRevised`; the solver adds the rest.
+/// A selection is a pure rule, so builders with the same candidates choose the same stage, in whatever order they list
+/// them. A frontend sets `inputs`, `base`, `commits` and `isRevised`; the solver adds the rest.
 package struct Selection: Hashable, Sendable {
     package enum Choice: Hashable, Sendable {
         case stage(StageID)

@@ -2,8 +2,8 @@
 package import Digests
 import Scheduling
 
-/// Guarantees that no result from before the step's latest known refresh is used, and that the order of the candidates
-/// changes nothing. It is the only place that compares the times of refreshes.
+/// The choice ranks the cached results of one step. It guarantees that no result from before the step's latest known
+/// refresh is used, and that the order of the candidates changes nothing.
 package struct StepChoice: Sendable {
     /// The step's latest known refresh. A result that is built now accounts for it.
     package let refreshedAt: Int64

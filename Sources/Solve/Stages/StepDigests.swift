@@ -1,13 +1,15 @@
-// How steps are named: the parts of an unstaged image that nodes keep, and of which no repo has a tag.
+// Computes the cache keys of steps, which are the parts of an unstaged image that nodes cache and no repo has
+// a tag for.
 package import Digests
 
-/// What names a step beside its work: a node that is given both finds the step's digest again by itself (Security.md).
+/// The origins are what a step's key covers beside its work. A node that is given both recomputes the key, and need not
+/// trust the client's (Security.md).
 package struct StepOrigins: Hashable, Sendable {
     /// The platform of the step's files and programs; nil for linux/amd64, which stays out of digests.
     package let platform: String?
     /// The words that name the files below it; none where it looks at nothing below.
     package let below: [DigestWord]
-    /// The same of each stage that it reads.
+    /// The words that name the files of each stage that it reads.
     package var sources: [StageIndex: [DigestWord]]
     /// A hash of the image's `cacheVersion`; nil without one.
     package let salt: BlobDigest?
@@ -33,11 +35,11 @@ package struct StepOrigins: Hashable, Sendable {
     }
 }
 
-/// A step is named by what it does to files and by what lies below; the configuration around it counts only where it
-/// reaches the process. Every field of a work that can change the result has an input; what has none (proxies, the bytes
-/// of secrets, how a cache is shared) must not change it, as in BuildKit.
+/// A step's key covers what the step does to files and what lies below it. The image's configuration counts only where
+/// it reaches the process. Every field of the work that can change the result is an input. The others (proxies, the
+/// bytes of secrets, how a cache is shared) must not change it, as in BuildKit.
 package enum StepDigests {
-    /// Stands where a published stage has its instruction, so that the two never meet.
+    /// Takes the place of a published stage's instruction, so that a step's key never equals a stage's digest.
     static let keyword = "weft-step"
     /// Changes when the same inputs begin to give other files, or to have other names. Nodes recompute keys, so a change
     /// needs a new `ProtocolVersion`, and the old formula stays for the requests of older clients.
@@ -93,7 +95,7 @@ extension DigestRuleInput {
 }
 
 extension StageWork {
-    /// Its word in names.
+    /// The word for this kind of work in keys.
     fileprivate var kind: String {
         switch self {
         case .run: "run"

@@ -1,6 +1,8 @@
-// What of a step's work goes into its name.
+// Lists the parts of a step's work that go into its cache key.
 import Digests
 
+/// This turns a step's work into the inputs of its key. Lengths are hashed with the values, so different lists never
+/// look alike. Any change here changes keys: see `StepDigests.version`.
 struct StepInputs {
     let origins: StepOrigins
     let files: (ContextKey) throws -> String

@@ -1,4 +1,4 @@
-// A step's record as text, in stores and remote caches.
+// Encodes a step's record as text, for stores and remote caches.
 import Digests
 
 /// `text` is the form that 0.3.0 reads, and remote caches hash it, so it must not change:

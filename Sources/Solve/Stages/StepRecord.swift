@@ -1,7 +1,9 @@
-// The cached result of a step, as stores, peers and remote caches hold it (StepCache.md).
+// Defines the cached result of a step, as stores, peers and remote caches hold it (StepCache.md).
 package import Digests
 import Images
 
+/// A record names the layer that a step produced, and the layers that it was built on and read. It is a cache hit only
+/// on those same layers.
 package struct StepRecord: Hashable, Sendable {
     /// A record names at most so many keys.
     package static let keysMax = 32
@@ -54,7 +56,8 @@ package struct StepRecord: Hashable, Sendable {
     }
 }
 
-/// The layers that a step was built on. A layer is a difference, so it is valid only on those.
+/// The base is the chain of layers that a step was built on. A layer is a difference, so it is valid only on that
+/// chain.
 package enum StepBase: Hashable, Sendable {
     /// The step read nothing below it.
     case anything

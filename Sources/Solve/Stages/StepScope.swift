@@ -1,7 +1,8 @@
-// The partitions whose cached steps a build may use (Scopes.md#what-is-shared).
+// Defines the partitions whose cached steps a build may use (Scopes.md#what-is-shared).
 package import Digests
 
-/// A store's keys include the partition, so no lookup finds a result of a partition that is not listed here.
+/// A scope has the one partition that a build writes, and those that it may read. A store's keys include the partition,
+/// so no lookup finds a result of a partition that is not listed here.
 package struct StepScope: Hashable, Sendable {
     /// `CachePartition.name` of what the build writes; "" for the user of the host.
     package let partition: String

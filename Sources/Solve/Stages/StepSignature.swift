@@ -1,7 +1,8 @@
-// A node's signature of a step's result, with which the result may go from node to node.
+// Defines the signature with which a step's result may go from node to node.
 package import Digests
 
-/// Whoever copies a result passes its signature on unchanged, so revoking the signer drops all copies.
+/// This is the producing node's signature of one result, for one key and one partition. Whoever copies a result passes
+/// its signature on unchanged, so revoking the signer drops all copies.
 package struct StepSignature: Hashable, Sendable {
     /// The signer's certificate at that time, X.509 in DER.
     package let certificate: [UInt8]

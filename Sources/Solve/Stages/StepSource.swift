@@ -1,7 +1,9 @@
-// The one interface to all places that have cached steps: the store, other nodes and remote caches.
+// Defines the one interface to all places that have cached steps: the store, other nodes and remote caches.
 package import Digests
 package import Scheduling
 
+/// A source lists the records that it has, and leaves the choice among them to `StepChoice`. It never throws: a failure
+/// is a cache miss.
 package protocol StepSource: Sendable {
     /// Lists the records under these keys that a build of `scope` may use. A source that fails has none.
     func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate]
@@ -14,7 +16,8 @@ extension StepSource {
     package func fetch(_ candidate: StepCandidate) async -> Bool { true }
 }
 
-/// A record that one source has under one key.
+/// A candidate is a record that one source has under one key. It is a cache hit only if it is available and not
+/// outdated.
 package struct StepCandidate: Hashable, Sendable {
     package enum Place: Hashable, Sendable {
         case store
@@ -46,7 +49,8 @@ package struct StepCandidate: Hashable, Sendable {
     }
 }
 
-/// The answers of several sources to one lookup.
+/// A listing joins the answers of several sources to one lookup. Their order is that of the sources, whichever answered
+/// first.
 package struct StepListing: Sendable {
     /// By source, in the order in which they were given.
     private var answers: [[StepCandidate]]

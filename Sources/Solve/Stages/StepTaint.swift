@@ -1,6 +1,7 @@
-// What went into a step's result that its key does not cover (Scopes.md#what-is-shared).
+// Tracks what went into a step's result that its key does not cover (Scopes.md#what-is-shared).
 
-/// The builds that may take a result as a cache hit. Raw values are on the wire, where 0 also stands for unknown.
+/// The audience says which builds may take a result as a cache hit. Raw values are on the wire, where 0 also stands for
+/// unknown.
 package enum StepAudience: UInt8, Comparable, Sendable {
     /// A secret or an SSH agent has touched it.
     case scope = 0
@@ -12,7 +13,8 @@ package enum StepAudience: UInt8, Comparable, Sendable {
     package static func < (left: StepAudience, right: StepAudience) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// It passes from each step to those that are built on it or read it.
+/// The taint has a result's audience, and the certificates that could influence it. It passes from each step to those
+/// that are built on it or read it, and the audience only narrows on the way.
 package struct StepTaint: Hashable, Sendable {
     /// The taint of a step without inputs.
     package static let clean = StepTaint(audience: .buildClass)

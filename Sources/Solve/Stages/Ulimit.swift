@@ -23,7 +23,9 @@ package struct Ulimit: Hashable, Sendable, CustomStringConvertible {
             let hard = value(second ?? first),
             soft <= hard
         else { return nil }
-        (self.resource, self.soft, self.hard) = (resource, soft, hard)
+        self.resource = resource
+        self.soft = soft
+        self.hard = hard
     }
 
     package var name: String { Self.names[resource] }

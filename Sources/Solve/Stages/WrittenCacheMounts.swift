@@ -1,7 +1,8 @@
-// The label in which an unstaged image names the cache mounts that its steps wrote to: on a cache hit, its steps are not known.
+// Defines the label in which an unstaged image names the cache mounts that its steps wrote to.
 package import Digests
 
-/// The value begins with the stage's digest, since an image inherits the labels of its base. Each word is the start of a hash.
+/// The label is needed because the steps of an image that is a cache hit are not known. Its value begins with the
+/// stage's digest, since an image inherits the labels of its base. Each word is the start of a hash.
 package enum WrittenCacheMounts {
     package static let label = "weft.cache-mounts"
     private static let digits = 16

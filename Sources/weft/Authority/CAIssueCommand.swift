@@ -54,7 +54,8 @@ struct CAIssueCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let (files, operand) = (authority.files, try PeerOperand(node))
+            let files = authority.files
+            let operand = try PeerOperand(node)
             if force, classes.isEmpty, !usual.onlyClientsBuild { _ = try files.predecessor(.node, operand.name) }
             let old = force ? files.certificate(.node, operand.name) : nil
             let mesh = try MeshPlan(of: files, with: operand)

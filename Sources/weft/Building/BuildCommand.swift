@@ -1,6 +1,7 @@
 // `weft build`: builds the images of a project and publishes their stages.
 import ArgumentParser
 import BuildDriver
+import ProjectLoading
 import Reports
 import Solver
 
@@ -73,7 +74,8 @@ struct BuildCommand: AsyncParsableCommand {
                 opened: opened, environment: environment, flags: build.options, verifies: verify
             )
             .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { _, _ in }
-            (outcome, records) = (result.outcome, result.records)
+            outcome = result.outcome
+            records = result.records
         } catch {
             console.end(failure: "\(error)")
             await environment.close()

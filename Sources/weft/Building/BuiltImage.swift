@@ -2,6 +2,7 @@
 import ArgumentParser
 import BuildDriver
 import CommandSupport
+import ProjectLoading
 import Reports
 import Solver
 

@@ -1,6 +1,6 @@
 // `weft config`: the configuration as it is read.
 import ArgumentParser
-import BuildDriver
+import ProjectLoading
 import Projects
 
 struct ConfigCommand: AsyncParsableCommand {

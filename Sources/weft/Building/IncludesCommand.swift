@@ -1,6 +1,6 @@
 // `weft includes`: the lock file, and the files that includes bring.
 import ArgumentParser
-import BuildDriver
+import ProjectLoading
 import Projects
 import Reports
 import WerfFlags

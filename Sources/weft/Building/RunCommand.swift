@@ -6,7 +6,9 @@ import CommandSupport
 import Executor
 import Fetching
 import FoundationEssentials
+import ImageCommands
 import Images
+import ProjectLoading
 import Projects
 import Reports
 import Sandbox
@@ -79,7 +81,8 @@ struct RunCommand: AsyncParsableCommand {
             .build([image], copyingTo: finals.finalRepo) { records, fetcher -> BaseImage? in
                 start.dryRun ? nil : try await brought(record(of: image, in: records), by: fetcher, environment.report)
             }
-            (built, records) = (try result.value(), result.records)
+            built = try result.value()
+            records = result.records
         } catch {
             console.end(failure: "\(error)")
             await environment.close()
@@ -129,7 +132,8 @@ struct RunCommand: AsyncParsableCommand {
         guard config.final || !build.finalImagesOnly else {
             throw UsageError("the image \"\(image)\" is not final: run it without --final-images-only")
         }
-        let (platforms, host) = (config.platforms, HostPlatforms.host)
+        let platforms = config.platforms
+        let host = HostPlatforms.host
         guard let platform = platforms.count == 1 ? platforms.first : platforms.first(where: { $0 == host }) else {
             throw UsageError(
                 "the image \"\(image)\" is built for \(platforms.map(\.description).joined(separator: ", ")), and this "
@@ -162,7 +166,8 @@ struct RunCommand: AsyncParsableCommand {
     )
         async throws -> Int32
     {
-        let (config, layers) = (built.config.config, built.config.diffIDs)
+        let config = built.config.config
+        let layers = built.config.diffIDs
         var runtime = try environment.host.runtimes.runtime()
         // The console has ended, and the output is the container's. A limit that is not enforced must be reported.
         runtime.warn = { if setup.hasLimits { Failure.note("Warning: " + $0) } }

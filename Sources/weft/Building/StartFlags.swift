@@ -1,7 +1,7 @@
 // The flags of `weft run` that say what starts in the container, and how.
 import ArgumentParser
-import BuildDriver
 import CommandSupport
+import ImageCommands
 
 struct StartFlags: ParsableArguments {
     @Option(

@@ -1,7 +1,8 @@
 // `weft cache prune`: keeps a remote cache within an age and a size.
 import ArgumentParser
-import BuildDriver
+import CommandOptions
 import CommandSupport
+import ImageCommands
 import RegistryCleanup
 import RemoteCaching
 import Reports
@@ -72,7 +73,8 @@ struct CacheCommand: AsyncParsableCommand {
 
         func run() async throws {
             let plan = try await prune(
-                RemoteCacheLimits(usedSince: olderThan.map { Clock.seconds - $0 + 1 }, bytes: budget, now: Clock.seconds))
+                RemoteCacheLimits(
+                    usedSince: olderThan.map { Clock.seconds - $0 + 1 }, bytes: budget, now: Clock.seconds))
             let row = Row(
                 dryRun: dryRun, deletedEntries: plan.deleted.count, deletedBytes: plan.deletedBytes,
                 keptEntries: plan.kept.count, keptBytes: plan.keptBytes)
@@ -94,7 +96,8 @@ struct CacheCommand: AsyncParsableCommand {
         private func prune(_ limits: RemoteCacheLimits) async throws -> PrunePlan {
             guard let repo else { return try RemoteCacheDirectory(FilePath(dir ?? "")).prune(limits, isDryRun: dryRun) }
             var flags = try RepoFlags.parse(["--repo=" + repo]).options
-            (flags.insecureRegistry, flags.skipTlsVerifyRegistry) = (tls.insecureRegistry, tls.skipTlsVerifyRegistry)
+            flags.insecureRegistry = tls.insecureRegistry
+            flags.skipTlsVerifyRegistry = tls.skipTlsVerifyRegistry
             flags.dockerConfig = credentials.dockerConfig
             return try await RemoteCachePruning.run(flags, vendor: vendor.options, limits, isDryRun: dryRun)
         }

@@ -1,7 +1,7 @@
 // `weft cleanup`: deletes from a repo the stages that no policy keeps.
 import ArgumentParser
-import BuildDriver
 import CommandSupport
+import ImageCommands
 import RegistryCleanup
 import SystemPackage
 import WerfFlags

@@ -1,6 +1,8 @@
 // The flags of commands that delete from a repo; names and defaults are werf's.
 import ArgumentParser
-import BuildDriver
+import CommandOptions
+import ImageCommands
+import ProjectLoading
 import WerfFlags
 
 struct DeletingFlags: ParsableArguments {
@@ -38,7 +40,8 @@ struct DeletingFlags: ParsableArguments {
         let output = try CleanupOutput(
             command: command, self, log, repo: options.repo.repo, finalRepo: options.finalRepo)
         var options = options
-        (options.isDryRun, options.concurrency) = (dryRun, concurrency)
+        options.isDryRun = dryRun
+        options.concurrency = concurrency
         let opening = project.options.writing([output.reportPath])
         let opened = try opening.keepingRendered { try OpenedProject.open(opening) }
         defer { opened.recordOutputs() }

@@ -1,6 +1,7 @@
 // `weft managed-images ls|add|rm`: the image names that a repo records for cleanup.
 import ArgumentParser
-import BuildDriver
+import ImageCommands
+import ProjectLoading
 import RegistryCleanup
 
 struct ManagedImagesCommand: AsyncParsableCommand {

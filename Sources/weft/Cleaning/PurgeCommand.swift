@@ -1,6 +1,6 @@
 // `weft purge`: deletes all of a project's stages from a repo.
 import ArgumentParser
-import BuildDriver
+import ImageCommands
 
 struct PurgeCommand: AsyncParsableCommand, EnvironmentCommand {
     static let configuration = CommandConfiguration(

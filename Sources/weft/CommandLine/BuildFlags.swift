@@ -1,6 +1,7 @@
 // The flags of every command that builds; names, defaults and variables are werf's.
 import ArgumentParser
 import BuildDriver
+import CommandOptions
 import Reports
 import WerfFlags
 

@@ -1,6 +1,6 @@
 // The flags that select a project and say how to read it; names, defaults and variables are werf's.
 import ArgumentParser
-import BuildDriver
+import ProjectLoading
 import Projects
 import WerfFlags
 

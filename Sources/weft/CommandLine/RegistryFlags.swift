@@ -1,6 +1,6 @@
 // The flags of commands that reach a registry and have no repo.
 import ArgumentParser
-import BuildDriver
+import CommandOptions
 import CommandSupport
 import FoundationEssentials
 import Registry

@@ -1,6 +1,6 @@
 // The flags that say where stages are stored, locked and built; names, defaults and variables are werf's.
 import ArgumentParser
-import BuildDriver
+import CommandOptions
 import WerfFlags
 
 struct RepoFlags: ParsableArguments, MeshOption {

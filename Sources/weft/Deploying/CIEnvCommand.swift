@@ -1,10 +1,10 @@
 // `weft ci-env`: logs a CI job in to its registry, and prints the variables that the following commands read.
 import ArgumentParser
-import BuildDriver
 import CIEnvironment
 import CommandSupport
 import FoundationEssentials
 import Images
+import ProjectLoading
 import Projects
 import Registry
 import SystemPackage

@@ -1,7 +1,9 @@
 // `weft docker build`: builds one Dockerfile with the flags and meanings of `docker buildx build`.
 import ArgumentParser
 import BuildDriver
+import CommandOptions
 import CommandSupport
+import DockerBuilds
 import DockerFlags
 import DockerOutputs
 import FoundationEssentials

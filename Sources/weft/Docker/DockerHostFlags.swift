@@ -1,6 +1,6 @@
 // The part of `RepoFlags` that a build without a repo has: mesh, store and access to registries.
 import ArgumentParser
-import BuildDriver
+import CommandOptions
 import DockerFlags
 import WerfFlags
 

@@ -67,10 +67,20 @@ struct DockerInputFlags: ParsableArguments {
 
     func values(context: String) -> RequestFlags {
         var flags = RequestFlags(context: context)
-        (flags.file, flags.buildArguments, flags.target, flags.platforms) = (file, buildArg, target, platform)
-        (flags.secrets, flags.ssh, flags.addHost, flags.network) = (secret, ssh, addHost, network)
-        (flags.buildContexts, flags.noCache, flags.noCacheFilter) = (buildContext, noCache, noCacheFilter)
-        (flags.sharedMemory, flags.ulimits, flags.entitlements) = (shmSize, ulimit, allow)
+        flags.file = file
+        flags.buildArguments = buildArg
+        flags.target = target
+        flags.platforms = platform
+        flags.secrets = secret
+        flags.ssh = ssh
+        flags.addHost = addHost
+        flags.network = network
+        flags.buildContexts = buildContext
+        flags.noCache = noCache
+        flags.noCacheFilter = noCacheFilter
+        flags.sharedMemory = shmSize
+        flags.ulimits = ulimit
+        flags.entitlements = allow
         return flags
     }
 }

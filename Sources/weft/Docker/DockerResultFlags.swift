@@ -45,8 +45,14 @@ struct DockerResultFlags: ParsableArguments {
 
     var values: OutputFlags {
         var flags = OutputFlags()
-        (flags.tags, flags.outputs, flags.labels, flags.annotations) = (tag, output, label, annotation)
-        (flags.push, flags.load, flags.imageIDFile, flags.metadataFile) = (push, load, iidfile, metadataFile)
+        flags.tags = tag
+        flags.outputs = output
+        flags.labels = label
+        flags.annotations = annotation
+        flags.push = push
+        flags.load = load
+        flags.imageIDFile = iidfile
+        flags.metadataFile = metadataFile
         flags.provenance = provenance
         flags.sbom = sbom
         flags.attestations = attest

@@ -104,10 +104,11 @@ struct DockerServeCommand: AsyncParsableCommand {
 
     private var settings: ServerSettings {
         var settings = ServerSettings()
-        (settings.storeBudget, settings.storeReserve) = (storeBudget, storeReserve)
-        (settings.requiresEntitlements, settings.buildsMax, settings.metrics) = (
-            requireEntitlements, maxBuilds, metricsListen
-        )
+        settings.storeBudget = storeBudget
+        settings.storeReserve = storeReserve
+        settings.requiresEntitlements = requireEntitlements
+        settings.buildsMax = maxBuilds
+        settings.metrics = metricsListen
         settings.certificateHosts = allowClientCertificate
         if let drainDelay { settings.drainDelay = drainDelay }
         if let drainTimeout { settings.drainTimeout = drainTimeout }

@@ -1,7 +1,7 @@
 // The checked project as words and JSON; values of secrets are never among them.
-import BuildDriver
 import ImageSpecFrontend
 import Images
+import ProjectLoading
 import Projects
 import Reports
 import Stages

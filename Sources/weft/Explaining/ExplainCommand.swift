@@ -3,7 +3,9 @@ import ArgumentParser
 import BlobStore
 import BuildDriver
 import CommandSupport
+import ProjectLoading
 import Projects
+import RebuildCauses
 import Reports
 import Solver
 

@@ -3,6 +3,7 @@ import ArgumentParser
 import BuildDriver
 import CommandSupport
 import Glibc
+import ProjectLoading
 import Projects
 import Reports
 
@@ -88,7 +89,10 @@ extension ExplainedImage {
         image.stages = image.stages.map { stages in
             stages.filter { $0.number > 0 }.map { stage in
                 var stage = stage
-                (stage.digest, stage.waitsFor, stage.fate, stage.found) = (nil, nil, nil, nil)
+                stage.digest = nil
+                stage.waitsFor = nil
+                stage.fate = nil
+                stage.found = nil
                 return stage
             }
         }

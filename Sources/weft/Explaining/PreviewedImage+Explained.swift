@@ -72,7 +72,8 @@ extension PreviewedImage {
     }
 
     private func explained(_ number: Int, repo: String, others: [PreviewedImage]) -> ExplainedStage {
-        let (stage, isWhole) = (solved.stages[number], solved.stages[number].collectsSteps)
+        let stage = solved.stages[number]
+        let isWhole = solved.stages[number].collectsSteps
         var explained = ExplainedStage(
             number: shown(number), stage: titles[number], text: isWhole ? dockerfilePath : stage.title.text,
             place: stage.title.place, work: Self.work(stage.work),
@@ -82,7 +83,8 @@ extension PreviewedImage {
         explained.inputs = solved.inputs(number)?.inputs.map { ExplainedInput(label: $0.label, words: $0.words) }
         explained.waitsFor = solved.waitsFor(number).map { titles[$0] }
         explained.missingSources = missingSources[number]
-        (explained.changedFiles, explained.otherCommits) = (changedFiles(number), otherCommits(number))
+        explained.changedFiles = changedFiles(number)
+        explained.otherCommits = otherCommits(number)
         // The image's state says what becomes of it as a whole, and of its steps when nothing of them is built.
         guard !isWhole, sameAs == nil, solved.published == nil else { return explained }
         switch fates[number] {

@@ -2,6 +2,7 @@
 import BuildDriver
 import Digests
 import Projects
+import RebuildCauses
 import Reports
 import Solver
 import Stages
@@ -54,8 +55,11 @@ struct RebuildExplanation {
     }
 
     private func explained(_ number: Int, _ stages: [Stage]) -> ExplainedRebuild {
-        let (stage, title, outcome) = (stages[number], image.titles[number], outcome(number, stages))
-        let (inputs, before) = (image.solved.inputs(number), remembered(number))
+        let stage = stages[number]
+        let title = image.titles[number]
+        let outcome = outcome(number, stages)
+        let inputs = image.solved.inputs(number)
+        let before = remembered(number)
         let old = before?.digestInputs
         var result = ExplainedRebuild(
             stage: title, text: mask.masked(stage.collectsSteps ? image.dockerfilePath : stage.title.text),
@@ -67,7 +71,8 @@ struct RebuildExplanation {
         result.oldCommit = memory.flatMap { $0.commit.isEmpty ? nil : $0.commit }
         let missing = image.missingSources.filter { stage.collectsSteps || $0.key == number }.sorted { $0.key < $1.key }
         result.missingSources = missing.isEmpty ? nil : missing.flatMap(\.value).map(mask.masked)
-        (result.changedFiles, result.otherCommits) = (image.changedFiles(number), image.otherCommits(number))
+        result.changedFiles = image.changedFiles(number)
+        result.otherCommits = image.otherCommits(number)
         guard let inputs else { return result }
         guard let before, let old else {
             result.comparison = memory?.hasInstructions == true ? .new : .unknown

@@ -1,7 +1,7 @@
 // `weft stage`: names of published stages.
 import ArgumentParser
-import BuildDriver
 import CommandSupport
+import ProjectLoading
 import Projects
 import Reports
 

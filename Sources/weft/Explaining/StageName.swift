@@ -2,6 +2,7 @@
 import BuildDriver
 import CommandSupport
 import Projects
+import RebuildCauses
 import Reports
 import Solver
 import Stages

@@ -2,6 +2,8 @@
 import ArgumentParser
 import BuildDriver
 import CommandSupport
+import ImageCommands
+import ProjectLoading
 import Projects
 import Reports
 import WerfFlags
@@ -72,7 +74,8 @@ struct ExportCommand: AsyncParsableCommand {
                 for target in targets { summary += try await job.write(to: target) }
                 return summary
             }
-            let (summary, records) = (try result.value(), result.records)
+            let summary = try result.value()
+            let records = result.records
             console.end()
             await environment.close()
             if let reportPath { try ReportFile.write(records, to: reportPath) }

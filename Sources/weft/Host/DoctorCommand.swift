@@ -1,6 +1,6 @@
 // `weft doctor`: checks this host for what builds and nodes need.
 import ArgumentParser
-import BuildDriver
+import CommandOptions
 import CommandSupport
 import FoundationEssentials
 import HostChecks
@@ -117,7 +117,8 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
             }
         }
         let all = report.results
-        let (failed, warnings) = (all.count { $0.status == .failed }, all.count { $0.status == .warning })
+        let failed = all.count { $0.status == .failed }
+        let warnings = all.count { $0.status == .warning }
         let table = [["Builds"]] + rows(report.build) + [["Nodes"]] + rows(report.node)
         let paths = report.registries.flatMap { path in
             ["\(path.registry) from \(path.node.map { "node " + $0 } ?? "this host")"]

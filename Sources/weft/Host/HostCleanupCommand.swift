@@ -1,7 +1,7 @@
 // `weft host cleanup`: makes room in the store, the least recently used first.
 import ArgumentParser
 import BlobStore
-import BuildDriver
+import CommandOptions
 import CommandSupport
 import NodeDaemon
 import Reports

@@ -86,7 +86,9 @@ struct MeshLedgerRestoreCommand: AsyncParsableCommand {
     @OptionGroup var voters: VoterFlags
 
     func run() async throws {
-        let (file, discard, limit) = (file, discard, Duration.seconds(voters.timeout))
+        let file = file
+        let discard = discard
+        let limit = Duration.seconds(voters.timeout)
         // Looked at before anything is changed.
         _ = try LedgerCopyReader(FilePath(file))
         let (epoch, count, notes) = try await voters.flags.ask { client, desk in

@@ -124,7 +124,8 @@ struct MeshVoterAddCommand: AsyncParsableCommand {
     @OptionGroup var voters: VoterFlags
 
     func run() async throws {
-        let (node, files) = (node, authority.files)
+        let node = node
+        let files = authority.files
         try await voters.change("\(node) is now a voter") { try await $0.add(node, files) }
     }
 }
@@ -159,7 +160,9 @@ struct MeshVoterReplaceCommand: AsyncParsableCommand {
     @OptionGroup var voters: VoterFlags
 
     func run() async throws {
-        let (node, other, files) = (node, other ?? node, authority.files)
+        let node = node
+        let other = other ?? node
+        let files = authority.files
         let done = node == other ? "\(node) is a voter again" : "\(other) is a voter in place of \(node)"
         try await voters.change(done) { try await $0.replace(node, by: other, files) }
     }

@@ -36,7 +36,8 @@ struct MeshBuildsCommand: AsyncParsableCommand {
                 return flags.json ? try flags.show(row) : row.details.forEach(Output.line)
             }
             var filter = BuildFilter(limit: limit)
-            (filter.project, filter.isRunning) = (project ?? "", running)
+            filter.project = project ?? ""
+            filter.isRunning = running
             if flags.json { return try await flags.show(records.list(filter).map { BuildRow($0) }) }
             try await BuildRow.table(groups.list(filter).map { BuildRow($0) }).forEach(Output.line)
         }

@@ -59,7 +59,7 @@ struct MeshFlags: ParsableArguments, MeshOption {
 
     /// Asks the first node that answers.
     func ask<Value: Sendable>(
-        _ question: @escaping @Sendable (MeshClient, NodeDesk) async throws -> Value
+        _ question: @escaping @Sendable (MeshClient, NodeService) async throws -> Value
     ) async throws -> Value {
         var logger = Logger(label: "mesh")
         logger.logLevel = .error
@@ -109,7 +109,7 @@ struct MeshStatusCommand: AsyncParsableCommand {
     }
 
     private static func row(_ member: MemberRow, _ client: MeshClient) async -> NodeStatus {
-        var card: NodeCard?
+        var card: NodeInfo?
         var voter: VoterStatus?
         if let address = NodePlace(member)?.address {
             card = await client.card(at: address)

@@ -31,7 +31,9 @@ struct MeshDrainCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (node, reason, isUndone) = (node, DrainReason(reason), undo)
+        let node = node
+        let reason = DrainReason(reason)
+        let isUndone = undo
         try await flags.ask { client, desk in
             let rows = try await desk.members().rows
             guard let row = rows.first(where: { $0.name == node }), let address = PeerAddress(row.peerAddress) else {

@@ -7,7 +7,7 @@ import MeshSetup
 import Settings
 import SystemPackage
 
-extension NodeService.Kind: ExpressibleByArgument {}
+extension InstalledService.Kind: ExpressibleByArgument {}
 
 /// Of the node that `weft mesh init` or `weft mesh join` sets up.
 struct NodeSetupFlags: ParsableArguments {
@@ -35,7 +35,7 @@ struct NodeSetupFlags: ParsableArguments {
     var extraConfig: String?
 
     @Option(help: "How the node runs. (default: systemd if it runs and --dir is the default, else process)")
-    var service: NodeService.Kind?
+    var service: InstalledService.Kind?
 
     func validate() throws {
         if let port, !(1...65_535).contains(port) {
@@ -45,9 +45,13 @@ struct NodeSetupFlags: ParsableArguments {
 
     var options: NodeOptions {
         var options = NodeOptions()
-        (options.name, options.address, options.port) = (name, address, port)
-        (options.directory, options.store) = (directory, store)
-        (options.extraConfig, options.service) = (extraConfig, service)
+        options.name = name
+        options.address = address
+        options.port = port
+        options.directory = directory
+        options.store = store
+        options.extraConfig = extraConfig
+        options.service = service
         return options
     }
 }

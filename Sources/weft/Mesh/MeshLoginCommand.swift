@@ -44,7 +44,8 @@ struct MeshLoginCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (environment, name) = (ProcessInfo.processInfo.environment, builder ?? "weft")
+        let environment = ProcessInfo.processInfo.environment
+        let name = builder ?? "weft"
         let job =
             buildx
             ? try JobBuilder(name: name, address: buildxAddress, authorityFile: buildxCa, environment: environment)

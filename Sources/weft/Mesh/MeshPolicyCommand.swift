@@ -94,7 +94,8 @@ struct MeshPolicyCommand: AsyncParsableCommand {
 
         func run() async throws {
             let draft = try PolicyDraft(file: file)
-            let (files, isQuiet) = (dryRun ? nil : try signer.files(), flags.json)
+            let files = dryRun ? nil : try signer.files()
+            let isQuiet = flags.json
             let report = try await flags.ask { client, _ in
                 let round = try await PolicyRound(client)
                 var survey = try await round.survey(checking: draft)

@@ -49,9 +49,13 @@ struct MeshTokenCommand: AsyncParsableCommand {
         var address: String?
 
         init(_ record: TokenRecord) {
-            (id, role, name) = (record.id, record.grant.role.rawValue, record.grant.name)
+            id = record.id
+            role = record.grant.role.rawValue
+            name = record.grant.name
             pool = record.grant.isPool
-            (`class`, usesLeft, expires) = (record.grant.buildClass, record.usesLeft, Clock.text(record.expires))
+            `class` = record.grant.buildClass
+            usesLeft = record.usesLeft
+            expires = Clock.text(record.expires)
         }
     }
 
@@ -123,7 +127,8 @@ struct MeshTokenCommand: AsyncParsableCommand {
             let (token, record) = try first.createToken(
                 grant, uses: pool ? EnrollmentState.usesMax : uses, lifetime: lifetime)
             var row = Row(record)
-            (row.token, row.address) = (token.text, first.address)
+            row.token = token.text
+            row.address = first.address
             guard !flags.json else { return Output.line(try JSONText.of(row)) }
             let hosts = pool ? "any number of hosts" : uses == 1 ? "one host" : "\(uses) hosts"
             Failure.note(

@@ -74,11 +74,14 @@ struct CleaningRow: Encodable {
 
     init(_ report: CleaningReport, isDryRun: Bool) {
         dryRun = isDryRun
-        (bytesBefore, freedBytes) = (report.bytesBefore, report.freedBytes)
+        bytesBefore = report.bytesBefore
+        freedBytes = report.freedBytes
         freed = Dictionary(
             uniqueKeysWithValues: report.freed.map { ($0.rawValue, Sum(count: $1.count, bytes: $1.byteCount)) })
         kept = Dictionary(uniqueKeysWithValues: report.kept.map { ($0.rawValue, $1) })
-        (skipped, shortfall, available) = (report.skippedCount, report.shortfall, report.available)
+        skipped = report.skippedCount
+        shortfall = report.shortfall
+        available = report.available
         failures = report.failures
     }
 }

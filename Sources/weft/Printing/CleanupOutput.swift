@@ -17,8 +17,11 @@ struct CleanupOutput: Sendable {
 
     /// Throws if the report could not be written: afterwards it would be the only record of what went.
     init(command: String, _ flags: DeletingFlags, _ log: LogFlags, repo: String, finalRepo: String?) throws {
-        (self.command, self.repo, self.finalRepo) = (command, repo, finalRepo)
-        (isDryRun, isQuiet) = (flags.dryRun, log.logQuiet)
+        self.command = command
+        self.repo = repo
+        self.finalRepo = finalRepo
+        isDryRun = flags.dryRun
+        isQuiet = log.logQuiet
         reportPath = flags.saveCleanupReport ? try Self.writablePath(flags.cleanupReportPath) : nil
     }
 

@@ -16,7 +16,8 @@ final class TraceFile: Sendable {
     init(_ path: String) throws {
         self.path = path
         let url = URL(fileURLWithPath: path)
-        let (files, folder) = (FileManager.default, url.deletingLastPathComponent().path)
+        let files = FileManager.default
+        let folder = url.deletingLastPathComponent().path
         var isFolder = false
         let isThere = files.fileExists(atPath: folder, isDirectory: &isFolder)
         guard !path.isEmpty, isThere, isFolder else {

@@ -30,6 +30,15 @@ def with_gitlab(world, names='a', logins='a', rule=PROTECTED, **settings):
     return mesh, gitlab, accept_logins(mesh, logins, {'issuers': [gitlab.config(rule)]})
 
 
+@slow
+def test_the_log_says_how_to_trust_an_issuer(world):
+    mesh, gitlab, variables = with_gitlab(world)
+    del mesh['a'].settings['login']['issuers'][0]['authority']
+    mesh.start()
+    assert_error(log_in(world, gitlab.job(variables)), "cannot get the issuer's keys")
+    assert "the issuer's `authority`" in mesh['a'].log, mesh['a'].log
+
+
 def assert_logs_in(world, job):
     run = log_in(world, job)
     assert run.code == 0 and 'Logged in as ' in run.errors, run

@@ -175,6 +175,19 @@ def test_what_is_refused_changes_nothing(world):
     assert 'forged' not in tenants.command('show').output
 
 
+def test_a_missing_file_is_no_problem_once_it_is_added(world):
+    tenants = Governed(world, 'a').start()
+    node, authority = tenants.mesh['a'], Path(tenants.gitlab.authority)
+    tenants.applied()
+    node.stop()
+    hidden = authority.rename(world.path('hidden.pem'))
+    tenants.mesh.start()
+    assert "can't be opened" in tenants.command().all
+    hidden.rename(authority)
+    assert "can't be opened" not in tenants.applied().all
+    assert tenants.class_of(SHOP) == 'ci'
+
+
 def test_a_node_can_require_or_ignore_it(world):
     tenants = Governed(world, 'ab')
     mesh, ours = tenants.mesh, project(world, STAMP)

@@ -26,7 +26,8 @@ package struct BuildRun: Sendable {
     ) {
         let project = SimulatedProject(drawn, world, builder: builder)
         self.project = project
-        (self.world, self.mode) = (world, mode)
+        self.world = world
+        self.mode = mode
         let limit = min(capacity.run, tasksLimit ?? .max)
         node = SimulatedNode(world, project, limit: limit, mesh: mesh)
         others = (0..<count).map {

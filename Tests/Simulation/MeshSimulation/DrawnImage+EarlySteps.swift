@@ -10,7 +10,8 @@ extension DrawnImage {
     package func standing(on image: Int, named: Int = .max) -> DrawnImage {
         var copy = needing(image, .imageName)
         copy.needs.swapAt(0, copy.needs.count - 1)
-        (copy.standsOnDependency, copy.firstNamedStage) = (true, named)
+        copy.standsOnDependency = true
+        copy.firstNamedStage = named
         return copy
     }
 

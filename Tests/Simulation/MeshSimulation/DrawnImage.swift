@@ -29,7 +29,10 @@ package struct DrawnStage: Hashable, Sendable {
     package var hasGit = false
 
     private init(_ work: Work, _ text: String, on: Int?, begins: Bool = false) {
-        (self.work, self.text, self.on, self.begins) = (work, text, on, begins)
+        self.work = work
+        self.text = text
+        self.on = on
+        self.begins = begins
     }
 
     package static func base(_ name: String) -> DrawnStage { DrawnStage(.base, name, on: nil) }

@@ -55,7 +55,8 @@ extension DrawnImage {
 
     fileprivate mutating func drawHiddenInput(_ random: inout SeededGenerator) {
         let input = random.pick(["a", "b", "c"])
-        (hiddenInput, commit) = (input, "commit-" + input)
+        hiddenInput = input
+        commit = "commit-" + input
     }
 
     fileprivate static func drawn(_ number: Int, _ random: inout SeededGenerator) -> DrawnImage {

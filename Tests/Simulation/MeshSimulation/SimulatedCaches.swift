@@ -36,7 +36,10 @@ package final class SimulatedCaches: Sendable {
     private let older: Set<String>
     private let state = Mutex(State())
 
-    init(_ world: SimulatedWorld, older: Set<String>) { (self.world, self.older) = (world, older) }
+    init(_ world: SimulatedWorld, older: Set<String>) {
+        self.world = world
+        self.older = older
+    }
 
     /// How often a step did not find a file.
     var misses: Int { state.withLock { $0.misses } }
@@ -78,7 +81,9 @@ package final class SimulatedCaches: Sendable {
         need.writes.isEmpty || state.withLock { !Self.candidates(need, $0.hosts[node]).isEmpty }
     }
 
-    private static func candidates(_ need: CacheMountNeed, _ host: Host?, step: BlobDigest? = nil) -> [CacheMountCopies.Entry] {
+    private static func candidates(_ need: CacheMountNeed, _ host: Host?, step: BlobDigest? = nil) -> [CacheMountCopies
+        .Entry]
+    {
         host?.caches[need.cache]?.candidates(for: need, in: need.cache, step: step) ?? []
     }
 

@@ -40,7 +40,9 @@ package final class SimulatedMesh: Sendable {
 
     /// - Parameter copiesMax: other nodes that may make what one makes: where stages are known to take too long.
     package init(_ world: SimulatedWorld, copiesMax: Int = 0, caches: SimulatedCaches? = nil) {
-        (self.world, self.copiesMax, self.caches) = (world, copiesMax, caches)
+        self.world = world
+        self.copiesMax = copiesMax
+        self.caches = caches
         // A story makes some dozens of changes.
         (changes, sender) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
     }

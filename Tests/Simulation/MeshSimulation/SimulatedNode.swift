@@ -36,7 +36,11 @@ package final class SimulatedNode: StageRunner {
         mesh: SimulatedMesh? = nil
     ) {
         mounts = mesh?.caches
-        (self.world, self.project, self.limit, self.id, self.mesh) = (world, project, limit, id, mesh)
+        self.world = world
+        self.project = project
+        self.limit = limit
+        self.id = id
+        self.mesh = mesh
     }
 
     package var running: Int { state.withLock { $0.running } }
@@ -71,7 +75,12 @@ package final class SimulatedNode: StageRunner {
     }
 
     /// Its disk is gone.
-    package func forget() { state.withLock { ($0.steps, $0.caches) = ([:], [:]) } }
+    package func forget() {
+        state.withLock {
+            $0.steps = [:]
+            $0.caches = [:]
+        }
+    }
 
     package func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord] {
         try? await project.ask("remember", failing: 0) { try await world.pass(longest: 20) }

@@ -156,7 +156,10 @@ final class SimulatedPipe: Sendable {
     private func change(_ body: (inout State) -> Void) {
         let waiters = state.withLock { state -> [CheckedContinuation<Void, Never>] in
             body(&state)
-            defer { (state.reader, state.senders) = (nil, []) }
+            defer {
+                state.reader = nil
+                state.senders = []
+            }
             return state.senders + [state.reader].compactMap(\.self)
         }
         for waiter in waiters { waiter.resume() }

@@ -28,7 +28,9 @@ package final class SimulatedProject: Frontend {
     private let state = Mutex(State())
 
     package init(_ drawn: DrawnProject, _ world: SimulatedWorld, builder: String) {
-        (self.drawn, self.world, self.builder) = (drawn, world, builder)
+        self.drawn = drawn
+        self.world = world
+        self.builder = builder
     }
 
     package var asking: Int { state.withLock { $0.asking } }
@@ -59,7 +61,12 @@ package final class SimulatedProject: Frontend {
     }
 
     /// The build begins, or starts over.
-    func beginRound() { state.withLock { ($0.hasFailed, $0.rounds) = (false, $0.rounds + 1) } }
+    func beginRound() {
+        state.withLock {
+            $0.hasFailed = false
+            $0.rounds = $0.rounds + 1
+        }
+    }
 
     var rounds: Int { state.withLock { $0.rounds } }
 

@@ -12,7 +12,10 @@ package final class SimulatedRepo: StageRepo {
         let digest: StageDigest
         let inputs: BlobDigest?
 
-        init(_ order: PublishRequest) { (digest, inputs) = (order.digest, order.selection.inputs) }
+        init(_ order: PublishRequest) {
+            digest = order.digest
+            inputs = order.selection.inputs
+        }
     }
 
     private struct Counts {
@@ -43,8 +46,12 @@ package final class SimulatedRepo: StageRepo {
         _ world: SimulatedWorld, _ project: SimulatedProject, limit: Int, publisher: (any Publisher)? = nil,
         bring: @escaping Bring, decided: @escaping Decided = { _, _ in }
     ) {
-        (self.world, self.project, self.limit, self.publisher) = (world, project, limit, publisher)
-        (self.bring, self.decided) = (bring, decided)
+        self.world = world
+        self.project = project
+        self.limit = limit
+        self.publisher = publisher
+        self.bring = bring
+        self.decided = decided
     }
 
     package var running: Int { counts.withLock { $0.running } }
@@ -53,7 +60,10 @@ package final class SimulatedRepo: StageRepo {
 
     package func tags() async throws -> [String] {
         // Each round of a build begins with this.
-        counts.withLock { ($0.published, $0.described) = ([:], [:]) }
+        counts.withLock {
+            $0.published = [:]
+            $0.described = [:]
+        }
         project.beginRound()
         try await project.ask("list") { try await world.pass(longest: 50) }
         if let publisher { return try await publisher.tags() }

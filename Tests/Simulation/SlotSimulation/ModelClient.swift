@@ -18,7 +18,10 @@ final class ModelClient {
         let node: ModelNode
         var ticket: UInt64 = 0
 
-        init(of client: ModelClient, to node: ModelNode) { (self.client, self.node) = (client, node) }
+        init(of client: ModelClient, to node: ModelNode) {
+            self.client = client
+            self.node = node
+        }
     }
 
     /// As `NodeDiscovery.asksMax`.
@@ -36,7 +39,8 @@ final class ModelClient {
     private var isRunning = true
 
     init(_ name: String, in mesh: ModelMesh) {
-        (self.name, self.mesh) = (name, mesh)
+        self.name = name
+        self.mesh = mesh
         scheduler = mesh.discovered
         open = mesh.nodes.map { _ in nil }
         mesh.count(2 * mesh.nodes.count, .polls)

@@ -62,7 +62,10 @@ final class ModelMesh {
         for number in 0..<builds {
             let start = Int64(below(Self.startWindow))
             let chains: [[Int64]] = (0..<images).map { _ in [50, Int64(8_000 + below(4_000))] }
-            for time in chains.map({ $0.reduce(0, +) }) { (work, lastEnd) = (work + time, max(lastEnd, start + time)) }
+            for time in chains.map({ $0.reduce(0, +) }) {
+                work = work + time
+                lastEnd = max(lastEnd, start + time)
+            }
             after(start) { ModelClient("b\(number)", in: self).build(chains) }
         }
         openBuilds = builds

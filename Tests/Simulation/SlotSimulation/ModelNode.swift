@@ -13,7 +13,9 @@ final class ModelNode {
     private var requests: [SlotQueue.Ticket: ModelClient.Request] = [:]
 
     init(_ id: Scheduler.NodeID, slots: Int, in mesh: ModelMesh) {
-        (self.id, self.slots, self.mesh) = (id, slots, mesh)
+        self.id = id
+        self.slots = slots
+        self.mesh = mesh
         idleSince = Array(repeating: 0, count: slots)
         queue = SlotQueue(slots: slots, node: "n\(id.raw)")
         queue.tick()

@@ -29,13 +29,13 @@ private let hello: [UInt8] = [1, 0x08, 1, 0x10, 1, 0x1a, 1] + Array("9".utf8) + 
 private func listen(to peer: TalkingPeer, _ clock: SimulatedClock) async -> (end: LinkEnd, running: Int) {
     let system = MeshSystem(name: "node", program: "1", clock: MeshClock(clock))
     let services = QuickServices(clock)
-    let desk = NodeDesk.open(services, on: system)
+    let desk = NodeService.open(services, on: system)
     let end = await withTaskGroup(of: LinkEnd?.self) { group in
         group.addTask { await system.serve(peer) }
         // What answers it is the peer's word, too.
         group.addTask {
             try? await clock.sleep(for: .milliseconds(1))
-            _ = try? await NodeDesk.at("peer", from: system).card()
+            _ = try? await NodeService.at("peer", from: system).card()
             return nil
         }
         return await group.reduce(nil) { $0 ?? $1 }
@@ -50,7 +50,8 @@ private final class TalkingPeer: PeerLink {
     private let state: Mutex<(frames: ArraySlice<[UInt8]>, isClosed: Bool)>
 
     init(_ peer: PeerIdentity, _ frames: [[UInt8]], _ clock: SimulatedClock) {
-        (self.peer, self.clock) = (peer, clock)
+        self.peer = peer
+        self.clock = clock
         state = Mutex((frames[...], false))
     }
 
@@ -78,8 +79,8 @@ private final class QuickServices: NodeServices {
 
     var running: Int { count.withLock { $0 } }
 
-    func card() async -> NodeCard {
-        NodeCard(
+    func card() async -> NodeInfo {
+        NodeInfo(
             name: "node", version: "1", zone: "", peerAddress: "h:1", registryAddress: "", slots: 1, transfers: 1,
             memoryBytes: nil, isDraining: false, running: 0, waiting: 0)
     }
@@ -87,7 +88,7 @@ private final class QuickServices: NodeServices {
     func members() async -> MemberRows { MemberRows(rows: []) }
     func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket { packet }
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
-    @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
+    @concurrent func remembered(_ query: StepQuery) async -> CachedSteps { CachedSteps(steps: [:]) }
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: query.objects, layers: []) }
     @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .unavailable(reason: "") }
     @concurrent func patchConflict(_ query: PatchQuery) async -> PatchAnswer { .unavailable(reason: query.build) }
@@ -104,7 +105,7 @@ private final class QuickServices: NodeServices {
     }
 
     /// Takes long enough to be cancelled.
-    @concurrent func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome {
+    @concurrent func perform(_ order: ShippedRequest, events: EventQueue) async -> ShardOutcome {
         count.withLock { $0 += 1 }
         defer { count.withLock { $0 -= 1 } }
         events.add(.stageOutput(order.order.title, line: "a line", isError: false))

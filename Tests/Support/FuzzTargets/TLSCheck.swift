@@ -18,7 +18,8 @@ func checkTLS(_ bytes: [UInt8]) throws(BrokenProperty) {
         end.changes[Int(change[1]) << 8 | Int(change[2]), default: 0] ^= change[3]
     }
     exchange(client, server)
-    (client.says, server.says) = (Array("a question".utf8), Array("an answer".utf8))
+    client.says = Array("a question".utf8)
+    server.says = Array("an answer".utf8)
     exchange(client, server)
     for (end, said) in [(client, server.says), (server, client.says)] {
         try require(said.starts(with: end.heard), "heard \(end.heard) of \(said)")

@@ -12,7 +12,9 @@ package struct LedgerCall: Hashable, Codable, Sendable {
         package var state: Publication.State
 
         package init(_ publication: Publication) {
-            (timestamp, nonce, state) = (publication.id.timestamp, publication.nonce, publication.state)
+            timestamp = publication.id.timestamp
+            nonce = publication.nonce
+            state = publication.state
         }
     }
 
@@ -41,7 +43,10 @@ package struct LedgerCall: Hashable, Codable, Sendable {
     package let end: Int64?
 
     package init(_ digest: StageDigest, _ what: What, begin: Int64, end: Int64?) {
-        (self.digest, self.what, self.begin, self.end) = (digest.hex, what, begin, end)
+        self.digest = digest.hex
+        self.what = what
+        self.begin = begin
+        self.end = end
     }
 }
 

@@ -19,7 +19,9 @@ package final class RecordingLedger: Ledger {
     package init(
         _ ledger: any Ledger, now: @escaping @Sendable () -> Int64, note: @escaping @Sendable (LedgerCall) -> Void
     ) {
-        (self.ledger, self.now, self.note) = (ledger, now, note)
+        self.ledger = ledger
+        self.now = now
+        self.note = note
     }
 
     package func epoch() async throws -> String? { try await ledger.epoch() }

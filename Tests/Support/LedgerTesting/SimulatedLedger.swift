@@ -19,7 +19,10 @@ package struct LedgerFaults: Sendable {
 
     package static let many: LedgerFaults = {
         var faults = LedgerFaults()
-        (faults.lost, faults.delayed, faults.unsaid, faults.down) = (8, 8, 8, 4)
+        faults.lost = 8
+        faults.delayed = 8
+        faults.unsaid = 8
+        faults.down = 4
         faults.delayMax = .milliseconds(20)
         return faults
     }()

@@ -65,6 +65,36 @@ import Testing
         #expect(found == [])
     }
 
+    /// Whether `text` assigns a written tuple to a tuple of names. A swap may.
+    private static func assignsTuple(_ text: String) -> Bool {
+        guard text.contains(") = "),
+            let match = text.firstMatch(
+                of: /(?:^ *|let |var |[:{] |in )\(([^()=]+,[^()=]+)\) = (?:try |await |unsafe )*\((.*)/)
+        else { return false }
+        var depth = 0
+        let values = match.2.prefix { character in
+            if "([{".contains(character) { depth += 1 }
+            if ")]}".contains(character) { depth -= 1 }
+            return depth >= 0
+        }
+        let names = match.1.components(separatedBy: ", ")
+        return values.isEmpty || values.contains(",") && values.components(separatedBy: ", ") != names.reversed()
+    }
+
+    @Test func `assigns one value per line`() {
+        let found = SourceTree.sources.filter(\.isSwift).flatMap { file in
+            file.code.filter { Self.assignsTuple($0.text) }.map { "\(file):\($0.number)" }
+        }
+        #expect(found == [])
+        let wrong = [
+            "    (self.a, self.b) = (a, b)", "let (a, b) = try (f(1), 2)", "x { (a, b) = (1, 2) }", "(a, b) = (",
+        ]
+        #expect(wrong.allSatisfy(Self.assignsTuple))
+        #expect(
+            !["(a, b) = (b, a)", "let (a, b) = f(1, 2)", "let (a, b) = (try? f()) ?? (1, 2)"].contains(
+                where: Self.assignsTuple))
+    }
+
     /// They leave the simulation: nobody waits for them, and no seed orders them.
     @Test func `starts no task without a parent in values, machines and actors`() {
         let words = ["Task {", "Task(", "Task.detached", "Task.immediate"]
@@ -83,15 +113,17 @@ import Testing
     /// Otherwise a server's variables would reach its callers' builds.
     @Test func `of builds takes variables from the build's environment`() {
         let modules: Set = [
-            "BuildDriver", "BuildInputs", "BuildKitServer", "BuildKitSession", "DockerFlags", "DockerOutputs",
-            "DockerfileFrontend", "Executor", "Fetching", "Publishing", "RemoteCaching", "RemoteExecution",
+            "BuildDriver", "BuildInputs", "BuildKitServer", "BuildKitSession", "CommandOptions", "DockerBuilds",
+            "DockerFlags", "DockerOutputs", "DockerfileFrontend", "Executor", "Fetching", "ImageCommands",
+            "ProjectLoading", "Publishing", "RebuildCauses", "RemoteCaching", "RemoteExecution",
         ]
         let readers = Self.files(of: modules).filter {
             !Self.places(of: ["processInfo.environment", "getenv(", "inheritedEnvironment("], in: [$0]).isEmpty
         }
         let ofHost = ["BuildEnvironment", "DefaultStore", "RegistryConfiguration+Host"]
         let neverServed = [
-            "RemoteCachePruning+Command", "CleanupSession", "ManagedImages+Project", "ProjectIncludes", "ProjectRepository",
+            "RemoteCachePruning+Command", "CleanupSession", "ManagedImages+Project", "ProjectIncludes",
+            "ProjectRepository",
             "UserTerminal",
         ]
         #expect(Set(readers.map(\.name)) == Set((ofHost + neverServed).map { $0 + ".swift" }))
@@ -105,9 +137,8 @@ import Testing
             !purePaths.contains($0.path) && !Self.places(of: [".lazy.filter", ".lazy.compactMap"], in: [$0]).isEmpty
         }
         let ofValues = [
-            "CallRunner", "Command", "GitPolicy", "ImageState+Records", "JobLogin", "LayerPlaces", "ListMerge",
-            "MeshOutage",
-            "PartPlan", "RebuildExplanation", "RecordIndex", "Refusal", "RegistryService+Lists", "SessionCaller",
+            "CallRunner", "Command", "GitPolicy", "ImageState+Records", "JobLogin", "LayerPlaces", "ListHandler",
+            "ListMerge", "MeshOutage", "PartPlan", "RebuildExplanation", "RecordIndex", "Refusal", "SessionCaller",
             "StapelWork+Message", "StoreCleaner",
         ]
         let onlyIterated = ["RemoteClone"]

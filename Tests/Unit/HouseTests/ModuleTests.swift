@@ -35,7 +35,8 @@ import Testing
     /// The executable and the modules that carry out its commands: they may use FoundationEssentials anywhere.
     static let commands: Set = [
         "weft", "BuildDriver", "CommandSupport", "HelmValues", "HostChecks", "MeshAccess", "MeshAdmin", "NodeDaemon",
-        "VoterSupervisor", "Enrollment", "MeshPolicy", "MeshSetup", "Dashboard", "WeftMain",
+        "VoterSupervisor", "Enrollment", "MeshPolicy", "MeshSetup", "Dashboard", "WeftMain", "CommandOptions",
+        "DockerBuilds", "ImageCommands", "ProjectLoading", "RebuildCauses",
     ]
 
     /// Where else Foundation is used, and for what.

@@ -16,7 +16,8 @@ struct SourceFile: CustomStringConvertible {
     let imports: [String]
 
     init(path: String, lines: [String]) {
-        (self.path, self.lines) = (path, lines)
+        self.path = path
+        self.lines = lines
         code = Self.code(of: lines)
         imports = Self.imports(in: code)
     }

@@ -226,6 +226,25 @@ import Testing
         withExtendedLifetime(folder) {}
     }
 
+    @Test func `makes an open client outdated, as does an expired one`() throws {
+        let folder = try Folder()
+        _ = try folder.issue("b")
+        let config = folder.path.appending("mesh.yaml").string
+        try "certificate: b.pem\nkey: b.key\nauthority: authority.pem\njoin: ['127.0.0.1:1']\n"
+            .write(toFile: config, atomically: true, encoding: .utf8)
+        let settings = try #require(try SettingsFile.client(option: config))
+        let client = try MeshClient(settings, Logger(label: "test")) { _ in }
+        #expect(try client.isCurrent(for: settings))
+        var other = settings
+        other.servesScopes.toggle()
+        #expect(try !client.isCurrent(for: other))
+        _ = try folder.issue("b")
+        #expect(try !client.isCurrent(for: settings))
+        _ = try folder.issue("b", ago: 4_000)
+        #expect(throws: UsageError.self) { try client.isCurrent(for: settings) }
+        withExtendedLifetime(folder) {}
+    }
+
     @Test func `is not there when nobody gives it, and it is said why`() async throws {
         let folder = try Folder()
         _ = try folder.issue("b", ago: 3_000)

@@ -1,6 +1,5 @@
 // `weft docker build` from the words typed to the parsed command, and the pointer to it.
 import ArgumentParser
-import BuildDriver
 import DockerFlags
 import DockerOutputs
 import Foundation
@@ -8,6 +7,8 @@ import Git
 import TestSupport
 import Testing
 
+@testable import CommandOptions
+@testable import ProjectLoading
 @testable import WerfFlags
 @testable import weft
 

@@ -1,8 +1,8 @@
 // Where exported images go, and under which names.
 import Testing
 
-@testable import BuildDriver
 @testable import CommandSupport
+@testable import ImageCommands
 @testable import weft
 
 @Suite struct `Targets of export` {

@@ -9,6 +9,7 @@ import TestSupport
 import Testing
 
 @testable import BuildDriver
+@testable import CommandOptions
 @testable import CommandSupport
 @testable import weft
 

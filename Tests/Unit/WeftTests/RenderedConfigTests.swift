@@ -3,9 +3,10 @@ import ArgumentParser
 import Foundation
 import Images
 import Projects
+import Sandbox
 import Testing
 
-@testable import BuildDriver
+@testable import ProjectLoading
 @testable import weft
 
 private struct OneFile: ProjectFiles {
@@ -25,7 +26,7 @@ private struct OneFile: ProjectFiles {
     private func read(_ text: String, _ flags: ProjectFlags) throws -> Project {
         try flags.options.keepingRendered {
             try ProjectReader.read(
-                ProjectOptions(hostPlatform: OpenedProject.hostPlatform),
+                ProjectOptions(hostPlatform: HostPlatforms.host),
                 files: ProjectFileSet(all: OneFile(text: text)), environment: [:],
                 commit: CommitFacts(hash: "", humanDate: "", unixDate: 0))
         }

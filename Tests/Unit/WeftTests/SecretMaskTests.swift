@@ -1,5 +1,4 @@
 // No value of a secret is printed.
-import BuildDriver
 import Foundation
 import Images
 import Projects
@@ -7,6 +6,7 @@ import Reports
 import Stages
 import Testing
 
+@testable import ProjectLoading
 @testable import weft
 
 @Suite struct `Secrets in explanations` {

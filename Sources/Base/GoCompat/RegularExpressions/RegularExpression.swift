@@ -181,7 +181,8 @@ package struct RegularExpression: Sendable {
     ) {
         list.pending.append(Thread(instruction: first, slots: slots))
         while let thread = list.pending.popLast() {
-            var (instruction, slots) = (thread.instruction, thread.slots)
+            var instruction = thread.instruction
+            var slots = thread.slots
             while !list.seen[instruction] {
                 list.seen[instruction] = true
                 switch program[instruction] {

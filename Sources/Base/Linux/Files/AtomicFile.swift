@@ -40,7 +40,9 @@ package final class AtomicFile {
         var raw = unsafe open(name.bytes, flags, mode)
         if raw < 0, errno == EEXIST, unsafe unlink(name.bytes) == 0 { raw = unsafe open(name.bytes, flags, mode) }
         descriptor = FileDescriptor(rawValue: try Kernel.check(raw, "write", path.string))
-        (self.path, self.draft, self.durability) = (path, name, durability)
+        self.path = path
+        self.draft = name
+        self.durability = durability
     }
 
     deinit {

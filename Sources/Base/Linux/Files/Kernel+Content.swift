@@ -1,5 +1,4 @@
-// Reading, writing and copying the content of open files.
-import CLinux
+// Reads and writes the content of open files.
 import Glibc
 
 // Safety: buffers are owned arrays, given to read and write for the length of the call only.
@@ -43,39 +42,6 @@ extension Kernel {
             if count >= 0 { done += count } else if errno != EINTR { return -errno }
         }
         return 0
-    }
-
-    /// Copies a file's whole content: shared blocks where the file system can, else inside the kernel, else by hand.
-    /// `progress` gets the bytes of each piece and may throw to stop.
-    package static func copyContent(
-        from source: Handle, to target: Handle, size: Int64, progress: (Int64) throws -> Void
-    )
-        throws
-    {
-        if size > 0, linux_clone_file(source.raw, target.raw) == 0 { return try progress(size) }
-        var copied: Int64 = 0
-        while true {
-            let count = linux_copy_range(source.raw, target.raw, UInt64(16 << 20))
-            if count < 0 {
-                // Different file systems, old kernels and special files refuse at the first call.
-                guard copied == 0 else { throw SystemError(call: "copy", path: "", code: Int32(-count)) }
-                break
-            }
-            // Files that claim no size (procfs) give nothing here but something to read.
-            if count == 0 { break }
-            copied += count
-            try progress(count)
-        }
-        if copied == 0 { try copyByHand(from: source, to: target, progress: progress) }
-    }
-
-    private static func copyByHand(from source: Handle, to target: Handle, progress: (Int64) throws -> Void) throws {
-        while true {
-            let chunk = try readChunk(source)
-            if chunk.isEmpty { return }
-            try writeAll(chunk, to: target)
-            try progress(Int64(chunk.count))
-        }
     }
 
     /// Writes a new file with exactly this mode, whatever the umask.

@@ -82,7 +82,7 @@ package enum Kernel {
             if raw != -EAGAIN, raw != -EINTR { break }
         }
         if openat2Problem != nil {
-            let opened = try openWithoutOpenat2(path, at: at, flags: flags, confinement)
+            let opened = try ComponentWalk.open(path, at: at, flags: flags, confinement)
             defer { withExtendedLifetime(opened) {} }
             return FileDescriptor(rawValue: try check(fcntl(opened.raw, F_DUPFD_CLOEXEC, 3), "open", name: path))
         }

@@ -16,7 +16,9 @@ package struct TreeChanges {
     ///   - root: may be a file.
     ///   - skipsFiles: only entries that were added to or removed from a directory count.
     package init(of root: FilePath, after limit: FileTime, skipsFiles: Bool = false) {
-        (self.root, self.limit, self.skipsFiles) = (root, limit, skipsFiles)
+        self.root = root
+        self.limit = limit
+        self.skipsFiles = skipsFiles
     }
 
     /// False also when the tree can't be read.

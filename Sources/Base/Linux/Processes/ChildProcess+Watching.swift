@@ -52,7 +52,8 @@ extension ChildProcess {
                 try Kernel.check(CInt(count), "read", "")
                 if count == 0 { streams[index] = -1 } else { try take(source, buffer[..<count]) }
                 if count > 0, restartsTimeoutOnOutput, isRunning, stopped == nil {
-                    (due, isDue) = (timeout.map { clock.now + $0 }, false)
+                    due = timeout.map { clock.now + $0 }
+                    isDue = false
                 }
             }
             if ready & 4 != 0 {

@@ -24,10 +24,10 @@ package final class ChildProcess: Sendable {
             case .null: return (nil, nil)
             case .handle(let handle): return (nil, handle)
             case .socket:
-                let (ours, theirs) = try Kernel.socketPair()
+                let (ours, theirs) = try ChildIO.socketPair()
                 return (ours, theirs)
             case .pipe, .lossyPipe:
-                let pipe = try Kernel.pipe()
+                let pipe = try ChildIO.pipe()
                 if case .lossyPipe = self {
                     try Kernel.checkShim(linux_no_wait_writes(pipe.write.raw), "open", "a pipe")
                 }
@@ -47,7 +47,8 @@ package final class ChildProcess: Sendable {
 
     /// Without `input` it reads /dev/null; with nil for `errors`, its standard error goes where its output does.
     package init(_ command: Command, input: Handle? = nil, output: Stream, errors: Stream?) throws(SystemError) {
-        let (output, errors) = (try output.open(), try errors?.open())
+        let output = try output.open()
+        let errors = try errors?.open()
         let id = try Self.spawn(command, streams: [input, output.theirs, (errors ?? output).theirs])
         let exit = linux_pidfd(id)
         guard exit >= 0 else {
@@ -55,14 +56,18 @@ package final class ChildProcess: Sendable {
             _ = try? Self.reap(id)
             throw SystemError(call: "watch", path: command.arguments[0], code: -exit)
         }
-        (self.id, self.exit, self.output, self.errors) = (id, Handle(owning: exit), output.ours, errors?.ours)
+        self.id = id
+        self.exit = Handle(owning: exit)
+        self.output = output.ours
+        self.errors = errors?.ours
     }
 
     deinit { end() }
 
     private static func spawn(_ command: Command, streams: [Handle?]) throws(SystemError) -> pid_t {
         guard let path = command.arguments.first else { throw SystemError(call: "start", path: "", code: EINVAL) }
-        let (arguments, environment) = (try CStrings(command.arguments), try CStrings(command.environment))
+        let arguments = try CStrings(command.arguments)
+        let environment = try CStrings(command.environment)
         defer { withExtendedLifetime((streams, arguments, environment)) {} }
         let raw = streams.map { $0?.raw ?? -1 }
         if !command.sharesNamespaces, let rootless = Rootless.current {

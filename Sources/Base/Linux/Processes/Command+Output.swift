@@ -33,7 +33,7 @@ extension Command {
                 let child = try ChildProcess(
                     self,
                     input: shared == .inputAndErrors
-                        ? Handle.duplicate(of: .standardInput) : Kernel.memoryFile(holding: input),
+                        ? Handle.duplicate(of: .standardInput) : ChildIO.memoryFile(holding: input),
                     output: .pipe, errors: shared == .nothing ? .null : .handle(Handle.duplicate(of: .standardError)))
                 var bytes: [UInt8] = []
                 let end = try child.watch(stop: stop, timeout: timeout) { _, piece in

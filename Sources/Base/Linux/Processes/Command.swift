@@ -24,7 +24,9 @@ package struct Command: Sendable {
     package var sharesNamespaces = false
 
     package init(_ arguments: [String], environment: [String], _ attachment: Attachment) {
-        (self.arguments, self.environment, self.attachment) = (arguments, environment, attachment)
+        self.arguments = arguments
+        self.environment = environment
+        self.attachment = attachment
     }
 
     /// A program of the user's, which gets this process's variables and `variables`. A name without a slash is looked up in

@@ -9,7 +9,8 @@ package struct DetachedProcess: Sendable {
 
     /// `arguments` begins with the program's path. It inherits this process's variables, and starts in /.
     package init(_ arguments: [String], log: Handle) throws(SystemError) {
-        let (words, environment) = (try CStrings(arguments), try CStrings(Command.inheritedEnvironment()))
+        let words = try CStrings(arguments)
+        let environment = try CStrings(Command.inheritedEnvironment())
         defer { withExtendedLifetime((log, words, environment)) {} }
         let streams = [-1, log.raw, log.raw]
         let id =

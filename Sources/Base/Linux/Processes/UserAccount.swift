@@ -16,7 +16,10 @@ package struct UserAccount: Equatable, Sendable {
     package static var effectiveID: UInt32 { Rootless.current?.user.id ?? geteuid() }
 
     package init(id: UInt32, group: UInt32, name: String, home: String) {
-        (self.id, self.group, self.name, self.home) = (id, group, name, home)
+        self.id = id
+        self.group = group
+        self.name = name
+        self.home = home
     }
 
     /// Nil when this host knows no such user.
@@ -24,7 +27,8 @@ package struct UserAccount: Equatable, Sendable {
 
     /// The user who called sudo. Nil unless this process is root and that user is not.
     package init?(sudoCallerIn environment: [String: String]) {
-        let (id, name) = (environment["SUDO_UID"].flatMap { UInt32($0) }, environment["SUDO_USER"])
+        let id = environment["SUDO_UID"].flatMap { UInt32($0) }
+        let name = environment["SUDO_USER"]
         guard Self.effectiveID == 0, id != nil || name != nil else { return nil }
         self.init(id: id, orName: name ?? "")
         guard self.id != 0 else { return nil }

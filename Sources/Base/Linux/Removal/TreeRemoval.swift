@@ -12,7 +12,8 @@ package enum TreeRemoval {
     /// The same; `path` begins at the open folder `start`.
     package static func remove(_ path: [UInt8], in start: Handle) throws(RemovalError) {
         let nameStart = path.lastIndex(of: UInt8(ascii: "/")).map { $0 + 1 } ?? 0
-        let (place, name) = (Array(path[..<nameStart]), Array(path[nameStart...]))
+        let place = Array(path[..<nameStart])
+        let name = Array(path[nameStart...])
         guard !path.contains(0), !noNames.contains(name) else {
             throw RemovalError(path: path, code: .invalidArgument)
         }

@@ -4,6 +4,7 @@ import Fetching
 import Images
 import Projects
 import Reports
+import Sandbox
 import Solver
 import Stages
 import Tasks
@@ -67,7 +68,7 @@ package struct IntrospectionOptions: Sendable {
         }
         for (name, index) in found {
             guard let shell = await coordinator.shell(in: index) else { throw UsageError("\(name) was not built") }
-            let root = try await fetcher.image(of: shell.content)?.config ?? ImageConfig(platform: BuildHost.platform)
+            let root = try await fetcher.image(of: shell.content)?.config ?? ImageConfig(platform: HostPlatforms.host)
             try await shell.open(root.applying(shell.content.changes, created: nil))
         }
     }

@@ -32,7 +32,8 @@ final class UserTerminal: SharedTerminal {
     private let state = Mutex(State())
 
     init(keepsGoing: Bool, report: @escaping @Sendable (BuildEvent) -> Void) {
-        (errorShellsMax, self.report) = (keepsGoing ? .max : 1, report)
+        errorShellsMax = keepsGoing ? .max : 1
+        self.report = report
     }
 
     var hadErrorShell: Bool { state.withLock { $0.errorShells > 0 } }
@@ -120,7 +121,8 @@ final class UserTerminal: SharedTerminal {
     }
 
     private static func sizedReply() -> TerminalReply {
-        var (reply, size) = (TerminalReply(.open), winsize())
+        var reply = TerminalReply(.open)
+        var size = winsize()
         let isKnown = unsafe ioctl(STDIN_FILENO, UInt(TIOCGWINSZ), &size) == 0 && size.ws_col > 0
         (reply.columns, reply.rows) = isKnown ? (size.ws_col, size.ws_row) : (80, 24)
         return reply

@@ -92,7 +92,8 @@ final class BuildHistory: Sendable {
     /// Answers with the records of this moment, also to a client that would wait for later ones.
     func list(for rights: CallerRights, over stream: any GRPCStream) async throws {
         let request = try await stream.receive(ListRequest.self)
-        let (ref, caller) = (request.ref, rights.key)
+        let ref = request.ref
+        let caller = rights.key
         let (running, finished) = state.withLock { state in
             let running = state.running[caller] ?? [:]
             guard !ref.isEmpty else { return (Array(running.values), state.finished.records(of: caller)) }

@@ -15,7 +15,9 @@ package struct GatewaySolve: ProtoMessage, Sendable {
 
     package mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
-        case 1: (hasDefinition, definition) = try (!field.bytes().isEmpty, field.message())
+        case 1:
+            hasDefinition = try !field.bytes().isEmpty
+            definition = try field.message()
         case 2: name = try field.text()
         case 3: try field.addEntry(to: &options)
         case 13:

@@ -28,7 +28,8 @@ final class MeshWatch: Sendable {
     private let state: Mutex<State>
 
     init(_ client: MeshClient, environment: BuildEnvironment, log: Logger) {
-        (self.environment, self.log) = (environment, log)
+        self.environment = environment
+        self.log = log
         state = Mutex(State(client: client))
     }
 
@@ -73,8 +74,7 @@ final class MeshWatch: Sendable {
             do {
                 if round % Self.roundsPerRenewal == 0 { try await current.refreshCertificate() }
                 guard let settings = try environment.meshSettings() else { throw UsageError("the mesh config is gone") }
-                let isSame = try settings == current.settings && current.files.read(for: settings).peer == current.own
-                let next = isSame ? nil : try environment.openMesh()
+                let next = try current.isCurrent(for: settings) ? nil : environment.openMesh()
                 state.withLock { $0.configProblem = nil }
                 if let next { return next }
             } catch {

@@ -1,5 +1,6 @@
 // Logs and counts the builds of a server and the calls that it refuses.
 
+import BuildRecords
 import GRPC
 import HTTPMessages
 import Logging
@@ -10,15 +11,12 @@ final class RequestLog: Sendable {
     private struct State {
         var outcomes = ["succeeded": 0, "failed": 0, "cancelled": 0]
         var refusals = ["unauthenticated": 0, "denied": 0, "limit": 0]
-        var durations = RequestLog.bounds.map { _ in 0 }
-        var seconds = 0.0
+        var durations = Histogram(bounds: [1, 5, 15, 60, 300, 900, 3600, .infinity])
         /// By reason.
         var refusalLoggedAt: [String: ContinuousClock.Instant] = [:]
     }
 
-    /// Seconds.
-    private static let bounds: [Double] = [1, 5, 15, 60, 300, 900, 3600, .infinity]
-    /// Between two lines for one reason of refusal: clients retry at any rate.
+    /// Each reason of refusal is logged at most once in this time, because clients may retry at any rate.
     private static let refusalInterval = Duration.seconds(1)
     private static let textMax = 500
 
@@ -45,13 +43,11 @@ final class RequestLog: Sendable {
     /// The line has no error message: that may quote the caller's files and arguments.
     func note(_ build: ServedBuild, of rights: CallerRights, hasFailed: Bool, took time: Duration) {
         guard let fields = build.logFields else { return }
-        let (outcome, seconds) = (
-            hasFailed ? build.isStopped ? "cancelled" : "failed" : "succeeded", time / .seconds(1)
-        )
+        let outcome = hasFailed ? build.isStopped ? "cancelled" : "failed" : "succeeded"
+        let seconds = time / .seconds(1)
         state.withLock { state in
             state.outcomes[outcome, default: 0] += 1
-            state.seconds += seconds
-            if let index = Self.bounds.firstIndex(where: { seconds <= $0 }) { state.durations[index] += 1 }
+            state.durations.observe(time)
         }
         let own = [
             "caller": rights.name, "address": build.caller.address, "seconds": "\((seconds * 10).rounded() / 10)",
@@ -74,6 +70,6 @@ final class RequestLog: Sendable {
         }
         page.histogram(
             "weft_server_build_seconds", "Duration of builds, with their outputs.",
-            counts: Array(zip(Self.bounds, state.durations)), sum: state.seconds)
+            counts: state.durations.buckets, sum: state.durations.sum)
     }
 }

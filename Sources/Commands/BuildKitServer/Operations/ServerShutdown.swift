@@ -21,7 +21,8 @@ struct ServerShutdown: Sendable {
     private let forced = SharedAnswer<Void>()
 
     init(on signals: StopSignals, _ settings: ServerSettings, log: Logger) {
-        (self.settings, self.log) = (settings, log)
+        self.settings = settings
+        self.log = log
         signals.call { [begun, forced, unowned signals] in
             if !signals.isTerminated { forced.give(()) }
             begun.give(())
@@ -48,10 +49,14 @@ struct ServerShutdown: Sendable {
 
     private func waitUntilIdle(_ listener: Listener, atMost limit: Duration, unless isOver: () -> Bool) async {
         let deadline = ContinuousClock.now + limit
-        var (calls, busyAt) = (listener.traffic.exchanges, ContinuousClock.now)
+        var calls = listener.traffic.exchanges
+        var busyAt = ContinuousClock.now
         while .now < deadline, !isOver(), busyAt.duration(to: .now) < Self.idleTime {
             let traffic = listener.traffic
-            if traffic.openExchanges > 0 || traffic.exchanges != calls { (calls, busyAt) = (traffic.exchanges, .now) }
+            if traffic.openExchanges > 0 || traffic.exchanges != calls {
+                calls = traffic.exchanges
+                busyAt = .now
+            }
             guard traffic.openConnections > 0, (try? await Task.sleep(for: Self.pollInterval)) != nil else { return }
         }
     }

@@ -43,14 +43,18 @@ struct ProgressVertex: Sendable {
 
     /// After an end this begins another attempt: buildx adds up the intervals, which it tells apart by their start.
     mutating func open(at now: Int64) -> [UInt8] {
-        if !isOpen { (startedAt, outcome) = (now, nil) }
+        if !isOpen {
+            startedAt = now
+            outcome = nil
+        }
         return state(completedAt: nil)
     }
 
     /// Completes the counts too: the plain display prints no end of a vertex while one is open.
     mutating func close(_ outcome: Outcome, at now: Int64) -> [UInt8] {
         let startedAt = startedAt ?? now
-        (self.startedAt, self.outcome) = (startedAt, outcome)
+        self.startedAt = startedAt
+        self.outcome = outcome
         defer { counts = [:] }
         return state(completedAt: max(startedAt, now))
             + counts.sorted { $0.key < $1.key }.flatMap { status($0.key, $0.value, at: now, isComplete: true) }
@@ -61,7 +65,8 @@ struct ProgressVertex: Sendable {
         let isComplete = total.map { current >= $0 } ?? false
         let isDue = isComplete || Self.isDue(now, after: counts[id]?.sentAt, Self.countInterval)
         var count = counts[id] ?? Count(startedAt: now, sentAt: now, current: 0)
-        (count.current, count.total) = (current, total)
+        count.current = current
+        count.total = total
         if isDue { count.sentAt = now }
         counts[id] = isComplete ? nil : count
         return isDue ? status(id, count, at: now, isComplete: isComplete) : []

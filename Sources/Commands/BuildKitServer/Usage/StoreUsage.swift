@@ -20,7 +20,8 @@ struct StoreUsage: Sendable {
 
     /// - Parameter coversBuildCache: the server's user is its only caller, and no mesh shares the cache.
     init(_ store: Store, coversBuildCache: Bool) {
-        (self.store, self.coversBuildCache) = (store, coversBuildCache)
+        self.store = store
+        self.coversBuildCache = coversBuildCache
     }
 
     func list(for caller: String, over stream: any GRPCStream) async throws {
@@ -70,7 +71,8 @@ struct StoreUsage: Sendable {
         let request = CleaningRequest(
             evicting: names, kinds: coversBuildCache ? CleaningTarget.usual.union([.cache]) : [.clone])
         return try await withTaskExecutorPreference(thread) {
-            let (cleaning, deadline) = (StoreCleaning(store, caches: []), ContinuousClock.now + Self.busyTimeMax)
+            let cleaning = StoreCleaning(store, caches: [])
+            let deadline = ContinuousClock.now + Self.busyTimeMax
             while .now < deadline {
                 try Task.checkCancellation()
                 if let report = try cleaning.clean(request, checkpoint: { try Task.checkCancellation() }) {

@@ -94,7 +94,9 @@ struct DiskUsageRequest: ProtoMessage, Sendable {
 struct PruneRequest: ProtoMessage, Sendable {
     var filter = UsageFilter()
     /// Bytes; 0 where not given.
-    var (reserved, usedMax, freeMin): (Int64, Int64, Int64) = (0, 0, 0)
+    var reserved: Int64 = 0
+    var usedMax: Int64 = 0
+    var freeMin: Int64 = 0
 
     mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {

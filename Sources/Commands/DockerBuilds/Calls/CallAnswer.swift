@@ -37,15 +37,16 @@ package struct CallAnswer: Sendable {
         self.init(
             tables: [isClean ? [["The build checks found nothing."]] : findings.map { [$0.description] }],
             json: .object(members))
-        (hasFindings, self.error) = (!isClean, error)
+        hasFindings = !isClean
+        self.error = error
     }
 
     init(targetsOf file: Dockerfile, in source: DockerfileSource) {
-        var (rows, targets) = ([["TARGET", "DESCRIPTION"]], [CanonicalJSON]())
+        var rows = [["TARGET", "DESCRIPTION"]]
+        var targets = [CanonicalJSON]()
         for stage in file.stages {
-            let (text, isDefault) = (
-                file.notes.description(of: stage.name, at: stage.location), stage.index == file.stages.count - 1
-            )
+            let text = file.notes.description(of: stage.name, at: stage.location)
+            let isDefault = stage.index == file.stages.count - 1
             let words = [stage.name, isDefault ? "(default)" : nil].compactMap(\.self)
             if !words.isEmpty { rows.append([words.joined(separator: " "), text]) }
             targets.append(
@@ -69,9 +70,8 @@ package struct CallAnswer: Sendable {
                     ])
                 })
         }
-        let (name, summary) = (
-            outline.target.name, notes.description(of: outline.target.name, at: outline.target.location)
-        )
+        let name = outline.target.name
+        let summary = notes.description(of: outline.target.name, at: outline.target.location)
         let mounts = [("SECRET", outline.secrets), ("SSH", outline.agents)].map { title, parameters in
             [[title, "REQUIRED"]] + parameters.map { [$0.name, String($0.isRequired)] }
         }

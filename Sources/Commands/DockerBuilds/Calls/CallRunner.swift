@@ -1,5 +1,6 @@
 // Answers `--call` for an opened Docker build. It runs no step.
 
+import BuildDriver
 import CommandSupport
 import Digests
 import DockerFlags
@@ -7,8 +8,10 @@ import DockerfileFrontend
 import DockerfileStages
 import Dockerfiles
 import Images
+import ProjectLoading
 import Projects
 import Publishing
+import Sandbox
 import Solver
 import Stages
 import Tasks
@@ -51,7 +54,7 @@ struct CallRunner {
     {
         let requests = try session.opened.requests(session.opened.project.images.map(\.name), only: nil)
         let frontend = try ImageSources(requests.map(\.image), of: session.opened, session.environment)
-            .dockerfileFrontend(platforms: requests.platforms(builtOn: BuildHost.platform), isDryRun: true)
+            .dockerfileFrontend(platforms: requests.platforms(builtOn: HostPlatforms.host), isDryRun: true)
         let images = try requests.indices.compactMap { try DockerImageSource(frontend, image: $0) }
         let surveys = try await session.environment.signals.cancelling {
             try await mapBounded(images, atOnce: 1) { try await $0.survey(ofAllStages: ofAllStages) }
@@ -90,7 +93,8 @@ struct CallRunner {
         }
         for number in chain { content.add(layer: layer(number), of: stages[number]) }
         var order = AssemblyRequest(digest: key ?? StageDigest(of: []), content: content, platform: target.platform)
-        (order.linked, order.isPlatformExplicit) = (stages[chain[0]].linkedImage, target.isPlatformExplicit)
+        order.linked = stages[chain[0]].linkedImage
+        order.isPlatformExplicit = target.isPlatformExplicit
         return try ImageAssembler(store: session.environment.store, now: Clock.milliseconds).image(
             of: order, isDryRun: true)
     }

@@ -1,5 +1,6 @@
 // Which steps a build would run for one platform, and why: the answer to `--call plan` (DockerBuild.md#plans).
 
+import BuildDriver
 import BuildInputs
 import Digests
 import DockerfileStages

@@ -1,13 +1,17 @@
 // One `weft cleanup` or `weft purge`: joins the project, its git history and the registry to a run (Cleanup.md).
+import BuildDriver
+package import CommandOptions
 import CommandSupport
 import FoundationEssentials
 import Git
 import Images
 package import Kubernetes
+package import ProjectLoading
 import Projects
 import Publishing
 import Registry
 package import RegistryCleanup
+import Sandbox
 import SystemPackage
 
 /// The values of the flags of the same names.
@@ -27,7 +31,9 @@ package struct CleanupOptions: Sendable {
     let finalVendor: VendorOptions
 
     package init(repo: RepoOptions, vendor: VendorOptions, finalVendor: VendorOptions) {
-        (self.repo, self.vendor, self.finalVendor) = (repo, vendor, finalVendor)
+        self.repo = repo
+        self.vendor = vendor
+        self.finalVendor = finalVendor
     }
 }
 
@@ -43,7 +49,8 @@ package struct CleanupSession {
 
     /// Checks flags and configuration, and sends no request.
     package init(_ opened: OpenedProject, _ options: CleanupOptions) throws {
-        (self.opened, self.options) = (opened, options)
+        self.opened = opened
+        self.options = options
         repos = try CleanupRepos(options.repo, finalRepo: options.finalRepo)
         let config = opened.project.meta.cleanup
         rules = try KeepRule.compile(config.keepPolicies)
@@ -64,10 +71,11 @@ package struct CleanupSession {
             InventoryReader(client: client, repos: repos, concurrency: options.concurrency),
             markers: MarkerImages(
                 client: client, repository: repos.primary, project: opened.project.name,
-                platform: OpenedProject.hostPlatform, now: Clock.milliseconds),
+                platform: HostPlatforms.host, now: Clock.milliseconds),
             home: FilePath(BuildEnvironment.homeDirectory(flags.homeDir, environment)))
         run.onWarning = { Failure.note("Warning: " + $0) }
-        (run.isDryRun, run.isPurge) = (options.isDryRun, options.isPurge)
+        run.isDryRun = options.isDryRun
+        run.isPurge = options.isPurge
         run.onDeleted = onDeleted
         let started = Clock.milliseconds()
         do {
@@ -100,7 +108,8 @@ package struct CleanupSession {
         policy.keepList = options.keepList
         policy.keepHours = meta.cleanup.disablesRecentPolicy ? 0 : options.keepHours ?? meta.cleanup.keepHours
         if meta.cleanupDisabled {
-            (policy.keepsAllImages, policy.keepsManagedImages) = (true, false)
+            policy.keepsAllImages = true
+            policy.keepsManagedImages = false
         } else if !meta.gitHistoryBasedCleanupDisabled {
             policy.git = GitPolicy(history: try history(), rules: rules)
         }

@@ -1,10 +1,13 @@
 // Opens the managed images of a project's repo for `weft managed-images`.
+package import CommandOptions
 import CommandSupport
 import FoundationEssentials
+package import ProjectLoading
 import Projects
 import Publishing
 import Registry
 package import RegistryCleanup
+import Sandbox
 
 extension ManagedImages {
     package static func open(
@@ -20,7 +23,7 @@ extension ManagedImages {
             environment: ProcessInfo.processInfo.environment)
         let primary = MarkerImages(
             client: client, repository: repos.primary, project: opened.project.name,
-            platform: OpenedProject.hostPlatform, now: Clock.milliseconds)
+            platform: HostPlatforms.host, now: Clock.milliseconds)
         do {
             try await body(ManagedImages(MetaRepo(repos.service, of: primary), deleter: deleter))
             try? await client.shutdown()

@@ -1,10 +1,12 @@
 // Writes the built images of one `weft export` to its targets.
+package import BuildDriver
 import CommandSupport
 import DockerOutputs
 package import Fetching
 import FoundationEssentials
 import Git
 import Images
+import ProjectLoading
 import Projects
 import Publishing
 package import Reports

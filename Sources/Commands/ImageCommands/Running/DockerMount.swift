@@ -15,7 +15,9 @@ package struct DockerMount: Sendable, Equatable {
     package let isReadOnly: Bool
 
     package init(source: Source, target: String, isReadOnly: Bool = false) {
-        (self.source, self.target, self.isReadOnly) = (source, target, isReadOnly)
+        self.source = source
+        self.target = target
+        self.isReadOnly = isReadOnly
     }
 
     private static let noVolumes = "docker's volumes are not supported: mount a path of the host, as in -v ./data:/data"
@@ -43,7 +45,9 @@ package struct DockerMount: Sendable, Equatable {
         guard type == "bind" || type == "tmpfs" else {
             throw option.invalid(type == "volume" ? noVolumes : "expected type=bind or type=tmpfs")
         }
-        var (path, target, isReadOnly) = ("", "", false)
+        var path = ""
+        var target = ""
+        var isReadOnly = false
         var size: Int64?
         for (key, value) in fields {
             switch (type, key) {

@@ -8,7 +8,8 @@ package struct PlanExecutor: Sendable {
     private let concurrency: Int
 
     package init(_ deleter: any ManifestDeleter, concurrency: Int) {
-        (self.deleter, self.concurrency) = (deleter, max(1, concurrency))
+        self.deleter = deleter
+        self.concurrency = max(1, concurrency)
     }
 
     /// The registry protects this manifest, as it does for an immutable tag. Their number has no limit: each run meets the

@@ -16,7 +16,10 @@ package struct CleanupRepos: Sendable {
         primary: RepositoryName, final: RepositoryName? = nil, service: RepositoryName? = nil,
         caches: [RepositoryName] = []
     ) {
-        (self.primary, self.final, self.service, self.caches) = (primary, final, service, caches)
+        self.primary = primary
+        self.final = final
+        self.service = service
+        self.caches = caches
     }
 
     /// Each once, in the order of listing. A build writes to the primary repo first, so a stage that an earlier listing
@@ -45,7 +48,10 @@ package struct TaggedManifest: Hashable, Sendable {
         tag: String, digest: BlobDigest, imageID: BlobDigest? = nil, created: Int64? = nil,
         labels: [String: String] = [:]
     ) {
-        (kind, self.digest, self.imageID, self.created) = (TagKind(tag), digest, imageID, created)
+        kind = TagKind(tag)
+        self.digest = digest
+        self.imageID = imageID
+        self.created = created
         self.labels = labels.filter { CleanupLabel.isNeeded($0.key) }
     }
 }

@@ -17,7 +17,9 @@ package struct InventoryReader: Sendable {
     private static let attemptsMax = 4
 
     package init(client: RegistryClient, repos: CleanupRepos, concurrency: Int) {
-        (self.client, self.repos, self.concurrency) = (client, repos, max(1, concurrency))
+        self.client = client
+        self.repos = repos
+        self.concurrency = max(1, concurrency)
     }
 
     /// - Parameter earlier: its tags that never move are not read again.
@@ -67,7 +69,8 @@ package struct InventoryReader: Sendable {
         contents.tags = earlier.tags.filter {
             listed.contains($0.key) && !Self.mayMove($0.value.kind) && !earlier.dangling.contains($0.key)
         }
-        var (listed, nested) = (listed, [BlobDigest]())
+        var listed = listed
+        var nested = [BlobDigest]()
         var unread = listed.filter { contents.tags[$0] == nil }.sorted()
         for attempt in 1...Self.attemptsMax {
             let results = try await mapBounded(unread, atOnce: concurrency) { [listed] tag in

@@ -32,7 +32,9 @@ package struct CleanupPlan: Sendable {
     let imageNames: [String]
 
     init(_ inventory: Inventory, _ retentions: [RepositoryName: Retention], imageNames: [String]) {
-        (self.inventory, self.imageNames, kept) = (inventory, imageNames, retentions.mapValues(\.reasons))
+        self.inventory = inventory
+        self.imageNames = imageNames
+        kept = retentions.mapValues(\.reasons)
         var deletions: [Deletion.ID: Deletion] = [:]
         for (repository, retention) in retentions {
             for (tag, manifest) in retention.repo.tags
@@ -104,7 +106,8 @@ package struct CleanupPlan: Sendable {
     private static func constraints(
         _ inventory: Inventory, _ deletions: [Deletion], _ customTags: [RepositoryName: [String: String]]
     ) -> [(first: Deletion.ID, then: Deletion.ID)] {
-        let (repos, links) = (inventory.repos, StageLinks(inventory.primary))
+        let repos = inventory.repos
+        let links = StageLinks(inventory.primary)
         func ids(_ tag: String?, in repositories: [RepositoryName?]) -> [Deletion.ID] {
             repositories.compactMap { repository in
                 guard let tag, let repository, let digest = inventory[repository].tags[tag]?.digest else { return nil }
@@ -113,13 +116,15 @@ package struct CleanupPlan: Sendable {
         }
         var pairs: [(first: Deletion.ID, then: Deletion.ID)] = []
         for deletion in deletions {
-            let (id, repo) = (deletion.id, inventory[deletion.repository])
+            let id = deletion.id
+            let repo = inventory[deletion.repository]
             pairs += repo.indexes[id.digest, default: []].map {
                 (id, Deletion.ID(repository: id.repository, digest: $0))
             }
             for tag in deletion.tags {
                 guard let manifest = repo.tags[tag] else { continue }
-                var (before, after): ([String?], [Deletion.ID]) = ([], [])
+                var before: [String?] = []
+                var after: [Deletion.ID] = []
                 switch manifest.kind {
                 case .stage, .index:
                     before = id.repository == repos.primary ? links.relatives(of: tag).map(\.tag) : [tag]

@@ -34,7 +34,8 @@ extension CleanupPolicy {
 
     /// Throws if a rule keeps an image whose manifest is missing: what it needs might be deleted.
     func checkDangling(_ plan: CleanupPlan) throws(CleanupError) {
-        let (repos, rejected) = (plan.inventory.repos, plan.inventory.rejectedStages)
+        let repos = plan.inventory.repos
+        let rejected = plan.inventory.rejectedStages
         for repository in repos.all where !keepsAllImages {
             for tag in plan.inventory[repository].dangling.subtracting(rejected).sorted() {
                 guard let reason = plan.kept[repository]?[tag], reason != .needed,

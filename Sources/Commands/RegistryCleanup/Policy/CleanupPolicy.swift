@@ -28,7 +28,8 @@ package struct CleanupPolicy: Sendable {
     /// - Parameter earlier: the plan for an earlier inventory of this run. Nothing goes that it does not delete, and the
     ///   stage of each `meta-` tag that was written since then stays.
     package func plan(_ inventory: Inventory, within earlier: CleanupPlan? = nil) -> CleanupPlan {
-        let (repos, rejected) = (inventory.repos, inventory.rejectedStages)
+        let repos = inventory.repos
+        let rejected = inventory.rejectedStages
         let records = keptRecords(inventory, rejected: rejected)
         var primary = Retention(repos.primary, of: inventory, links: StageLinks(inventory.primary), rejected: rejected)
         let byGit = records.map { (stage: $0.key.stage, reference: $0.value) }.sorted { $0 < $1 }

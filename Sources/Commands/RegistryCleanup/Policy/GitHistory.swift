@@ -8,7 +8,9 @@ package struct GitHistory: Sendable {
         package let parents: [String]
 
         package init(id: String, time: Int64, parents: [String]) {
-            (self.id, self.time, self.parents) = (id, time, parents)
+            self.id = id
+            self.time = time
+            self.parents = parents
         }
     }
 
@@ -21,7 +23,10 @@ package struct GitHistory: Sendable {
         package let time: Int64
 
         package init(name: String, isTag: Bool, commit: String, time: Int64) {
-            (self.name, self.isTag, self.commit, self.time) = (name, isTag, commit, time)
+            self.name = name
+            self.isTag = isTag
+            self.commit = commit
+            self.time = time
         }
 
         var title: String { (isTag ? "tag " : "branch ") + name }
@@ -47,7 +52,10 @@ package struct GitHistory: Sendable {
         for (child, commit) in commits.enumerated() {
             parents.append(try commit.parents.map { (id) throws(CleanupError) in try position(id, after: child) })
         }
-        (self.references, self.positions, self.parents, times) = (references, positions, parents, commits.map(\.time))
+        self.references = references
+        self.positions = positions
+        self.parents = parents
+        times = commits.map(\.time)
     }
 
     /// For each commit, bit N says whether `references[N]` reaches it; at most 64 references. A tag reaches only its commit.

@@ -4,7 +4,10 @@ package struct GitPolicy: Sendable {
     private let history: GitHistory
     private let rules: [KeepRule]
 
-    package init(history: GitHistory, rules: [KeepRule]) { (self.history, self.rules) = (history, rules) }
+    package init(history: GitHistory, rules: [KeepRule]) {
+        self.history = history
+        self.rules = rules
+    }
 
     func hasCommit(_ id: String) -> Bool { history.positions[id] != nil }
 

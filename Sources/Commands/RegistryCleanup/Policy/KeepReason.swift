@@ -6,7 +6,10 @@ package struct KeepReason: Hashable, Sendable {
     /// The reference, workload or tag that the rule applies to; may be empty.
     package let detail: String
 
-    package init(_ rule: String, detail: String = "") { (self.rule, self.detail) = (rule, detail) }
+    package init(_ rule: String, detail: String = "") {
+        self.rule = rule
+        self.detail = detail
+    }
 
     static func gitPolicy(_ reference: String) -> Self { Self("git policy", detail: reference) }
     static func inUse(by user: String) -> Self { Self("used in Kubernetes", detail: user) }

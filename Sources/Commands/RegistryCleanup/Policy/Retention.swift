@@ -20,7 +20,9 @@ struct Retention {
     /// - Parameter links: nil for a repo that holds copies, without their relatives.
     init(_ repository: RepositoryName, of inventory: Inventory, links: StageLinks? = nil, rejected: Set<String> = []) {
         let repo = inventory[repository]
-        (self.repo, self.links, self.rejected) = (repo, links, rejected)
+        self.repo = repo
+        self.links = links
+        self.rejected = rejected
         tagsByDigest = Dictionary(grouping: repo.tags.keys.sorted()) { repo.tags[$0]?.digest }
             .reduce(into: [:]) { if let digest = $1.key { $0[digest] = $1.value } }
         customTags = inventory.unmovedCustomTags(of: repository)

@@ -10,7 +10,8 @@ struct StageLinks {
 
     /// - Parameter followsChecksums: every source with an import's checksum is a relative, beside the one it was built from.
     init(_ repo: RepoInventory, followsChecksums: Bool = false) {
-        (self.repo, self.followsChecksums) = (repo, followsChecksums)
+        self.repo = repo
+        self.followsChecksums = followsChecksums
         for (tag, manifest) in repo.tags {
             if manifest.kind == .stage, let id = manifest.imageID { tagsByImageID["\(id)", default: []].append(tag) }
             if case .importMetadata = manifest.kind, let checksum = manifest.labels[CleanupLabel.checksum],

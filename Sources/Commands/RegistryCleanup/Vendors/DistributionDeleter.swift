@@ -8,7 +8,8 @@ package struct DistributionDeleter: ManifestDeleter {
     private let vendor: RegistryVendor
 
     package init(_ client: RegistryClient, vendor: RegistryVendor = .default) {
-        (self.client, self.vendor) = (client, vendor)
+        self.client = client
+        self.vendor = vendor
     }
 
     package func delete(_ deletion: Deletion) async throws {
@@ -47,7 +48,8 @@ package struct DistributionDeleter: ManifestDeleter {
     }
 
     private func untag(_ deletion: Deletion) async throws {
-        let (digest, repository) = (deletion.digest, deletion.repository)
+        let digest = deletion.digest
+        let repository = deletion.repository
         for tag in deletion.tags {
             do {
                 try await client.deleteTag(tag, at: digest, of: repository)

@@ -14,7 +14,10 @@ final class DockerHubDeleter: VendorDeleter {
     /// For one tag. A session lasts ten minutes, so a new one may expire too, during the wait for a rate limit.
     private static let loginsMax = 2
 
-    init(_ api: VendorAPI, _ options: VendorOptions) { (self.api, self.options) = (api, options) }
+    init(_ api: VendorAPI, _ options: VendorOptions) {
+        self.api = api
+        self.options = options
+    }
 
     func authenticate(for repository: RepositoryName) async throws { _ = try await token(rejected: nil) }
 

@@ -37,7 +37,9 @@ final class ECRDeleter: VendorDeleter {
     private static let indexesMax = 10_000
 
     init(_ api: VendorAPI, _ host: ECRHost?, environment: [String: String]) {
-        (self.api, self.environment, account) = (api, environment.filter { !$0.value.isEmpty }, host?.account)
+        self.api = api
+        self.environment = environment.filter { !$0.value.isEmpty }
+        account = host?.account
         region = host?.region ?? self.environment["AWS_REGION"] ?? self.environment["AWS_DEFAULT_REGION"]
     }
 

@@ -25,7 +25,10 @@ final class GitHubDeleter: VendorDeleter {
     private static let pageSize = 100
     private static let pagesMax = 20_000
 
-    init(_ api: VendorAPI, _ options: VendorOptions) { (self.api, self.options) = (api, options) }
+    init(_ api: VendorAPI, _ options: VendorOptions) {
+        self.api = api
+        self.options = options
+    }
 
     func authenticate(for repository: RepositoryName) async throws { _ = try await versionsPath(repository) }
 

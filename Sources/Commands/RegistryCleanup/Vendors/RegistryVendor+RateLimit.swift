@@ -6,7 +6,8 @@ import Registry
 extension RegistryVendor {
     /// - Parameter now: Unix milliseconds.
     func rateLimit(in response: APIResponse, now: Int64) -> RateLimit? {
-        let (status, headers) = (response.status, response.headers)
+        let status = response.status
+        let headers = response.headers
         func says(_ text: String) -> Bool {
             String(decoding: response.body, as: UTF8.self).lowercased().contains(text)
         }

@@ -47,7 +47,8 @@ struct ECRHost {
         guard ["amazonaws.com", "amazonaws.com.cn"].contains(domain), labels[0].utf8.count == 12,
             labels[0].allSatisfy(\.isNumber), labels[1] == "dkr", ["ecr", "ecr-fips"].contains(labels[2])
         else { return nil }
-        (account, region) = (labels[0], labels[3])
+        account = labels[0]
+        region = labels[3]
         api = "https://\(labels[2] == "ecr" ? "api.ecr" : "ecr-fips").\(region).\(domain)"
     }
 }

@@ -29,7 +29,9 @@ struct VendorAPI: Sendable {
         _ vendor: RegistryVendor, _ address: APIAddress, _ registry: RegistryClient,
         _ configuration: RegistryConfiguration
     ) {
-        (self.address, self.registry, self.configuration) = (address, registry, configuration)
+        self.address = address
+        self.registry = registry
+        self.configuration = configuration
         self.vendor = vendor
         client = APIClient(vendorOf: configuration)
     }

@@ -1,8 +1,9 @@
-// Decides what goes from a store, and in which order: the least recently used first, and never what something needs
-// that stays.
+// Decides which items are deleted from a store, and in which order.
 
+/// A plan deletes the least recently used items first, and never an item that a remaining one needs. It is a pure
+/// function of its arguments, and does not depend on the order in which the items were listed.
 package struct CleaningPlan: Equatable, Sendable {
-    /// Goes together, in this order: nothing is named any more by the time it goes.
+    /// A group's items are deleted together and in this order, so that nothing refers to an item when it is deleted.
     package struct Group: Equatable, Sendable {
         package let items: [StoredItem]
 
@@ -10,9 +11,9 @@ package struct CleaningPlan: Equatable, Sendable {
     }
 
     package let groups: [Group]
-    /// Bytes of what stays, by the reason.
+    /// The bytes that stay, for each reason.
     package let kept: [KeepReason: Int64]
-    /// Bytes that were to go and can't.
+    /// The bytes that should be freed but cannot be.
     package let shortfall: Int64
     /// Bytes of all items.
     package let total: Int64
@@ -25,7 +26,7 @@ package struct CleaningPlan: Equatable, Sendable {
     package init(
         of items: [StoredItem], keeping kept: [ItemName: KeepReason], target: CleaningTarget, now: Int64
     ) {
-        // The order in which a store is listed says nothing.
+        // Sorting makes the plan independent of the order of the listing.
         var selection = Selection(items.sorted { $0.name < $1.name }, target, now)
         selection.keep(kept)
         let total = items.reduce(0) { $0 + $1.byteCount }
@@ -50,14 +51,14 @@ package struct CleaningPlan: Equatable, Sendable {
     }
 }
 
-/// Items by number, while the choice is made.
+/// This is the working state of a plan, which refers to items by their indices.
 private struct Selection {
     let items: [StoredItem]
     /// The items that each needs; those that are not there are left out.
     private let needs: [[Int]]
     /// The items that need each.
     private let dependents: [[Int]]
-    /// Attached ones of which something is gone.
+    /// The attached items that need an item which is gone.
     private let useless: [Int]
     private var reasons: [KeepReason?]
     /// The last use of the item and of all that need it, in Unix seconds.
@@ -85,8 +86,8 @@ private struct Selection {
         uses = Self.spread(items.map(\.lastUse), to: needs)
     }
 
-    /// Each value handed on to what its item needs, where the greater one counts. The greatest first, so that each item
-    /// is looked at once.
+    /// Propagates each item's value to the items that it needs, keeping the maximum. Starting with the greatest value
+    /// visits each item once.
     private static func spread(_ values: [Int64], to needs: [[Int]]) -> [Int64] {
         var values = values
         var isDone = [Bool](repeating: false, count: values.count)
@@ -104,7 +105,7 @@ private struct Selection {
         return values
     }
 
-    /// Roots and pins keep what they need, as does all that stays for another reason.
+    /// Marks the `kept` items, and passes the reason of every item that stays on to the items that it needs.
     mutating func keep(_ kept: [ItemName: KeepReason]) {
         for number in items.indices {
             if let reason = kept[items[number].name] { reasons[number] = min(reason, reasons[number] ?? reason) }
@@ -128,7 +129,7 @@ private struct Selection {
         }
     }
 
-    /// What names something that is gone says nothing any more.
+    /// Deletes the attached items that refer to an item which is gone.
     mutating func takeUseless() {
         for number in useless where reasons[number] == nil { take(number) }
     }
@@ -145,7 +146,7 @@ private struct Selection {
         }
     }
 
-    /// The item after all that need it.
+    /// Adds a group that deletes the item after all items that need it.
     private mutating func take(_ number: Int) {
         guard !isTaken[number] else { return }
         var group: [Int] = []

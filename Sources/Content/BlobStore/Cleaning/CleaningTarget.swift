@@ -1,15 +1,16 @@
-// How much is to go.
+// Describes how much a cleaning must free.
 
+/// A target limits the size and the age of a store's items, and says which kinds may be deleted to meet those limits.
 package struct CleaningTarget: Hashable, Sendable {
     /// Bytes that the items may have together; nil: no bound.
     package var budget: Int64?
-    /// Bytes that are to go whatever the budget says: what the file system lacks of its reserve.
+    /// The bytes to free whatever the budget is, because the file system is that far below its reserve.
     package var lacking: Int64
-    /// Seconds; what was not used for longer goes even where there is room. Nil: age alone is no reason.
+    /// Items that were unused for more seconds than this are deleted even if there is disk space. Nil sets no limit.
     package var ageMax: Int64?
     /// Seconds for which whatever was used is left alone.
     package var recentSeconds: Int64
-    /// What may go.
+    /// The kinds of items that may be deleted.
     package var kinds: Set<ItemKind>
     var lackingInodes: Int64 = 0
     /// Old steps and flattened chains go in their turn even if their layers stay, or they would pile up on a busy base.
@@ -29,9 +30,9 @@ package struct CleaningTarget: Hashable, Sendable {
     /// Seconds: ten minutes.
     package static let recentSeconds: Int64 = 600
 
-    /// What can be fetched or made again: neither images nor caches.
+    /// The kinds that can be fetched or built again, which excludes images and cache mounts.
     package static let usual: Set<ItemKind> = [.step, .flattened, .memory, .partial, .blob, .layer, .context, .clone]
 
-    /// Bytes that are to go from items with `total` bytes.
+    /// Returns how many bytes to free from a store that holds `total` bytes.
     func bytesToFree(of total: Int64) -> Int64 { max(lacking, budget.map { total - $0 } ?? 0, 0) }
 }

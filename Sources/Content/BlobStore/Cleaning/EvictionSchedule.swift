@@ -1,9 +1,10 @@
 // Decides when a node or a server evicts, and whether its disk counts as full.
 
-/// Times are since any fixed moment.
+/// The schedule decides from samples of the disk and the outcomes of earlier runs, and does no I/O itself. Times are
+/// measured from any fixed moment.
 struct EvictionSchedule: Sendable {
     struct Outcome: Sendable {
-        /// Afterwards.
+        /// The disk space after the run.
         var disk: DiskSpace
         var hasFreed = false
         /// With fewer free bytes, or inodes, a high watermark is reached.
@@ -19,9 +20,9 @@ struct EvictionSchedule: Sendable {
         }
     }
 
-    /// Between two runs without a reason: free space does not show every change of the store.
+    /// The interval between routine runs. They are needed because free space does not show every change of the store.
     static let idleInterval = Duration.seconds(60)
-    /// Such runs take at most one part in so many of the time.
+    /// Routine runs take at most 1/`idleFactor` of the time.
     private static let idleFactor = 100
     /// No step writes so much between two samples, and temporary files seldom hide as much of the store's growth.
     private static let farBytes: Int64 = 4 << 30
@@ -48,7 +49,7 @@ struct EvictionSchedule: Sendable {
     /// The last run ended below the reserve, and found nothing to evict.
     var isStalled: Bool { shortSince != nil && last?.hasFreed == false }
 
-    /// Told of every sample, so that a new shortage is not judged by the runs of an earlier one.
+    /// Takes every sample of the disk, so that a new shortage is not judged by the runs of an earlier one.
     mutating func observe(_ disk: DiskSpace) { if disk.has(reserve) { shortSince = nil } }
 
     /// Temporary files may have gone. Far below the budget, the size that free space gives is still good enough.
@@ -80,7 +81,8 @@ struct EvictionSchedule: Sendable {
     }
 
     mutating func finish(_ outcome: Outcome, startedAt: Duration, now: Duration) {
-        (last, endedAt) = (outcome, now)
+        last = outcome
+        endedAt = now
         lastLength = now - startedAt
         shortSince = outcome.disk.has(reserve) ? nil : shortSince ?? now
         let least = outcome.isExceeded(by: outcome.disk) || shortSince != nil ? Self.backoffRange.lowerBound : .zero

@@ -1,11 +1,12 @@
-// What lies in a store, as the decision about what goes from it sees it.
+// Describes the contents of a store as the cleaning plan sees them.
 
+/// These are the kinds of items that a store holds. They compare in the order of their declaration.
 package enum ItemKind: String, CaseIterable, Comparable, Sendable {
-    /// A remembered step: useless without its layer.
+    /// A cached step, which is useless without its layer.
     case step
     /// A chain of layers merged into one directory: hard links, useless without its layers.
     case flattened
-    /// What is remembered of a stage in a registry, or an image that others can push again.
+    /// Cached facts about a stage in a registry, or an image that others can push again.
     case memory
     case partial
     case blob
@@ -19,7 +20,8 @@ package enum ItemKind: String, CaseIterable, Comparable, Sendable {
     /// An image that only this store has.
     case image
 
-    /// Small, and of no use without what it needs: it goes when that goes, and makes no room of its own.
+    /// An attached item is small and useless without the items that it needs. It is deleted with them, and frees little
+    /// space itself.
     var isAttached: Bool { self == .step || self == .flattened || self == .memory }
 
     package static func < (one: Self, other: Self) -> Bool { one.rank < other.rank }
@@ -27,6 +29,7 @@ package enum ItemKind: String, CaseIterable, Comparable, Sendable {
     private var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 }
 
+/// A name identifies one item among all items of a store.
 package struct ItemName: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let kind: ItemKind
     /// Unique within the kind: the hexadecimal digits of a digest, or the name of a file.
@@ -44,6 +47,7 @@ package struct ItemName: Hashable, Comparable, Sendable, CustomStringConvertible
     }
 }
 
+/// An item is the unit of deletion. It has a size, a last use, and the items that must stay as long as it does.
 package struct StoredItem: Hashable, Sendable {
     package let name: ItemName
     package let byteCount: Int64
@@ -51,7 +55,7 @@ package struct StoredItem: Hashable, Sendable {
     var inodeCount: Int64 = 1
     /// Unix seconds.
     package internal(set) var lastUse: Int64
-    /// What may not go while this stays.
+    /// The items that must not be deleted while this one stays.
     package let needs: [ItemName]
 
     package init(_ name: ItemName, byteCount: Int64, lastUse: Int64, needs: [ItemName] = []) {
@@ -62,7 +66,7 @@ package struct StoredItem: Hashable, Sendable {
     }
 }
 
-/// Why an item stays, the strongest reason first.
+/// These are the reasons for which an item stays, the strongest first.
 package enum KeepReason: String, CaseIterable, Comparable, Sendable {
     /// A process uses it, or counts on it.
     case pinned
@@ -72,9 +76,9 @@ package enum KeepReason: String, CaseIterable, Comparable, Sendable {
     case recent
     /// Its kind was not asked for.
     case unasked
-    /// It makes no room worth what it is good for.
+    /// Deleting it would free too little space to be worth it.
     case small
-    /// There was no need for its room.
+    /// The target was met without deleting it.
     case unneeded
 
     package static func < (one: Self, other: Self) -> Bool { one.rank < other.rank }

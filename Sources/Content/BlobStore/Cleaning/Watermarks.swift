@@ -1,6 +1,6 @@
-// When eviction begins, and how far it goes (Storage.md#eviction-on-a-node).
+// Computes when eviction begins, and how far it goes (Storage.md#eviction-on-a-node).
 
-/// Of a file system.
+/// This is one sample of the total and free bytes and inodes of a file system.
 struct DiskSpace: Hashable, Sendable {
     var totalBytes: Int64
     var freeBytes: Int64
@@ -12,10 +12,10 @@ struct DiskSpace: Hashable, Sendable {
     static let freeInodesMin: Int64 = 256
     private static let inodeReserveMax: Int64 = 10_000
 
-    /// None when the inodes have almost run out.
+    /// The free bytes, or 0 when the inodes have almost run out.
     var writableBytes: Int64 { totalInodes == 0 || freeInodes >= Self.freeInodesMin ? freeBytes : 0 }
 
-    /// What `capacity.reserve` is for bytes.
+    /// The inodes to keep free, as `capacity.reserve` does for bytes.
     var inodeReserve: Int64 {
         totalInodes == 0 ? 0 : max(2 * Self.freeInodesMin, min(totalInodes / 10, Self.inodeReserveMax))
     }
@@ -28,17 +28,19 @@ struct DiskSpace: Hashable, Sendable {
     func has(_ bytes: Int64) -> Bool { freeBytes >= bytes && freeInodes >= inodeReserve }
 }
 
-/// Shares of the space that the cache could have, not of the disk: on a disk that is mostly filled by other data, a share
-/// of the disk could never be freed, and each eviction would empty the cache.
+/// Eviction begins at the high watermark and ends at the low one. Both are shares of the space that the cache could
+/// have, not of the disk: on a disk that is mostly filled by other data, a share of the disk could never be freed, and
+/// each eviction would empty the cache.
 struct Watermarks: Hashable, Sendable {
-    /// With less free, eviction begins.
+    /// Eviction begins when less than this is free.
     let freeAtHigh: Int64
-    /// With as much free, it ends.
+    /// Eviction ends when this much is free.
     let freeAtLow: Int64
     /// What would be free with an empty cache.
     private let freeMax: Int64
 
-    /// The distance from the reserve to the high watermark, and from there to the low one, is one part in so many.
+    /// The margin from the reserve to the high watermark, and from there to the low one, is 1/`marginParts` of the
+    /// space above the reserve.
     private static let marginParts: Int64 = 5
     private static let marginBytesMax: Int64 = 20 << 30
     private static let marginInodesMax: Int64 = 1_000_000
@@ -46,7 +48,8 @@ struct Watermarks: Hashable, Sendable {
     private init(free: Int64, cached: Int64, reserve: Int64, marginMax: Int64) {
         freeMax = free + cached
         let margin = min(max(freeMax - reserve, 0) / Self.marginParts, marginMax)
-        (freeAtHigh, freeAtLow) = (reserve + margin, reserve + 2 * margin)
+        freeAtHigh = reserve + margin
+        freeAtLow = reserve + 2 * margin
     }
 
     static func bytes(of disk: DiskSpace, cached: Int64, reserve: Int64) -> Self {

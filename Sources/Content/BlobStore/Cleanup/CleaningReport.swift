@@ -1,7 +1,9 @@
-// What a cleaning was asked for, and what it did.
+// Defines the request for a cleaning and the report of its result.
 
+/// A request gives a `StoreCleaner` the limits to meet and the kinds of items that it may delete.
 package struct CleaningRequest: Hashable, Sendable {
-    /// A node's own cleaning. The leases of its process count only as far as `PinScope` says that they are needed.
+    /// An eviction is a node's cleaning of its own store. The leases of its process count only as far as `PinScope`
+    /// says that they are needed.
     enum Eviction: Hashable {
         /// From a high watermark down to the low one, as if `incoming` bytes were written already.
         case watermarks(incoming: Int64)
@@ -15,14 +17,14 @@ package struct CleaningRequest: Hashable, Sendable {
     package var budget: Int64?
     /// Bytes that stay free on the store's file system.
     package var reserve: Int64
-    /// Seconds; what was not used for longer goes in any case. Nil: no age is too great.
+    /// Items that were unused for more seconds than this are always deleted. Nil sets no limit.
     package var ageMax: Int64?
     /// Seconds for which whatever was used is left alone.
     package var recentSeconds: Int64
     package var kinds: Set<ItemKind>
-    /// Only say what would go.
+    /// A dry run only reports what would be deleted.
     package var isDryRun: Bool
-    /// Only these may go, with what is of no use without them. Nil for any.
+    /// If it is set, only these items and those that are useless without them may be deleted.
     private(set) var only: Set<ItemName>?
     /// Fills `CleaningReport.items` and `freedNames`.
     private(set) var listsItems = false
@@ -46,7 +48,9 @@ package struct CleaningRequest: Hashable, Sendable {
     /// - Parameter names: nil only finds out which items could go.
     package init(evicting names: Set<ItemName>?, kinds: Set<ItemKind>) {
         self.init(kinds: kinds, isDryRun: names == nil)
-        (only, listsItems, eviction) = (names, true, .everything)
+        only = names
+        listsItems = true
+        eviction = .everything
     }
 
     /// - Parameters:
@@ -58,7 +62,8 @@ package struct CleaningRequest: Hashable, Sendable {
         let bytes = Watermarks.bytes(of: disk, cached: cached, reserve: reserve)
         switch eviction {
         case nil:
-            (target.budget, target.lacking) = (budget, max(0, reserve - disk.freeBytes))
+            target.budget = budget
+            target.lacking = max(0, reserve - disk.freeBytes)
             target.lackingInodes = reserve > 0 ? disk.inodeReserve - disk.freeInodes : 0
         case .watermarks(let incoming):
             if let budget, total > budget { target.budget = Watermarks.low(ofBudget: budget) }
@@ -76,6 +81,7 @@ package struct CleaningRequest: Hashable, Sendable {
     }
 }
 
+/// A report says what a cleaning freed, or would free in a dry run, and why the rest stayed.
 package struct CleaningReport: Hashable, Sendable {
     package struct Sum: Hashable, Sendable {
         package var count = 0
@@ -89,9 +95,9 @@ package struct CleaningReport: Hashable, Sendable {
     package private(set) var freedNames: Set<ItemName> = []
     /// Bytes that stay, by the reason.
     package internal(set) var kept: [KeepReason: Int64] = [:]
-    /// Items that were to go and came into use meanwhile.
+    /// The number of planned items that stayed because they came into use meanwhile.
     package internal(set) var skippedCount = 0
-    /// Bytes that were to go and can't.
+    /// The bytes that should have been freed but could not be.
     package internal(set) var shortfall: Int64 = 0
     /// Bytes of all items before.
     package internal(set) var bytesBefore: Int64 = 0
@@ -104,7 +110,7 @@ package struct CleaningReport: Hashable, Sendable {
 
     package var freedBytes: Int64 { freed.values.reduce(0) { $0 + $1.byteCount } }
 
-    /// Failures that are kept.
+    /// The most failures that a report keeps.
     private static let failuresMax = 16
 
     mutating func add(_ item: StoredItem) {

@@ -1,7 +1,8 @@
-// A line of a process's file of pins, and what all lines of all processes say together.
+// Reads and writes the lines of the files in which processes list their pins.
 import Layers
 import SystemPackage
 
+/// A line leases an item until a given time, holds it, or drops an earlier hold.
 enum PinLine: Equatable {
     case lease(ItemName, until: Int64)
     case hold(ItemName)
@@ -31,9 +32,11 @@ enum PinLine: Equatable {
     }
 }
 
+/// This reads the pins of all processes that use a store. Those of a dead process count until its work area is removed,
+/// because one of its steps may still run.
 enum PinnedItems {
-    /// What any process pins, those that died and were not yet cleared away included: a step of theirs may still run.
-    /// The caller holds the lock of the pins alone.
+    /// Returns the items that any process pins. Dead processes count until their work areas are removed, because their
+    /// steps may still run. The caller holds the lock of the pins exclusively.
     static func all(in root: FilePath, now: Int64, withoutLeasesOf own: WorkArea? = nil) throws -> Set<ItemName> {
         var pinned: Set<ItemName> = []
         for area in try areas(in: root) {

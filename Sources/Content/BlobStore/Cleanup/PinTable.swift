@@ -1,15 +1,18 @@
-// Which items of one kind of name this process has pinned, so that most pins cost no more than a look here.
+// Tracks in memory which items this process has pinned.
 
+/// The table has the leases and holds for one type of key. Most pins repeat an earlier one, and so cost only a lookup
+/// here.
 struct PinTable<Key: Hashable & Sendable>: Sendable {
-    /// Unix seconds at which each ends.
+    /// When each lease ends, in Unix seconds.
     private(set) var leases: [Key: Int64] = [:]
-    /// How many hold each; 0 for what is still told to others and may be dropped.
+    /// The number of holders of each key. A key with 0 is still held in the file that other processes read, and may be
+    /// dropped from it.
     private(set) var holds: [Key: Int] = [:]
 
     var count: Int { leases.count + holds.count }
     var lingering: [Key] { holds.filter { $0.value == 0 }.map(\.key) }
 
-    /// Those that are not leased until `end`.
+    /// Returns the keys whose lease is missing or ends before `end`.
     func unleased(_ keys: [Key], until end: Int64) -> [Key] { keys.filter { leases[$0, default: 0] < end } }
 
     mutating func lease(_ keys: [Key], until end: Int64) { for key in keys { leases[key] = end } }
@@ -18,7 +21,7 @@ struct PinTable<Key: Hashable & Sendable>: Sendable {
 
     mutating func forgetLeases(_ keys: [Key]) { for key in keys where holds[key] == nil { leases[key] = nil } }
 
-    /// Those that others have to be told of.
+    /// Returns the keys whose hold is not yet in the file that other processes read.
     func unheld(_ keys: [Key]) -> [Key] { Array(Set(keys.filter { holds[$0] == nil })) }
 
     mutating func hold(_ keys: [Key]) { for key in keys { holds[key, default: 0] += 1 } }

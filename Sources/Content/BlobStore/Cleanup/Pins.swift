@@ -1,11 +1,11 @@
-// What this process counts on: cleaners of all processes leave it alone.
+// Protects the items that this process relies on from the cleaners of all processes.
 package import Digests
 import Linux
 import Synchronization
 import SystemPackage
 
-/// Pins are lines in a file of the process's work area. They are written under a shared lock, and a cleaner reads them and
-/// deletes under the exclusive one. So an item that exists after it was pinned stays.
+/// Pins are lines in a file of the process's work area. They are written under a shared lock, and a cleaner reads them
+/// and deletes under the exclusive one. So an item that exists after it was pinned stays.
 package final class Pins: Sendable {
     private struct State {
         /// Chains of stages ask for the same layers again and again: these are looked up by their digests.
@@ -24,10 +24,10 @@ package final class Pins: Sendable {
     private let state = Mutex(State())
     let owned = OwnedLeases()
 
-    /// Seconds: longer than what a coordinator was told of waits for its turn, short enough for a node that runs for
-    /// months. What is in use is held.
+    /// The length of a lease. It outlasts the time that work waits in a coordinator's queue, and is short enough for a
+    /// node that runs for months. Items in use are held instead.
     package static let leaseSeconds: Int64 = 2 * 60 * 60
-    /// Lines after which those that say nothing any more are left out.
+    /// Above this many lines, the file may be rewritten without its obsolete ones.
     private static let linesMax = 4_096
     /// Seconds between two looks for leases that have ended.
     private static let expiryInterval: Int64 = 60
@@ -53,8 +53,8 @@ package final class Pins: Sendable {
 
     // MARK: Leases
 
-    /// The items stay for half of `leaseSeconds` at least, and count as used now. Ask whether they are there
-    /// afterwards, not before. Costs a look-up for those that were leased a while ago.
+    /// Keeps the layers for at least half of `leaseSeconds`, and counts as a use. Check that they exist after this
+    /// call, not before. A layer that was leased recently costs only a lookup.
     package func leaseLayers(_ diffIDs: [BlobDigest]) throws {
         guard try holdInScope(diffIDs, []) else { return }
         try lease(diffIDs, \.layers, ItemName.layer, now: UnixTime.seconds)
@@ -96,7 +96,7 @@ package final class Pins: Sendable {
         }
     }
 
-    /// Of evicted items, so that the table does not outgrow the store.
+    /// Forgets the leases of evicted items, so that the table does not outgrow the store.
     func forgetLeases(_ items: [ItemName]) {
         state.withLock { state in
             state.layers.forgetLeases(items.filter { $0.kind == .layer }.compactMap { BlobDigest(hex: $0.text) })
@@ -146,7 +146,7 @@ package final class Pins: Sendable {
 
     // MARK: Holds
 
-    /// The items stay while the result lives, for as long as that is. No use of them is noted: a lease does that.
+    /// Keeps the items while the result lives. Unlike a lease, a hold does not count as a use.
     package func hold(layers: [BlobDigest] = [], _ others: [ItemName] = [], settlingOnRelease settles: Bool = false)
         throws -> PinHold
     {
@@ -169,7 +169,7 @@ package final class Pins: Sendable {
         }
     }
 
-    /// Tells others at once what is not held any more. What can't be written stays pinned until the process ends.
+    /// Writes released holds to the file at once. If that fails, their items stay pinned until the process ends.
     package func settle() throws { try state.withLock { try settle(&$0) } }
 
     private func settle(_ state: inout State) throws {
@@ -179,7 +179,7 @@ package final class Pins: Sendable {
         do {
             try write(ended.sorted().map(PinLine.drop), &state)
         } catch let error as StoreError where error.isDiskFull {
-            // Or the holds that filled the disk would keep it full.
+            // Rewriting needs no free space. Without it, the holds that filled the disk would keep it full.
             try rewrite(&state)
         }
         try shorten(&state, UnixTime.seconds)
@@ -199,7 +199,7 @@ package final class Pins: Sendable {
     }
 
     private func shorten(_ state: inout State, _ now: Int64) throws {
-        // By time: while every lease is of a new item, lines never outnumber the entries.
+        // Leases expire on a timer, because the line count below never triggers while every lease is of a new item.
         if abs(now - state.expiredAt) >= Self.expiryInterval {
             state.layers.forgetLeases(endedAt: now)
             state.others.forgetLeases(endedAt: now)
@@ -227,7 +227,7 @@ package final class Pins: Sendable {
     }
 }
 
-/// Held items; they may go when it is gone.
+/// A hold keeps its items in the store for as long as it lives.
 package final class PinHold: Sendable {
     private let layers: [BlobDigest]
     private let others: [ItemName]

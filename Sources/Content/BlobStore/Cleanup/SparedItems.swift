@@ -1,5 +1,6 @@
-// The items that a cleaner must keep although its plan has them: what is needed by something that was used since.
+// Tracks the items that a cleaner must keep although its plan would delete them.
 
+/// An item is spared if it is pinned at the time of deletion, or if a spared item or a new list segment needs it.
 struct SparedItems {
     private let segments: ListSegments
     private var known: Set<ItemName>
@@ -20,7 +21,7 @@ struct SparedItems {
         for name in segments.items where known.insert(name).inserted { needed.formUnion(segments.needs(of: name)) }
     }
 
-    /// A segment that has their name later is a new one.
+    /// Forgets deleted segments, so that one that appears later under the same name counts as new.
     mutating func noteDeleted(_ names: [ItemName]) { known.subtract(names) }
 
     /// A plan has each item before those that it needs.

@@ -1,9 +1,10 @@
-// What other parts keep in the store, so that a cleaner knows what it may not take.
+// Lets other modules tell a cleaner what they keep in the store.
 
-/// An image, or what is remembered of one.
+/// A claim stands for an image, or for cached facts about one. It has no size of its own, and names the items that it
+/// needs.
 package struct StoreClaim: Sendable {
     package enum Standing: Sendable {
-        /// Can be had again: goes with the first thing that it needs.
+        /// The item can be recovered, so it is deleted with the first item that it needs.
         case memory
         /// Stays unless images are asked for.
         case image
@@ -24,12 +25,14 @@ package struct StoreClaim: Sendable {
     }
 }
 
+/// A module that keeps images in the store lists them through this protocol. If it cannot list them, the cleaning fails
+/// rather than delete what they might need.
 package protocol StoreClaims: Sendable {
-    /// All that there are. An error ends the cleaning: what is not known can't be kept.
+    /// Returns all claims. An error ends the cleaning, because unknown claims cannot be protected.
     func claims() throws -> [StoreClaim]
     /// Whether one of them came into use after it was claimed.
     func isUsedSince(_ item: StoredItem) -> Bool
-    /// Removes one of them; nothing there is no error. What it needs may go afterwards.
+    /// Removes a claim, after which the items that it needed may be deleted. It is not an error if it is absent.
     func remove(_ item: ItemName) throws
 }
 

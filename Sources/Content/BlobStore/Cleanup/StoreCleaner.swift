@@ -1,20 +1,23 @@
-// Makes room in a store that others use at the same time.
+// Frees disk space in a store that other processes use at the same time.
 package import Digests
 import Layers
 import Linux
 import SystemPackage
 
+/// Only one cleaner deletes from a store at a time, and it never deletes a pinned item. The store is consistent
+/// wherever a cleaning is interrupted.
 package struct StoreCleaner: Sendable {
     let store: Store
     private let owners: [any StoreClaims]
     private let layersOfStep: @Sendable ([UInt8]) -> [BlobDigest]?
     private var places: StorePlaces { StorePlaces(root: store.root) }
 
-    /// Sizes of layers are those of their tars: where more room was hoped for, the cleaner looks again, so many times.
+    /// The most rounds of one cleaning. Layers are sized by their tars, so a round may free less disk space than
+    /// planned.
     private static let roundsMax = 4
-    /// Tries to become the one who cleans, 5 ms from one to the next.
+    /// The most attempts to take the cleaning lock, 5 ms apart.
     private static let lockTriesMax = 40
-    /// Groups that are taken away while the lock of the pins is held: milliseconds.
+    /// The least size of a batch of groups, which is deleted under the lock of the pins. It takes milliseconds.
     private static let groupsAtOnce = 64
     /// Each batch reads all pins, so a large plan has larger batches.
     private static let batchesMax = 32
@@ -30,8 +33,8 @@ package struct StoreCleaner: Sendable {
         self.layersOfStep = layersOfStep
     }
 
-    /// Frees what `request` asks for. Nil while another process cleans the store. `checkpoint` may end it between any
-    /// two steps; the store is whole at each, and what is then left in its trash is removed by the next cleaning.
+    /// Frees what `request` asks for, or returns nil while another process cleans the store. `checkpoint` may throw
+    /// between any two steps. The store stays consistent, and the next cleaning empties what is left in the trash.
     package func clean(
         _ request: CleaningRequest, checkpoint: () throws -> Void = {}
     ) throws -> CleaningReport? {
@@ -45,7 +48,7 @@ package struct StoreCleaner: Sendable {
         guard onlyLists || lock != nil else { return nil }
         defer { withExtendedLifetime(lock) {} }
         store.freeSpace.sample()
-        // On a full disk nothing can be written, and room is what is wanted.
+        // This write may fail on a full disk, which must not stop the cleaning.
         try? store.pins.settle()
         if !request.isDryRun { try emptyTrash(checkpoint) }
         var report = CleaningReport()
@@ -53,7 +56,8 @@ package struct StoreCleaner: Sendable {
         for round in 0..<Self.roundsMax {
             let (plan, owned, spared) = try plan(request, keeping: busy, now, &report)
             if round == 0 { report.bytesBefore = plan.total }
-            (report.kept, report.shortfall) = (plan.kept, plan.shortfall)
+            report.kept = plan.kept
+            report.shortfall = plan.shortfall
             guard !request.isDryRun else {
                 for item in plan.groups.flatMap(\.items) { report.add(item) }
                 break
@@ -75,8 +79,8 @@ package struct StoreCleaner: Sendable {
 
     private struct IsBusy: Error {}
 
-    /// Nil when another process holds it. A process that is just being started holds all locks of its parent for a
-    /// moment, so one try says nothing.
+    /// Returns nil if another process holds the lock. It retries, because a process that is being spawned briefly holds
+    /// all locks of its parent.
     private func lock() throws -> FileLock? {
         var tries = 0
         do {
@@ -87,7 +91,7 @@ package struct StoreCleaner: Sendable {
         } catch is IsBusy { return nil }
     }
 
-    /// Claims by name, with the part that can remove them.
+    /// Maps each claim to the owner that can remove it.
     private typealias Owned = [ItemName: any StoreClaims]
 
     private func plan(
@@ -95,9 +99,10 @@ package struct StoreCleaner: Sendable {
     ) throws -> (CleaningPlan, Owned, SparedItems) {
         var kept: [ItemName: KeepReason] = [:]
         var owned: Owned = [:]
-        // Before the claims, too: a build that ends meanwhile has claimed what it had pinned.
+        // Pins are read before the claims as well as after: a build that ends meanwhile has claimed what it had pinned.
         for item in try pinned(request, now) { kept[item] = .pinned }
-        // Steps, then what claims name, then the rest: all that is claimed was there before it was claimed.
+        // Claims are listed before the inventory, which then has every claimed item: an item exists before it is
+        // claimed.
         var claimed: [StoredItem] = []
         for owner in owners {
             for claim in try owner.claims() {
@@ -126,7 +131,7 @@ package struct StoreCleaner: Sendable {
             of: disk, cached: countsInodes ? items.reduce(0) { $0 + $1.inodeCount } : disk.totalInodes - disk.freeInodes
         )
         report.freeInodesAtHigh = inodes.freeAtHigh
-        // They may have become scarce during the inventory, whose counts are then too low to plan with.
+        // Inodes may have become scarce during the inventory, whose counts are then too low to plan with.
         if !countsInodes { disk.totalInodes = 0 }
         let total = items.reduce(0) { $0 + $1.byteCount }
         let rooted =
@@ -152,7 +157,7 @@ package struct StoreCleaner: Sendable {
         try withPins(request, now) { $0 }
     }
 
-    /// Nothing is pinned while `body` runs.
+    /// No process can add a pin while `body` runs.
     private func withPins<Value>(
         _ request: CleaningRequest, _ now: Int64, _ body: (Set<ItemName>) throws -> Value
     ) throws -> Value {
@@ -167,7 +172,8 @@ package struct StoreCleaner: Sendable {
         _ groups: [CleaningPlan.Group], _ owned: Owned, _ spared: SparedItems, _ request: CleaningRequest, _ now: Int64,
         _ report: inout CleaningReport, _ checkpoint: () throws -> Void
     ) throws -> [ItemName] {
-        var (rest, locked) = (groups[...], [ItemName]())
+        var rest = groups[...]
+        var locked = [ItemName]()
         var spared = spared
         let count = max(Self.groupsAtOnce, groups.count / Self.batchesMax)
         while !rest.isEmpty {
@@ -189,7 +195,8 @@ package struct StoreCleaner: Sendable {
         _ groups: ArraySlice<CleaningPlan.Group>, _ owned: Owned, _ spared: inout SparedItems,
         _ report: inout CleaningReport, _ checkpoint: () throws -> Void
     ) throws -> (moved: [ItemName], locked: [ItemName]) {
-        var (moved, locked) = ([ItemName](), [ItemName]())
+        var moved = [ItemName]()
+        var locked = [ItemName]()
         for group in groups {
             guard !group.items.contains(where: { spared.contains($0.name) || isUsedSince($0, owned[$0.name]) }) else {
                 spared.add(needsOf: group.items)
@@ -199,7 +206,7 @@ package struct StoreCleaner: Sendable {
             do {
                 for item in group.items {
                     try checkpoint()
-                    // What needs it goes before it, so it stays if that does.
+                    // A group lists dependents first, so the remaining items must stay if this one does.
                     guard try moveAway(item, owned[item.name]) else {
                         locked.append(item.name)
                         break
@@ -251,7 +258,7 @@ package struct StoreCleaner: Sendable {
     private func emptyTrash(_ checkpoint: () throws -> Void) throws {
         for name in try Directory(places.trash).names() {
             try checkpoint()
-            // A running step must learn that the disk was full before that is hidden.
+            // Running steps must see that the disk was full before this deletion hides it.
             store.freeSpace.sample()
             try TreeRemoval.remove(places.trash.appending(String(decoding: name, as: UTF8.self)))
         }

@@ -1,9 +1,11 @@
-// All items of a store, with their sizes and last uses: what is no item is not listed.
+// Lists the items of a store, with their sizes and last uses.
 import Digests
 import Glibc
 import Layers
 import SystemPackage
 
+/// The inventory lists only the names that `StorePlaces` accepts, so other files in the store's directories are never
+/// deleted.
 struct StoreInventory {
     let store: Store
     /// The layers that a step's record names; nil when it is of no use.
@@ -15,7 +17,8 @@ struct StoreInventory {
 
     private var places: StorePlaces { StorePlaces(root: store.root) }
 
-    /// Steps before layers: a step is written after its layer, so each that is listed finds its own.
+    /// Steps are listed before layers. A step is written after its layer, so the layer of every listed step is listed
+    /// too.
     func items() throws -> [StoredItem] {
         var items = try list(.step, step)
         items += try list(.flattened, flattened)
@@ -79,7 +82,8 @@ struct StoreInventory {
         return item
     }
 
-    /// Its files are those of its layers, and its directories small.
+    /// A flattened chain counts as 0 bytes: its files are hard links to those of its layers, and its directories are
+    /// small.
     private func flattened(_ name: ItemName, _ path: FilePath) -> StoredItem? {
         guard Disk.isDirectory(path), let used = Disk.modified(path.appending(FlatLayers.bootName)) else { return nil }
         let parts = try? Disk.read(path.appending(FlatLayers.partsName), atMost: FlatLayers.partsBytesMax)

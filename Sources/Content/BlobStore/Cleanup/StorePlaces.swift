@@ -1,7 +1,9 @@
-// Where items of the store lie, and which names are items at all: whatever else stands in its folders is left alone.
+// Maps the items of a store to their paths.
 import Digests
 import SystemPackage
 
+/// This also decides which names are items at all. A name that weft would not give has no path, so no cleaner touches
+/// it.
 struct StorePlaces: Sendable {
     let root: FilePath
 
@@ -21,7 +23,7 @@ struct StorePlaces: Sendable {
         }
     }
 
-    /// Nil for what is no file or folder of the store itself.
+    /// Returns nil for an item that is not a file or directory of the store itself.
     func path(of item: ItemName) -> FilePath? {
         guard Self.isName(item) else { return nil }
         return folder(of: item.kind)?.appending(item.text)
@@ -55,7 +57,7 @@ struct StorePlaces: Sendable {
         return BlobDigest(hex: text.dropFirst(FlatLayers.prefix.utf8.count)) != nil
     }
 
-    /// The digest of its id, and the number of a further copy.
+    /// A cache's name is the digest of its ID, followed by `-NUMBER` for a further copy.
     private static func isCache(_ text: String) -> Bool {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count <= 2, let first = parts.first, BlobDigest(hex: first) != nil else { return false }

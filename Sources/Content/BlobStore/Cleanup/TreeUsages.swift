@@ -1,8 +1,10 @@
-// The sizes of directories in the store, cached from one inventory to the next: a walk of a large one takes seconds.
+// Measures the sizes of directories in the store.
 import Layers
 import Synchronization
 import SystemPackage
 
+/// Sizes are cached from one inventory to the next, because a walk of a large directory takes seconds. A directory is
+/// walked again when the caller gives another version for it.
 final class TreeUsages: Sendable {
     struct Usage: Sendable {
         var bytes: Int64 = 0
@@ -27,9 +29,10 @@ final class TreeUsages: Sendable {
         }
     }
 
-    /// As far as it can be read.
+    /// Adds up the sizes below `path`, skipping what cannot be read.
     static func walk(_ path: FilePath) -> Usage {
-        var (open, total) = ([path], Usage())
+        var open = [path]
+        var total = Usage()
         while let folder = open.popLast() {
             for name in (try? Directory(folder).names()) ?? [] {
                 let path = folder.appending(String(decoding: name, as: UTF8.self))

@@ -1,5 +1,6 @@
-// How exactly the last use of what lies in the store is known: the time of a file says it, and is set only now and then.
+// Defines how precisely the store records the last use of an item.
 
+/// A file's time records its last use. To save writes, it is updated at most once in such an interval.
 enum UseInterval {
     /// Seconds.
     static let usual: Int64 = 60

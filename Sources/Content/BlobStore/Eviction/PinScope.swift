@@ -2,21 +2,22 @@
 import Digests
 import Synchronization
 
-/// Layers are kept by digest: each step of a chain names all of them again.
+/// This is a set of items. It keeps layers by digest rather than by `ItemName`, because each step of a chain names all
+/// of them again.
 struct ItemSet: Sendable {
     private var layers: Set<BlobDigest> = []
     private var others: Set<ItemName> = []
 
     var names: [ItemName] { layers.map(ItemName.layer) + others }
 
-    /// Gives those that are new.
+    /// Returns the items that were not in the set yet.
     @discardableResult
     mutating func insert(_ layers: [BlobDigest], _ others: [ItemName]) -> (layers: [BlobDigest], others: [ItemName]) {
         (layers.filter { self.layers.insert($0).inserted }, others.filter { self.others.insert($0).inserted })
     }
 }
 
-/// A build, as a node sees it.
+/// An owner is a build on whose behalf a node takes leases. It can tell whether the build is still running.
 package struct LeaseOwner: Sendable {
     let id: String
     let isRunning: @Sendable () -> Bool
@@ -27,11 +28,11 @@ package struct LeaseOwner: Sendable {
     }
 }
 
-/// What each running build has used.
+/// This records the items that each running build has used, and forgets a build once it has ended.
 final class OwnedLeases: Sendable {
     private let owners = Mutex<[String: (owner: LeaseOwner, items: ItemSet)]>([:])
 
-    /// Gives those that are new to `owner`.
+    /// Returns the items that `owner` had not used yet.
     func add(_ layers: [BlobDigest], _ others: [ItemName], to owner: LeaseOwner) -> [ItemName] {
         let new = owners.withLock { $0[owner.id, default: (owner, ItemSet())].items.insert(layers, others) }
         return new.layers.map(ItemName.layer) + new.others
@@ -47,7 +48,7 @@ final class OwnedLeases: Sendable {
     }
 }
 
-/// One request: what its tasks lease is held until it ends.
+/// A scope covers one request. Whatever the request's tasks lease is held until the scope ends.
 final class PinScope: Sendable {
     @TaskLocal static var current: PinScope?
 

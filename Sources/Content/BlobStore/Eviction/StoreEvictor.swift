@@ -1,7 +1,9 @@
-// Keeps the store of a node or a server between its watermarks, and lets steps and transfers wait for that.
+// Keeps the store of a node or a server between its watermarks.
 import Linux
 import Synchronization
 
+/// The evictor samples the free disk space and cleans the store when `EvictionSchedule` says so. Steps and transfers
+/// that need space can wait for it.
 package final class StoreEvictor: Sendable {
     package struct Statistics: Sendable {
         /// Nil before the first run.
@@ -17,7 +19,7 @@ package final class StoreEvictor: Sendable {
     private struct State {
         var schedule: EvictionSchedule
         var statistics = Statistics()
-        /// Numbers of runs.
+        /// Runs are numbered. These are the last that was started, finished and requested.
         var started = 0
         var finished = 0
         var requested = 0
@@ -33,7 +35,7 @@ package final class StoreEvictor: Sendable {
     /// Below the reserve, running builds lose what they have not used for so long: a build may be larger than the disk.
     /// Less than `EvictionSchedule.recoveryTimeout`.
     private static let idleResultSeconds: Int64 = 20
-    /// Sizes come from peers and manifests; sums of them must not overflow.
+    /// Limits sizes from peers and manifests, so that their sums cannot overflow.
     private static let incomingBytesMax: Int64 = 1 << 40
     /// An estimate: the blob, and files of twice its size.
     private static let unpackingFactor: Int64 = 3
@@ -53,9 +55,9 @@ package final class StoreEvictor: Sendable {
         for store: Store, budget: Int64?, reserve: Int64,
         clean: @escaping @Sendable (CleaningRequest) throws -> CleaningReport?
     ) {
-        (self.store, self.budget, self.reserve) = (
-            store, budget.map { min($0, Disk.countMax) }, min(reserve, Disk.countMax)
-        )
+        self.store = store
+        self.budget = budget.map { min($0, Disk.countMax) }
+        self.reserve = min(reserve, Disk.countMax)
         self.clean = clean
         state = Mutex(State(schedule: EvictionSchedule(reserve: self.reserve)))
         store.attach(self)
@@ -76,7 +78,8 @@ package final class StoreEvictor: Sendable {
 
     // MARK: Waiting
 
-    /// Before a step. False when the disk is full, or the task is cancelled.
+    /// Waits until the disk has its reserve, as is done before a step. Returns false if the disk is full or the task is
+    /// cancelled.
     package func waitForReserve() async -> Bool {
         while !store.space.has(reserve) {
             let run = requestRun()
@@ -99,19 +102,21 @@ package final class StoreEvictor: Sendable {
         await wait { state, disk in disk.has(reserve + bytes) || state.finished >= run }
     }
 
-    /// For a blob and its files, whose size is not known yet.
+    /// Makes space for a blob and for its unpacked files, whose size is estimated.
     package func makeSpace(forUnpacking blobBytes: Int64) async {
         await makeSpace(for: min(max(blobBytes, 0), Self.incomingBytesMax) * Self.unpackingFactor)
     }
 
-    /// After a step that wrote faster than eviction freed: its size is unknown, so its retry gets all there is.
+    /// Evicts all that can be evicted. It is for the retry of a step that wrote faster than eviction freed space, and
+    /// whose size is unknown.
     package func evictEverything() async {
         state.withLock { $0.wantsEverything = true }
         let run = requestRun()
         await wait { state, _ in state.finished >= run }
     }
 
-    /// Before a server's build: builds may follow each other faster than the disk is sampled.
+    /// Waits for a run if a high watermark is exceeded. A server calls it before each build, because builds may follow
+    /// each other faster than the disk is sampled.
     package func catchUp() async {
         guard let run = requestRunIfExceeded() else { return }
         await wait { state, _ in state.finished >= run }
@@ -129,7 +134,7 @@ package final class StoreEvictor: Sendable {
         return state.withLock { $0.schedule.last?.isExceeded(by: disk) == true } ? requestRun() : nil
     }
 
-    /// The number of a run that has not started yet.
+    /// Requests a run that starts after this call, and returns its number.
     private func requestRun() -> Int {
         state.withLock { state in
             state.requested = state.started + 1
@@ -138,7 +143,7 @@ package final class StoreEvictor: Sendable {
         }
     }
 
-    /// False when it gave up.
+    /// Returns false if the task was cancelled or the evictor has stopped.
     @discardableResult
     private func wait(until isOver: (State, DiskSpace) -> Bool) async -> Bool {
         let begun = now
@@ -156,7 +161,7 @@ package final class StoreEvictor: Sendable {
     /// Runs until it is cancelled.
     package func run() async {
         defer { state.withLock { $0.isStopped = true } }
-        // Its own: the shared threads may all be busy with the writes that it makes space for.
+        // Eviction has its own thread, because the shared ones may all be busy with the writes that it makes space for.
         let thread = BlockingThreads(count: 1)
         await withDiscardingTaskGroup { group in
             group.addTask { [self] in
@@ -189,14 +194,16 @@ package final class StoreEvictor: Sendable {
     }
 
     @concurrent private func evict(_ eviction: CleaningRequest.Eviction) async {
-        let (startedAt, wasStalled) = (now, isStalled)
+        let startedAt = now
+        let wasStalled = isStalled
         var request = CleaningRequest(
             budget: budget, reserve: reserve, recentSeconds: Self.recentSeconds,
             kinds: CleaningTarget.usual.union([.cache]))
         request.eviction = eviction
         var outcome = perform(request)
         if wasStalled, !outcome.hasFreed, !outcome.disk.has(reserve) {
-            (request.eviction, request.recentSeconds) = (.runningBuilds, Self.idleResultSeconds)
+            request.eviction = .runningBuilds
+            request.recentSeconds = Self.idleResultSeconds
             outcome = perform(request)
         }
         state.withLock { state in

@@ -1,10 +1,12 @@
-// Many files in one stream: 32 bytes of SHA-256, 8 bytes of length (big-endian), the bytes; one after the other.
+// Defines the format in which many files are sent as one stream.
 package import Digests
 
+/// The files follow each other without a separator. Each has 32 bytes of SHA-256, 8 bytes of length (big-endian), and
+/// then its contents.
 package enum FileStream {
     package static let headBytes = 40
 
-    /// The head of one file.
+    /// A head gives the digest and the length of the file that follows it.
     package struct Head: Hashable, Sendable {
         package let digest: BlobDigest
         package let byteCount: Int64

@@ -1,8 +1,11 @@
-// Takes the files of a stream into the store: each is whole and has its digest, or it is not there.
+// Stores the files of a `FileStream` as blobs.
 package import Digests
 
+/// The stream may arrive in pieces of any size. A file enters the store only when it is complete and matches its
+/// digest.
 package struct FileStreamReader {
-    /// Bytes of one file of a context: no less than ADD may fetch, whose files come this way, too.
+    /// The size limit of one file of a context. It must not be below what ADD may fetch, because those files arrive
+    /// this way too.
     package static let fileBytesMax: Int64 = 16 << 30
 
     package struct Refusal: Error, CustomStringConvertible {
@@ -10,7 +13,7 @@ package struct FileStreamReader {
     }
 
     private let blobs: BlobDirectory
-    /// Of the head that comes next, what is there of it.
+    /// The bytes of the next head that have arrived so far.
     private var head: [UInt8] = []
     /// A file without a writer has come in another stream since this one was asked for, and is skipped.
     private var file: (digest: BlobDigest, writer: BlobWriter?)?
@@ -27,7 +30,7 @@ package struct FileStreamReader {
         self.onProof = onProof
     }
 
-    /// The next bytes of the stream, cut anywhere. After a throw nothing more is taken.
+    /// Consumes the next bytes of the stream, which may be split anywhere. Do not call it again after it has thrown.
     package mutating func take(_ piece: [UInt8]) throws {
         var unread = piece[...]
         while !unread.isEmpty {
@@ -66,7 +69,7 @@ package struct FileStreamReader {
         left = head.byteCount
     }
 
-    /// The stream is over: the number of its files.
+    /// Returns the number of files, or throws if the stream is truncated.
     package func finish() throws -> Int {
         if let file { throw Refusal(description: "the stream is truncated in the file \(file.digest)") }
         guard head.isEmpty else { throw Refusal(description: "the stream is truncated in a file header") }

@@ -1,6 +1,8 @@
-// What the parts of a blob are, as its holder says it: their digests in order, the digits of one in each line.
+// Defines the format in which a node lists the digests of a blob's parts.
 package import Digests
 
+/// The list has one line for each part, in order, with the hexadecimal digits of its digest. All lines have the same
+/// length.
 package enum PartLines {
     /// Bytes of a line: the digits of a digest, and its end.
     package static let lineBytes = 65

@@ -1,16 +1,17 @@
-// What a node says of a blob's parts: which it has, which it is getting, and who else fetches the blob. Lines of text.
+// Defines a node's answer about a blob: which parts it has, which it is fetching, and who else fetches the blob.
 
-/// `has all`, or `has` and `coming` with the digits of a `PartSet`; then `node` and a name for each other fetcher.
+/// The answer is lines of text. It has `has all`, or `has` and `coming` with the digits of a `PartSet`, and then `node`
+/// and a name for each other fetcher.
 package struct PartsAnswer: Hashable, Sendable {
-    /// Bytes of an answer.
+    /// The size limit of an answer.
     package static let bytesMax = 32 << 10
-    /// Other fetchers that are named.
+    /// The most fetchers that an answer names.
     package static let nodesMax = 32
 
-    /// Nil: all of them.
+    /// The parts that the node has. Nil means all of them.
     package var has: PartSet?
     package var coming: PartSet?
-    /// In the order in which they began.
+    /// The other fetchers, in the order in which they began.
     package var nodes: [String] = []
 
     package var text: String {
@@ -20,10 +21,13 @@ package struct PartsAnswer: Hashable, Sendable {
     }
 
     package init(has: PartSet? = nil, coming: PartSet? = nil, nodes: [String] = []) {
-        (self.has, self.coming, self.nodes) = (has, coming, nodes)
+        self.has = has
+        self.coming = coming
+        self.nodes = nodes
     }
 
-    /// Nil for what says not what it has of a blob of so many parts; lines of other kinds are left out.
+    /// Parses an answer about a blob of `count` parts. Returns nil if `has` is missing or a set is malformed. Unknown
+    /// lines are ignored.
     package init?(_ text: String, count: Int) {
         var isSaid = false
         for line in text.split(separator: "\n") {

@@ -1,8 +1,10 @@
-// Syncs of unpacked layers and cache mounts that run beside the steps.
+// Syncs unpacked layers and cache mounts to the disk while steps go on.
 import Digests
 import Linux
 import Synchronization
 
+/// Each sync gets a thread of its own, and `wait` returns when all those threads have ended. No layer is synced by two
+/// of them at once.
 final class BackgroundSyncs: Sendable {
     private let signal = Signal()
     /// The counter changes only while `signal` is locked.

@@ -1,10 +1,11 @@
-// Says when the files of a layer must be checked again, in a process that mounts it for many steps.
+// Decides when the files of a layer must be checked again, in a process that mounts it for many steps.
 import Digests
 import Glibc
 import Synchronization
 
-/// A check reads the status of each file, so one for every step would cost more than small steps do. The checks of a chain of
-/// layers get a tenth of the time: its layers are due again after ten times the CPU time that they took together.
+/// The schedule limits the checks of a chain of layers to a tenth of the time: its layers are due again after ten times
+/// the CPU time that they took together. A check reads the status of each file, so one for every step would cost more
+/// than small steps do.
 final class CheckSchedule: Sendable {
     private static let pausesPerCheck = 10
 
@@ -17,9 +18,10 @@ final class CheckSchedule: Sendable {
         return zip(chain, last).compactMap { name, check in check.map { $0.began > oldest } == true ? nil : name }
     }
 
-    /// Runs a check and gives its result. After a failed one, all names are due: flattened layers share files.
+    /// Runs a check and returns its result. After a failure all layers are due, because flattened layers share files.
     func run(_ name: BlobDigest, _ isUnchanged: () -> Bool) -> Bool {
-        let (began, before) = (ContinuousClock.now, Self.threadTime)
+        let began = ContinuousClock.now
+        let before = Self.threadTime
         let result = isUnchanged()
         let cost = Self.threadTime - before
         checks.withLock { checks in

@@ -1,11 +1,11 @@
-// The marks beside a copy of a cache mount that show a crash of the host, or a change by another program.
+// Detects that a crash of the host or another program has changed a copy of a cache mount.
 package import Digests
 import Linux
 import SystemPackage
 
-/// `COPY.unsynced` holds the boot ID from before the first write until the writes are on the disk. `COPY.released` exists
-/// while nobody may write, and has the time of the last writer's end. Copies of earlier releases have neither. The caller
-/// holds the lock of the copy's record.
+/// The marks are two files beside the copy. `COPY.unsynced` holds the boot ID from before the first write until the
+/// writes are on the disk. `COPY.released` exists while nobody may write, and has the time of the last writer's end.
+/// Copies of earlier releases have neither. The caller holds the lock of the copy's record.
 package struct CopyMarks: Sendable {
     static let suffixes = [".unsynced", ".released"]
     private static let bootBytesMax = 64
@@ -17,7 +17,9 @@ package struct CopyMarks: Sendable {
     private let released: FilePath
 
     package init(of copy: String, in folder: CacheMountDirectory) {
-        (self.folder, self.copy, files) = (folder, copy, folder.path.appending(copy))
+        self.folder = folder
+        self.copy = copy
+        files = folder.path.appending(copy)
         unsynced = folder.path.appending(copy + Self.suffixes[0])
         released = folder.path.appending(copy + Self.suffixes[1])
     }
@@ -44,13 +46,14 @@ package struct CopyMarks: Sendable {
         guard try Disk.read(unsynced, atMost: Self.bootBytesMax) != Array(Boot.current.utf8) else { return }
         try Disk.remove(unsynced)
         try Disk.write(Array(Boot.current.utf8), to: unsynced)
-        // The name is enough: an empty mark has another boot ID, too.
+        // Syncing the directory entry is enough: a mark that lost its contents does not match the boot ID either.
         try Disk.sync(folder.path)
     }
 
-    /// When nobody uses the copy any more. It is synced in the background; `Store.close` waits for that.
+    /// Call this when nobody uses the copy any more. The copy is synced in the background, and `Store.close` waits for
+    /// that.
     ///
-    /// - Parameter key: of the record.
+    /// - Parameter key: identifies the cache's record.
     package func endWrites(key: BlobDigest) throws {
         guard let began = StoredTree.status(unsynced)?.modified, !mayHaveLostWrites else { return }
         if Disk.status(released) == nil { try Disk.write([], to: released) }

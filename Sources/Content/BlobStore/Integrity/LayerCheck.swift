@@ -1,27 +1,29 @@
-// Finds unpacked layers whose files another program has changed, and unpacks them again or sets them aside.
+// Finds unpacked layers whose files were changed by another program or lost in a crash.
 package import Digests
 package import Layers
 import Linux
 import SystemPackage
 
-/// Changed ctimes only raise the suspicion, since a copy of the store has them too. The contents decide.
+/// The check unpacks a damaged layer again or makes it absent. A changed ctime is only a reason to compare the
+/// contents, since a copy of the store has changed ctimes too.
 package struct LayerCheck {
     private let layers: LayerDirectory
     private let checkpoint: Checkpoint
 
     package init(of layers: LayerDirectory, checkpoint: @escaping Checkpoint = { try Task.checkCancellation() }) {
-        (self.layers, self.checkpoint) = (layers, checkpoint)
+        self.layers = layers
+        self.checkpoint = checkpoint
     }
 
-    /// Afterwards each of the layers is right or absent.
+    /// Checks the layers that are due. Afterwards each of them is intact or absent.
     ///
-    /// - Parameter areBuilt: weft made them, on any host, so their files must give their diff IDs.
+    /// - Parameter areBuilt: weft built them, on any host, so their files must give their diff IDs.
     package func run(on diffIDs: [BlobDigest], areBuilt: Bool = false) throws {
         guard layers.form == .unpacked else { return try runOnPacked(diffIDs) }
         for diffID in layers.checks.due(among: diffIDs) { try runNow(on: diffID, isBuilt: areBuilt) }
     }
 
-    /// Does the same in a store that keeps layers as blobs, and nothing in any other.
+    /// Verifies the layers' blobs in a store of packed layers, and does nothing in any other.
     package func runOnPacked(_ diffIDs: [BlobDigest]) throws {
         guard layers.form == .packed else { return }
         for blob in diffIDs.flatMap(layers.packedBlobs) { _ = try layers.blobs.verifiedSize(blob.digest) }
@@ -55,7 +57,8 @@ package struct LayerCheck {
             if record.origin == .built, try givesDiffID(diffID, record) { return true }
             fresh = try repair.unpack(record, checkpoint)
             guard let fresh else { return try record.origin == .base && givesDiffID(diffID, record) }
-            return try fresh.implied == layers.implied(diffID) && haveSameFiles(fresh.files, files)
+            return try fresh.implied == ImpliedDirectories(in: layers.folder(of: diffID)).read()
+                && haveSameFiles(fresh.files, files)
         }
         guard !isRight else { return }
         let cure = fresh == nil ? "will be fetched or built again" : "is unpacked again"
@@ -72,8 +75,34 @@ package struct LayerCheck {
         try LayerRepair(of: diffID, in: layers).setFilesAside()
     }
 
+    /// Returns whether a layer that was not synced before the last reboot is intact. Its files must give its diff ID,
+    /// as those of a layer that weft built do; otherwise the layer is removed. One check is enough, because what is
+    /// read after a reboot is on the disk.
+    func survivedReboot(_ diffID: BlobDigest, _ known: LayerRecord) -> Bool {
+        let folder = layers.identity(of: diffID)
+        do {
+            guard try givesDiffID(diffID, known) else {
+                layers.log(
+                    "the layer \(diffID) may have been corrupted by the last shutdown of this host: it will be "
+                        + "fetched or built again")
+                try? layers.remove(diffID, ifStill: folder)
+                return false
+            }
+        } catch {
+            // The layer is kept, because the error may be this process's own, such as too many open files.
+            layers.log("the layer \(diffID), created before this host rebooted, can't be read: \(error)")
+            return false
+        }
+        // The layer's lock is not taken, because the caller may hold it. At worst the record loses a blob's digest. If
+        // the disk is full, the layer is checked again next time.
+        try? layers.change(diffID) { $0.unsyncedIn = nil }
+        // The directory is touched because a `StoreWatch` sees no change inside it.
+        Disk.noteUse(layers.folder(of: diffID))
+        return true
+    }
+
     /// Packs the layer's files, and compares the hash of that tar.
-    func givesDiffID(_ diffID: BlobDigest, _ record: LayerRecord) throws -> Bool {
+    private func givesDiffID(_ diffID: BlobDigest, _ record: LayerRecord) throws -> Bool {
         let files = layers.files(of: diffID)
         if !Disk.isDirectory(files), let listed = ListedLayer(diffID, in: layers) {
             do { return try listed.digest(times: record.times, checkpoint: checkpoint) == diffID } catch StoreError
@@ -84,7 +113,7 @@ package struct LayerCheck {
             == diffID
     }
 
-    /// Without times: implied directories have that of the unpacking.
+    /// Times are ignored, because implied directories have the time at which they were unpacked.
     private func haveSameFiles(_ fresh: FilePath, _ stored: FilePath) throws -> Bool {
         guard let right = try digest(of: .directory(fresh), times: .fixed(0)) else { return false }
         return try digest(of: .directory(stored), times: .fixed(0)) == right

@@ -1,27 +1,28 @@
-// The file beside a layer's record that says until when the layer's files are known to be right.
+// Records until when the files of a layer are known to be intact.
 import Glibc
 import Linux
 import SystemPackage
 
-/// It is a file of its own, since releases up to 30c0890b reject a record with a line that they do not know. Layers of those
-/// releases have none (`LayerRepair`). It holds `SECONDS NANOSECONDS` of the file system's clock, and `implied` if the layer has
-/// that list, which could otherwise be lost unnoticed. Those of releases up to 0.3.0 are empty, and their mtime counts.
+/// The mark is a file beside the layer's record, because releases up to 30c0890b reject a record with a line that they
+/// do not know. Layers of those releases have no mark (`LayerRepair`). It holds `SECONDS NANOSECONDS` of the file
+/// system's clock, and `implied` if the layer has that list, which could otherwise be lost unnoticed. Marks of releases
+/// up to 0.3.0 are empty, and their mtime counts.
 struct LayerMark {
     private static let name = "exact"
     private static let bytesMax = 64
 
     private let folder: FilePath
     private var path: FilePath { folder.appending(Self.name) }
-    private var hasImplied: Bool { Disk.status(of: LayerDirectory.impliedName, in: folder) != nil }
+    private var hasImplied: Bool { Disk.status(of: ImpliedDirectories.fileName, in: folder) != nil }
 
     init(in folder: FilePath) { self.folder = folder }
 
     var exists: Bool { Disk.status(of: Self.name, in: folder) != nil }
 
-    /// For a folder that has none, after its last file.
+    /// Writes the first mark of a directory. Call it after the last file is written.
     func write() throws { try write(to: path) }
 
-    /// The same for files that nobody has compared with the layer: the next `LayerCheck` does.
+    /// Writes a mark that covers no file, so that the next `LayerCheck` compares the files with the layer.
     func writeOutdated() throws { try write(to: path, time: FileTime(seconds: 0)) }
 
     private func write(to path: FilePath, time: FileTime? = nil) throws {
@@ -29,7 +30,7 @@ struct LayerMark {
         defer { try? file.close() }
         let made = try Disk.status(file, path).st_ctim
         let time = time ?? FileTime(seconds: Int64(made.tv_sec), nanoseconds: Int64(made.tv_nsec))
-        let text = "\(time.seconds) \(time.nanoseconds)" + (hasImplied ? " " + LayerDirectory.impliedName : "")
+        let text = "\(time.seconds) \(time.nanoseconds)" + (hasImplied ? " " + ImpliedDirectories.fileName : "")
         do { try file.writeAll(text.utf8) } catch { throw StoreError(error, "write", path) }
     }
 
@@ -42,7 +43,7 @@ struct LayerMark {
         let limit = FileTime(seconds: seconds, nanoseconds: nanoseconds)
         guard
             words.count == 2
-                || StoredTree.status(folder.appending(LayerDirectory.impliedName)).map({ $0.changed <= limit }) == true
+                || StoredTree.status(folder.appending(ImpliedDirectories.fileName)).map({ $0.changed <= limit }) == true
         else { return false }
         return TreeChanges(of: files, after: limit).isEmpty
     }

@@ -1,13 +1,14 @@
-// Makes the files of a layer that an earlier release stored agree with its archive, once, before they are used.
+// Rebuilds the files of a stored layer that are damaged, outdated or not yet unpacked.
 import Digests
 import Layers
 import Linux
 import SystemPackage
 
+/// A repair makes the files that an earlier release stored agree with the layer's archive, once, before they are used.
 /// Releases up to 30c0890b composed the accents in names that they unpacked, neither packed nor unpacked ACLs, and let
-/// layers inherit those of the host.
+/// layers inherit those of the host. Replaced files are only set aside, because a step may have them mounted.
 struct LayerRepair {
-    /// The files of a layer in the work area. They are removed with this object unless they were moved.
+    /// This owns the files of a layer in the work area. They are removed with this object unless they were moved.
     final class Unpacked {
         let files: FilePath
         fileprivate(set) var implied: Set<[UInt8]> = []
@@ -17,7 +18,7 @@ struct LayerRepair {
         deinit { try? TreeRemoval.remove(files) }
     }
 
-    /// Begins the names of damaged files in a layer's folder.
+    /// The prefix of damaged files that were set aside in a layer's directory.
     static let asidePrefix = "replaced-"
 
     private let layers: LayerDirectory
@@ -27,7 +28,9 @@ struct LayerRepair {
     private var mark: LayerMark { LayerMark(in: folder) }
 
     init(of diffID: BlobDigest, in layers: LayerDirectory) {
-        (self.layers, self.diffID, folder) = (layers, diffID, layers.folder(of: diffID))
+        self.layers = layers
+        self.diffID = diffID
+        folder = layers.folder(of: diffID)
     }
 
     /// Nil unless the layer has files that are still to be checked.
@@ -44,7 +47,7 @@ struct LayerRepair {
         defer { lock.removeFile() }
         guard let record = uncheckedRecord else { return }
         try layers.pins.leaseLayers([diffID])
-        // Those releases made no listed or delta layers, so this one has lost its mark.
+        // The releases without marks wrote no listed or delta layers, so this one has lost its mark.
         guard Disk.isDirectory(files) else { return try mark.writeOutdated() }
         switch record.origin {
         case .built: try InheritedPermissions.removeACLs(below: Directory(files), checkpoint: checkpoint)
@@ -77,12 +80,13 @@ struct LayerRepair {
                 }
             } catch StoreError.notReproducible { throw StoreError.absentLayer(diffID) }
         }
-        // The record may say that the layer is synced.
+        // The files are synced first, because the record may already say that the layer is synced.
         try Directory(fresh.files).syncFileSystem()
         if try Disk.placeDirectory(fresh.files, at: files) { try mark.renew(in: layers.work) }
     }
 
-    /// The layer counts as absent afterwards, unless it has a list. Its files may be mounted, so they stay until its folder is removed.
+    /// Makes the layer absent, unless it has a list. Its files may be mounted, so they stay until its directory is
+    /// removed.
     func setFilesAside() throws {
         // Either part of a delta layer may be the damaged one.
         if let delta = DeltaLayer(diffID, in: layers), layers.readRecord(of: delta.base)?.origin == .built {
@@ -94,7 +98,15 @@ struct LayerRepair {
         layers.seen[diffID] = nil
     }
 
-    /// Nil when the store has no sound blob of the layer.
+    /// Moves the files that were set aside into the directory that replaces the layer's: a step may have them mounted.
+    func moveAsideFiles(to replacement: FilePath) {
+        let names = ((try? Directory(folder).names()) ?? []).map { String(decoding: $0, as: UTF8.self) }
+        for name in names where name.hasPrefix(Self.asidePrefix) {
+            try? Disk.rename(folder.appending(name), to: replacement.appending(name))
+        }
+    }
+
+    /// Returns nil if the store has no intact blob of the layer.
     func unpack(_ record: LayerRecord, _ checkpoint: @escaping Checkpoint) throws -> Unpacked? {
         try layers.pins.leaseBlobs(record.blobs.map(\.digest))
         guard let blob = layers.storedBlobs(of: record).last?.digest else { return nil }
@@ -109,9 +121,9 @@ struct LayerRepair {
 
     /// The caller holds the layer's lock.
     func replaceFiles(with fresh: Unpacked) throws {
-        try Disk.remove(folder.appending(LayerDirectory.impliedName))
-        try layers.writeImplied(fresh.implied, in: folder)
-        // The record may say that the layer is synced.
+        try Disk.remove(ImpliedDirectories(in: folder).file)
+        try ImpliedDirectories(in: folder).write(fresh.implied)
+        // The files are synced first, because the record may already say that the layer is synced.
         try Directory(fresh.files).syncFileSystem()
         try setFilesAside()
         try Disk.rename(fresh.files, to: files)

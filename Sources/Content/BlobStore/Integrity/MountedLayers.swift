@@ -1,9 +1,10 @@
-// The lower directories of one mount, and the check that they stayed right while a step ran on them.
+// Provides the lower directories of one mount, and checks that they stayed intact while a step ran on them.
 package import Digests
 import Glibc
 package import Linux
 package import SystemPackage
 
+/// The layers stay in the store, and their mirrors stay unchanged, for as long as this value lives.
 package struct MountedLayers: Sendable {
     /// Top first.
     package let paths: [FilePath]
@@ -27,7 +28,8 @@ package struct MountedLayers: Sendable {
         inodes = Self.inodes(of: paths)
     }
 
-    /// The layer at `path` of another value, with other times for some of its files. Nil unless it is a listed layer.
+    /// Provides the layer at `path`, which another value has mounted, with new times for some files. Returns nil unless
+    /// it is a listed layer.
     package init?(retiming path: FilePath, to times: [[UInt8]: FileTime], of layers: LayerDirectory) throws {
         guard let diffID = TreeMirrors(of: layers).layer(at: path), let listed = ListedLayer(diffID, in: layers) else {
             return nil
@@ -64,7 +66,7 @@ package struct MountedLayers: Sendable {
         return value
     }
 
-    /// Throws `absentLayer` if what was made on these layers must not be kept.
+    /// Throws `absentLayer` if a layer was damaged, in which case what was built on it must not be kept.
     func confirm() throws {
         guard let top = diffIDs.last else { return }
         for mirror in stack.mirrors.values where try !mirror.verifyIfDue() { throw StoreError.absentLayer(top) }

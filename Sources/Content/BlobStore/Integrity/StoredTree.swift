@@ -1,8 +1,10 @@
-// Finds out whether another program has changed a directory of the store, such as a cleaner of old temporary files.
+// Finds out whether another program, such as a cleaner of old temporary files, has changed a directory of the store.
 
 import Linux
 import SystemPackage
 
+/// The test compares the times of a tree's entries with that of a record that was written after them. A tree without
+/// its record counts as changed.
 enum StoredTree {
     /// - Parameter record: a file that was written after the last entry of `root`.
     static func isUnchanged(_ root: FilePath, since record: FilePath, skipsFiles: Bool = false) -> Bool {

@@ -1,4 +1,4 @@
-// The blobs whose bytes were hashed most recently.
+// Records which blobs were hashed recently, so that they need not be hashed again.
 import Digests
 import Glibc
 import Linux

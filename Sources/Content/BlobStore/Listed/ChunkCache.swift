@@ -1,14 +1,14 @@
-// Compresses a layer. For a listed one it copies the unchanged chunks from the blob of a similar layer.
+// Compresses a layer, and for a listed layer copies the unchanged chunks from the blob of a similar one.
 
 import Digests
 import Layers
 import SystemPackage
 import Wire
 
-/// The index of a blob's chunks is a file in its layer's folder. A tar holds the files' times, so a similar layer is found
-/// under a few of its entries with their times, and one from another checkout is not.
+/// The cache keeps the index of a blob's chunks as a file in its layer's directory. A tar holds the files' times, so a
+/// similar layer is looked up by a few of its entries with their times, and one from another checkout is not found.
 struct ChunkCache {
-    struct Made {
+    struct Built {
         let summary: LayerSummary
         let blob: CompressedBlob
         fileprivate let index: ChunkIndex
@@ -54,7 +54,7 @@ struct ChunkCache {
         return nil
     }
 
-    /// This file is in the folder of a layer whose blob was made before any output asked for it.
+    /// This file marks a layer whose blob was built before any output asked for it.
     private static func unrequestedMark(of layer: BlobDigest, in layers: LayerDirectory) -> FilePath {
         layers.folder(of: layer).appending("unrequested")
     }
@@ -63,7 +63,7 @@ struct ChunkCache {
         try? Disk.remove(unrequestedMark(of: layer, in: layers))
     }
 
-    /// That of a similar layer's blob which an output has asked for, and whose chunks can be copied.
+    /// The setting of a similar layer's blob, if an output asked for that blob and its chunks can be copied.
     var expectedSetting: CompressionSetting? {
         firstSimilar { similar in
             guard Disk.status(Self.unrequestedMark(of: similar.layer, in: layers)) == nil,
@@ -84,13 +84,13 @@ struct ChunkCache {
     /// The blob is in the store afterwards, unless the layer is empty or not the expected one.
     func compress(
         with writer: LayerWriter, as setting: CompressionSetting, cores: Int, expecting diffID: BlobDigest? = nil
-    ) throws -> Made {
+    ) throws -> Built {
         let reuse = keys.isEmpty ? nil : similarBlob(by: setting.compressor) ?? .index
         defer { if case .copy(_, let file)? = reuse { try? file.close() } }
         let output = try layers.blobs.begin()
         let layer = try writer.writeCompressed(files, as: setting, to: output.file, cores: cores, reuse: reuse)
         let blob = CompressedBlob(digest: layer.blob, byteCount: layer.blobByteCount, compressor: setting.compressor)
-        let made = Made(summary: layer.summary, blob: blob, index: layer.index)
+        let made = Built(summary: layer.summary, blob: blob, index: layer.index)
         guard diffID.map({ $0 == layer.summary.diffID }) ?? !layer.summary.isEmpty else { return made }
         try layers.pins.leaseBlobs([layer.blob])
         try output.finish(as: layer.blob)
@@ -99,10 +99,11 @@ struct ChunkCache {
     }
 
     /// Offers the chunks to later layers. The layer must be in the store.
-    func keepIndex(of made: Made, isRequested: Bool) {
+    func keepIndex(of made: Built, isRequested: Bool) {
         guard !keys.isEmpty else { return }
         if !isRequested { try? Disk.write([], to: Self.unrequestedMark(of: made.summary.diffID, in: layers)) }
-        let (diffID, text) = (made.summary.diffID, "\(made.blob.compressor)\n\(made.blob.digest)\n\(made.index.text)")
+        let diffID = made.summary.diffID
+        let text = "\(made.blob.compressor)\n\(made.blob.digest)\n\(made.index.text)"
         try? Disk.replace(
             path(of: diffID), with: Self.record.sealed(Array(text.utf8)), draft: layers.work.temporaryPath("chunks"))
         for key in keys { _ = try? layers.similar.update(key) { _ in diffID.description } }

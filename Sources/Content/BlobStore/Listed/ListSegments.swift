@@ -1,10 +1,11 @@
-// The segments of the file lists in a store, each in a file that is named by its SHA-256.
+// Stores the segments of file lists.
 
 import Digests
 import Layers
 import SystemPackage
 
-/// For eviction, a listed layer needs its segments, and a segment needs the blobs that it names.
+/// Each segment is a file that is named by its SHA-256. For eviction, a listed layer needs its segments, and a segment
+/// needs the blobs that it names.
 struct ListSegments {
     static let directoryName = "file-lists"
     private static let bytesMax = 1 << 30

@@ -1,10 +1,12 @@
-// An upper directory that can become a listed layer.
+// Prepares an upper directory for being stored as a listed layer.
 
 import Digests
 package import Layers
 import Linux
 package import SystemPackage
 
+/// This is an upper directory whose files were hashed. It exists only for a directory that is large enough, and that a
+/// list can describe.
 package struct ListedDirectory: Sendable {
     private static let sampleCount = 4
 

@@ -1,4 +1,4 @@
-// A layer that the store has as a list of files, whose contents are blobs (Storage.md#copied-files).
+// Reads a layer that is stored as a list of files whose contents are blobs (Storage.md#copied-files).
 
 package import Digests
 import Glibc
@@ -7,8 +7,9 @@ import Linux
 import SystemPackage
 import Wire
 
-/// Its folder has `list` in place of `fs`, so earlier releases take it for absent. That file has the digests of the list's
-/// segments, with their length in front, and then the times. Nothing is synced, and every reader verifies what it reads.
+/// A listed layer's directory has `list` in place of `fs`, so earlier releases treat it as absent. That file has the
+/// digests of the list's segments, with their length in front, and then the times. Nothing is synced, and every reader
+/// verifies what it reads.
 package struct ListedLayer {
     private static let fileName = "list"
     private static let record = SealedRecord(kind: "list", version: 1, bytesMax: 1 << 30) { _ in }

@@ -5,10 +5,12 @@ package import Layers
 import Linux
 import SystemPackage
 
-/// No cleaner deletes the list's contents while this value lives.
+/// A draft is a listed layer whose contents may still be missing. No cleaner deletes the list's contents while this
+/// value lives.
 package struct ListedLayerDraft {
     /// A layer is listed if it has so many entries, or so many bytes. A smaller one is cheaper as a directory.
-    package static let (entriesMin, bytesMin) = (256, Int64(1) << 20)
+    package static let entriesMin = 256
+    package static let bytesMin = Int64(1) << 20
 
     private let list: LayerList
     private let contents: [BlobDigest]
@@ -36,7 +38,7 @@ package struct ListedLayerDraft {
     ///
     /// - Parameter supply: adds these contents to the store. It is called again for those that turn out to be damaged.
     package func finish(supply: ([BlobDigest]) throws -> Void) throws -> LayerSummary {
-        // The images of one job often make the same list at the same time. One of them hashes its tar.
+        // The images of one job often build the same list at the same time. Only one of them hashes its tar.
         let key = BlobDigest(of: Array("list \(segments.count) ".utf8) + segments.flatMap(\.rawBytes) + list.times)
         let turn = try FileLock.wait(layers.path.appending("list-\(key.hex).lock"), checkpoint: Self.checkpoint)
         defer { turn.removeFile() }
@@ -85,7 +87,7 @@ package struct ListedLayerDraft {
         let writer = LayerWriter(times: .kept, checkpoint: Self.checkpoint)
         let chunks = diffID == nil ? ChunkCache(for: files, in: layers) : nil
         let summary: LayerSummary
-        var made: ChunkCache.Made?
+        var made: ChunkCache.Built?
         do {
             // An output needed the blob of a similar layer, so it probably needs this one's, which costs little in this pass.
             if let chunks, let setting = chunks.expectedSetting {

@@ -1,9 +1,11 @@
-// The small record by which a mirror is chosen. A mirror without one is invalid.
+// Defines the small record by which a mirror is chosen.
 
 import Digests
 import Linux
 import SystemPackage
 
+/// A summary has the digest of a mirror's version and a sample of its paths. A mirror without a summary from the
+/// current boot is invalid.
 struct MirrorSummary: Equatable {
     private static let sampleCount = 32
     private static let keyCount = 4
@@ -37,7 +39,9 @@ struct MirrorSummary: Equatable {
     init?(in mirror: FilePath) {
         let words = String(decoding: Self.record.read(Self.path(in: mirror)) ?? [], as: UTF8.self).split(separator: " ")
         guard words.count >= 3, words[0] == Boot.current else { return nil }
-        (digest, group, paths) = (String(words[1]), String(words[2]), words[3...].compactMap { UInt64($0) })
+        digest = String(words[1])
+        group = String(words[2])
+        paths = words[3...].compactMap { UInt64($0) }
     }
 
     func write(in mirror: FilePath) throws {

@@ -1,10 +1,12 @@
-// The entries of a build context or a layer as they are written to disk, and the difference between two versions.
+// Describes a build context or a layer as it is written to disk, and compares two versions of it.
 
 import GoCompat
 package import Linux
 import SystemPackage
 import Wire
 
+/// A manifest lists every entry of a tree with its metadata and a key for its content, so two versions can be compared
+/// without reading their files.
 package struct TreeManifest: Equatable, Sendable {
     package struct Entry: Equatable, Sendable {
         package enum Kind: UInt8, Sendable { case directory, file, link, fifo }
@@ -30,7 +32,8 @@ package struct TreeManifest: Equatable, Sendable {
         }
     }
 
-    /// Numbers are indices of the newer version's entries.
+    /// A difference says how to turn one version into a newer one. Its numbers are indices of the newer version's
+    /// entries.
     struct Difference: Equatable {
         /// Ascending: the entries to write, with every directory above a written or removed one, and the root.
         var written: [Int] = []
@@ -45,7 +48,8 @@ package struct TreeManifest: Equatable, Sendable {
     private static let record = SealedRecord(kind: "context", version: 1, bytesMax: 1 << 30) { _ in }
 
     /// In the kind's byte: a user and a group follow the mode, and nanoseconds follow the content.
-    private static let (ownerFlag, fractionFlag): (UInt8, UInt8) = (0x80, 0x40)
+    private static let ownerFlag: UInt8 = 0x80
+    private static let fractionFlag: UInt8 = 0x40
 
     /// One of them is the root.
     package let entries: [Entry]
@@ -128,7 +132,8 @@ extension TreeManifest {
     /// Nil when the file is missing or damaged.
     init?(at path: FilePath) {
         guard let bytes = Self.record.read(path) else { return nil }
-        var (reader, entries) = (ByteReader(bytes[...], varints: .canonical), [Entry]())
+        var reader = ByteReader(bytes[...], varints: .canonical)
+        var entries = [Entry]()
         while !reader.isAtEnd {
             guard let code = try? reader.byte(),
                 let kind = Entry.Kind(rawValue: code & ~(Self.ownerFlag | Self.fractionFlag)),

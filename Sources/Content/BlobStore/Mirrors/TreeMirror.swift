@@ -1,12 +1,12 @@
-// One copy of a build context or of a listed layer in the store, pinned and locked while this object lives.
+// Manages one copy of a build context or of a listed layer in the store.
 
 import Digests
 import GoCompat
 import Linux
 import SystemPackage
 
-/// Readers share the lock of its directory, and an update holds it alone. The summary is removed before the first change
-/// and written after the last.
+/// The mirror is pinned and locked while this object lives. Readers share the lock of its directory, and an update
+/// holds it exclusively. The summary is removed before the first change and written after the last.
 final class TreeMirror: Sendable {
     struct Version {
         let summary: MirrorSummary
@@ -31,10 +31,10 @@ final class TreeMirror: Sendable {
     }
 
     private static let manifestName = "manifest"
-    /// Fewer bytes are replaced in any case.
+    /// An update that replaces fewer bytes than this is always done in place.
     private static let keptBytesMin: Int64 = 8 << 20
 
-    /// No other mirror ever has it.
+    /// No other mirror ever has this name.
     let name: BlobDigest
     private let path: FilePath
     private let checks: CheckSchedule
@@ -67,7 +67,8 @@ final class TreeMirror: Sendable {
         try Disk.rename(draft, to: path)
     }
 
-    /// The version that it keeps from now on. Nil while it is being updated, and for an invalid one.
+    /// Takes the shared lock and returns the mirror's version, which then cannot change. Returns nil while the mirror
+    /// is being updated, and if it is invalid.
     func share() -> MirrorSummary? { (try? lock.take(.shared)) == true ? MirrorSummary(in: path) : nil }
 
     /// False, and the mirror is discarded, if another program has changed its files. The caller holds the lock.
@@ -79,7 +80,7 @@ final class TreeMirror: Sendable {
         return false
     }
 
-    /// The same, unless `CheckSchedule` lets the last check count.
+    /// Verifies the mirror like `verify`, unless `CheckSchedule` lets the last check count.
     func verifyIfDue() throws -> Bool {
         try checks.due(among: [name]).isEmpty ? Disk.status(MirrorSummary.path(in: path)) != nil : verify()
     }

@@ -1,17 +1,17 @@
-// The directories through which steps see contexts and listed layers, updated in place (Storage.md#copied-files).
+// Provides the directories through which steps see contexts and listed layers (Storage.md#copied-files).
 
 import Digests
 import Layers
 import Linux
 package import SystemPackage
 
-/// Steps that mount the same version share a mirror. Another version takes over a similar mirror that no step uses, so a
-/// tree has as many mirrors as versions of it were mounted at once.
+/// Steps that mount the same version share a mirror. Another version takes over a similar mirror that no step uses and
+/// updates it in place, so a tree has as many mirrors as versions of it were mounted at once.
 package struct TreeMirrors {
     static let directoryName = "contexts"
-    /// So many mirrors, the latest, are found under one key of their summaries.
+    /// The most mirrors that are indexed under one key of their summaries. The latest are kept.
     private static let namesMax = 48
-    /// So many of the best are tried.
+    /// The most candidates that are tried.
     private static let candidatesMax = 8
 
     private let layers: LayerDirectory
@@ -96,7 +96,7 @@ package struct TreeMirrors {
         return mirror
     }
 
-    /// A failure costs a later build one mirror.
+    /// Errors are ignored: a later build then only misses this mirror.
     private func index(_ name: BlobDigest, under summary: MirrorSummary) {
         for key in summary.keys {
             _ = try? layers.similar.update(key) { text in

@@ -1,8 +1,9 @@
-// One version of a tree of files, of which any part can be written to a directory.
+// Describes the source from which a mirror is written.
 
 package import Linux
 package import SystemPackage
 
+/// This is one version of a tree of files. Any part of it can be written to a directory.
 package struct WritableTree {
     package let manifest: TreeManifest
     /// Writes the entries with these indices, which ascend and include every directory above them. Directories may exist.
@@ -30,7 +31,8 @@ extension TreeManifest {
     /// - Parameter root: has these entries, so no path leads through a link.
     func setTimes(of indices: [Int], in root: Handle) throws {
         for index in indices {
-            let (path, time) = (entries[index].path, entries[index].modified)
+            let path = entries[index].path
+            let time = entries[index].modified
             try Kernel.setTimes(
                 path.isEmpty ? .itself : FileName(bytes: path), at: root, accessed: time, modified: time)
         }

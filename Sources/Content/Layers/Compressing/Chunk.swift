@@ -21,7 +21,10 @@ import Digests
     /// One block in so many ends a chunk that is a quarter full. Like the sampled offsets, it decides blobs' digests.
     private static let cutInterval: UInt64 = 512
 
-    init(_ setting: CompressionSetting, reuse: ChunkReuse? = nil) { (self.setting, self.reuse) = (setting, reuse) }
+    init(_ setting: CompressionSetting, reuse: ChunkReuse? = nil) {
+        self.setting = setting
+        self.reuse = reuse
+    }
 
     deinit {
         unsafe input?.deallocate()
@@ -65,7 +68,12 @@ import Digests
     /// What it was filled with.
     var content: UnsafeRawBufferPointer { unsafe UnsafeRawBufferPointer(start: input?.baseAddress, count: inputCount) }
 
-    func clear() { (inputCount, resultCount, isFull, digest) = (0, .success(0), false, nil) }
+    func clear() {
+        inputCount = 0
+        resultCount = .success(0)
+        isFull = false
+        digest = nil
+    }
 
     /// - Parameter own: the calling thread's compressor, which is made here at its first use.
     func compress(with own: inout (any ChunkCompressor)?) {

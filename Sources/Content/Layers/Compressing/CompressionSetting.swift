@@ -37,13 +37,17 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
     package static let separateMembers = CompressionSetting(joinsChunks: false)
 
     private init(joinsChunks: Bool) {
-        (format, level, self.joinsChunks) = (.gzip, Format.gzip.defaultLevel, joinsChunks)
+        format = .gzip
+        level = Format.gzip.defaultLevel
+        self.joinsChunks = joinsChunks
     }
 
     /// Nil when the format has no such level.
     package init?(_ format: Format, level: Int) {
         guard format.levels.contains(level) else { return nil }
-        (self.format, self.level, joinsChunks) = (format, level, format == .gzip)
+        self.format = format
+        self.level = level
+        joinsChunks = format == .gzip
     }
 
     /// Reads a `description`.

@@ -22,7 +22,8 @@
     private let state: OpaquePointer
 
     init(level: Int) throws(CompressionError) {
-        (functions, joiner) = (try Functions(), try DeflateJoiner())
+        functions = try Functions()
+        joiner = try DeflateJoiner()
         guard let state = unsafe functions.allocate(CInt(level)) else {
             throw CompressionError("libdeflate is out of memory")
         }

@@ -19,7 +19,9 @@
     private static let stopAfterBlock: CInt = 5
     private static let rawWindowBits: CInt = -15
     /// Bits of `dataType`.
-    private static let (unusedBits, inFinalBlock, afterBlock): (CInt, CInt, CInt) = (63, 64, 128)
+    private static let unusedBits: CInt = 63
+    private static let inFinalBlock: CInt = 64
+    private static let afterBlock: CInt = 128
 
     private let inflate: @convention(c) (UnsafeMutableRawPointer, CInt) -> CInt
     private let reset, end: @convention(c) (UnsafeMutableRawPointer) -> CInt
@@ -50,7 +52,8 @@
     /// block (RFC 1951, 3.2.4). Gives the new count.
     func reopen(_ bytes: UnsafeMutableRawBufferPointer, count: Int) throws(CompressionError) -> Int {
         let block = try unsafe finalBlock(of: bytes, count: count)
-        let (last, headerEnd) = (block.upperBound / 8, (block.upperBound + 3 + 7) / 8)
+        let last = block.upperBound / 8
+        let headerEnd = (block.upperBound + 3 + 7) / 8
         guard headerEnd + 4 <= bytes.count else { throw CompressionError("libdeflate's output is too large") }
         unsafe bytes[block.lowerBound / 8] &= ~(1 << (block.lowerBound % 8))
         unsafe bytes[last] &= 1 << (block.upperBound % 8) - 1

@@ -14,7 +14,8 @@ final class ContentSpool {
 
     /// The file at `path` loses its name at once.
     init(at path: FilePath, limits: LayerLimits) throws {
-        let (directory, name) = (try Directory(path.removingLastComponent()), path.lastComponent?.string ?? "")
+        let directory = try Directory(path.removingLastComponent())
+        let name = path.lastComponent?.string ?? ""
         file = try directory.makeFile(Array(name.utf8))
         try directory.remove(Array(name.utf8))
         self.limits = limits
@@ -27,7 +28,8 @@ final class ContentSpool {
         let plain = try Compression.undone(source, allowed: Compression.ofLayers, limits: limits)
         let counter = TarCounter()
         let hashed = counter.counting(plain)
-        let (reader, start) = (try TarReader(hashed, limits: limits), end)
+        let reader = try TarReader(hashed, limits: limits)
+        let start = end
         var entries: [(entry: TarEntry, offset: Int64)] = []
         while let entry = try reader.next() {
             try checkpoint()

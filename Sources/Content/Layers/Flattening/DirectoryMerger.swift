@@ -15,7 +15,10 @@ struct DirectoryMerger {
     private let draft = Array(".weft-\(String(UInt64.random(in: .min ... .max), radix: 16)).new".utf8)
 
     init(into root: Directory, from spool: ContentSpool, time: FileTime?, checkpoint: @escaping Checkpoint) {
-        (self.root, self.spool, self.time, self.checkpoint) = (root, spool, time, checkpoint)
+        self.root = root
+        self.spool = spool
+        self.time = time
+        self.checkpoint = checkpoint
     }
 
     /// Gives the count of devices, which are left out. The mode of the top stays.

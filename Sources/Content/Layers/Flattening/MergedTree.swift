@@ -80,7 +80,8 @@ struct MergedTree {
             inodes.append(Inode(entry: entry, offset: offset))
         }
         if entry.kind == .directory, let old = nodes[parent].children[name], isDirectory(old) {
-            (nodes[old].inode, nodes[old].layer) = (inode, layer)
+            nodes[old].inode = inode
+            nodes[old].layer = layer
         } else {
             insert(inode, as: name, in: parent)
         }
@@ -107,7 +108,9 @@ struct MergedTree {
 
     /// Symbolic links of this layer are followed, with the image as `/`. One of a lower layer is hidden, as in an overlay.
     private mutating func directory(_ names: [[UInt8]], for entry: TarEntry, creating: Bool) throws(LayerError) -> Int {
-        var (way, rest, linkCount) = ([root], Array(names.reversed()), 0)
+        var way = [root]
+        var rest = Array(names.reversed())
+        var linkCount = 0
         while let name = rest.popLast() {
             if name == [Directory.dot] { continue }
             if name == [Directory.dot, Directory.dot] {

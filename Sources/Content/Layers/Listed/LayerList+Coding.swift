@@ -14,7 +14,8 @@ extension LayerList {
 
     /// The entries without their times.
     package var segments: [[UInt8]] {
-        var (segments, bytes) = ([[UInt8]](), [UInt8]())
+        var segments = [[UInt8]]()
+        var bytes = [UInt8]()
         for entry in entries {
             bytes.append(varint: UInt64(entry.depth))
             bytes.append(lengthPrefixed: entry.name)
@@ -35,7 +36,8 @@ extension LayerList {
     }
 
     package var times: [UInt8] {
-        var (bytes, last) = ([UInt8](), Int64(0))
+        var bytes = [UInt8]()
+        var last = Int64(0)
         for entry in entries {
             bytes.append(varint: (entry.seconds &- last).zigzag)
             last = entry.seconds
@@ -47,8 +49,11 @@ extension LayerList {
     ///
     /// - Parameter segments: joined.
     package init?(segments: ArraySlice<UInt8>, times: ArraySlice<UInt8>) {
-        var (reader, clock) = (ByteReader(segments, varints: .canonical), ByteReader(times, varints: .canonical))
-        var (entries, prefixes, seconds) = ([Entry](), [[UInt8]()], Int64(0))
+        var reader = ByteReader(segments, varints: .canonical)
+        var clock = ByteReader(times, varints: .canonical)
+        var entries = [Entry]()
+        var prefixes = [[UInt8]()]
+        var seconds = Int64(0)
         var pathBytes = 0
         while !reader.isAtEnd {
             guard pathBytes <= Self.pathBytesMax, let fields = try? Self.fields(from: &reader),
@@ -84,7 +89,8 @@ extension LayerList {
 
     /// The contents that one segment names, as far as it can be read.
     package static func contents(ofSegment bytes: [UInt8]) -> [BlobDigest] {
-        var (reader, contents) = (ByteReader(bytes[...], varints: .canonical), [BlobDigest]())
+        var reader = ByteReader(bytes[...], varints: .canonical)
+        var contents = [BlobDigest]()
         while let fields = try? fields(from: &reader) {
             switch fields.kind {
             case .directory: break
@@ -101,14 +107,17 @@ extension LayerList {
             guard let number = UInt32(exactly: try reader.varint()) else { throw Malformed() }
             return number
         }
-        let (depth, name, code) = (Int(try number()), try reader.lengthPrefixed(), try reader.byte())
+        let depth = Int(try number())
+        let name = try reader.lengthPrefixed()
+        let code = try reader.byte()
         var kind = Entry.Kind.directory
         if code != 0 {
             let range = try reader.range(count: 32)
             guard code <= 2, let digest = BlobDigest(rawBytes: reader[range]) else { throw Malformed() }
             kind = code == 1 ? .file(digest) : .link(digest)
         }
-        let (permissions, owner) = (try number(), FileOwner(uid: try number(), gid: try number()))
+        let permissions = try number()
+        let owner = FileOwner(uid: try number(), gid: try number())
         return (depth, reader[name], kind, permissions, owner)
     }
 }

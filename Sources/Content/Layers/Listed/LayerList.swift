@@ -68,7 +68,9 @@ package struct LayerList: Equatable, Sendable {
         var open: [(prefix: [UInt8], files: Set<ArraySlice<UInt8>>)] = [([], [])]
         var last: [UInt8] = []
         for entry in entries {
-            let (path, name, depth) = (entry.archivePath, entry.name, entry.depth)
+            let path = entry.archivePath
+            let name = entry.name
+            let depth = entry.depth
             guard Self.isName(name), path.count <= LayerLimits.standard.pathBytes, entry.permissions <= 0o7777,
                 last.precedes(path), depth < min(open.count, Self.depthMax),
                 entry.path[..<name.startIndex] == open[depth].prefix[...]

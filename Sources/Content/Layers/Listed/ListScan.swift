@@ -52,7 +52,8 @@ package struct ListScan {
     package func entries(checkpoint: Checkpoint, noteTarget: ([UInt8]) -> Void = { _ in }) throws -> [LayerList.Entry]?
     {
         guard try !root.file().isOpaque else { return nil }
-        var (entries, buffer) = ([LayerList.Entry](), [UInt8](repeating: 0, count: 256 << 10))
+        var entries = [LayerList.Entry]()
+        var buffer = [UInt8](repeating: 0, count: 256 << 10)
         var hasher = Digests.Hasher(.sha256)
         for (path, status) in found {
             try checkpoint()

@@ -58,7 +58,8 @@ package struct ListWriter {
             try checkpoint()
             let entry = list.entries[index]
             try leave(to: entry.depth)
-            let (parent, name) = (open.last?.directory ?? top, Array(entry.name))
+            let parent = open.last?.directory ?? top
+            let name = Array(entry.name)
             switch entry.kind {
             case .directory:
                 try parent.makeDirectory(name)

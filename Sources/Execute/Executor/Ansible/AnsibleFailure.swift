@@ -3,8 +3,9 @@ import Fetching
 import Reports
 import Synchronization
 
+/// `AnsibleFailure` reads the reason from output lines in which secrets are already hidden, so the error reveals none.
 enum AnsibleFailure {
-    /// The runner's FAILURE.
+    /// This must equal the constant FAILURE of the runner in CAnsible.
     private static let prefix = "Ansible: "
     private static let charactersMax = 1000
 

@@ -1,9 +1,10 @@
-// The host's Ansible, where the packages of Debian and Ubuntu put it.
+// Finds the host's Ansible where the packages of Debian and Ubuntu put it.
 package import Linux
 import SystemPackage
 
+/// `AnsibleInstallation` holds the paths of the host's Python and Ansible. Both existed when `find` returned it.
 package struct AnsibleInstallation: Sendable {
-    /// `/usr/bin/python3.11`.
+    /// For example `/usr/bin/python3.11`.
     let interpreter: FilePath
     let standardLibrary: FilePath
     /// The directory of Python's Debian packages.

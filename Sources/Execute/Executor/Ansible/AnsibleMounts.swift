@@ -1,13 +1,15 @@
-// Which files of the host an Ansible stage sees: Python, Ansible, and what the modules of its tasks use.
+// Chooses the host files that an Ansible stage sees: Python, Ansible, and what the modules of its tasks use.
 import Fetching
 import Linux
 import SystemPackage
 
 extension AnsibleInstallation {
+    /// `Extra` lists the Python packages and programs that are mounted only if a task uses one of its modules.
     private struct Extra {
         let modules: [String]
         var packages: [String] = []
-        /// Those that the host has; the runner's module.py decides whether they or the image's come first.
+        /// Only programs that the host has are mounted. The runner's module.py decides whether they or the image's come
+        /// first.
         var programs: [String] = []
     }
 
@@ -34,7 +36,7 @@ extension AnsibleInstallation {
 
     /// The host's paths, by their paths below the runner's ROOT. `tasks` are compact JSON.
     func mounts(for tasks: [String]) async throws -> [String: String] {
-        // A value that is a module's name only adds a mount.
+        // This also matches values, but a value that equals a module's name only adds a needless mount.
         let keys = Set(tasks.flatMap { $0.split(separator: "\"") })
         let extras = Self.extras.filter { $0.modules.contains { keys.contains($0[...]) } }
         let wanted = Self.corePackages.union(extras.flatMap(\.packages))

@@ -1,4 +1,4 @@
-// The Ansible tasks of a Stapel stage: the host's Ansible runs them inside the container, started by CAnsible's runner.
+// Prepares the process that runs the Ansible tasks of a Stapel stage.
 import CAnsible
 import Fetching
 import Linux
@@ -8,34 +8,37 @@ import SystemPackage
 
 // Safety: the runner's paths and texts are constant C strings, and indexes are below their count.
 
-extension NodeRunner {
-    /// The runner's ROOT.
+/// `AnsibleRunner` mounts the host's Ansible, the runner from CAnsible and a stage's tasks into the stage's container, so
+/// the image needs only a shell.
+enum AnsibleRunner {
+    /// This must equal the constant ROOT of the runner in CAnsible.
     private static let ansibleRoot = HostInterpreter.directory + "/ansible"
     private static let shell = "/bin/sh"
 
-    func ansibleProcess(_ commands: StapelCommands, _ place: StagePlace) async throws -> HostInterpreter {
+    static func interpreter(for commands: StapelCommands, _ place: StagePlace) async throws -> HostInterpreter {
         let installation: AnsibleInstallation
         do { installation = try AnsibleInstallation.find() } catch { throw BuildingError("\(error)") }
-        let root = Self.ansibleRoot
-        var ansible = HostInterpreter(arguments: [Self.shell, root + "/runner/python.sh", "--play"])
+        let root = ansibleRoot
+        var ansible = HostInterpreter(arguments: [shell, root + "/runner/python.sh", "--play"])
         for (target, source) in try await installation.mounts(for: commands.items) {
             try ansible.mount(source, at: root + "/" + target)
         }
-        try ansible.mount(try Self.writeRunner(place).string, at: root + "/runner")
+        try ansible.mount(try writeRunner(place).string, at: root + "/runner")
         let tasks = "[" + commands.items.joined(separator: ",") + "]"
         try ansible.mount(content: Array(tasks.utf8), at: root + "/tasks.json", place)
-        // On disk, as downloads and archives pass through it; for every user, as tasks may become any.
+        // The directory is on disk because downloads and archives pass through it, and world-writable because tasks may
+        // become any user.
         let temporary = try place.makeFolder("ansible-tmp")
         try HostDirectory.setMode(temporary, 0o1777)
         try ansible.mount(temporary.string, at: root + "/tmp", readOnly: false)
         return ansible
     }
 
-    /// Ansible starts every module through it.
-    func requireShellForAnsible(in root: String) throws {
-        guard (try? RootDirectory(path: root).openFile(Self.shell)) == nil else { return }
+    /// Ansible starts every module through the shell.
+    static func requireShell(in root: String) throws {
+        guard (try? RootDirectory(path: root).openFile(shell)) == nil else { return }
         throw BuildingError(
-            "Ansible needs \(Self.shell) in the image: choose a base that has a shell, or use `shell` in place of `ansible`"
+            "Ansible needs \(shell) in the image: choose a base that has a shell, or use `shell` in place of `ansible`"
         )
     }
 

@@ -1,11 +1,13 @@
-// The shared libraries of the host's programs, as glibc's loader lists them.
+// Lists the shared libraries of the host's programs.
 import Fetching
 import Linux
 
+/// `SharedLibraries` holds the paths that glibc's loader resolves for some programs. It omits libraries that are not
+/// found.
 struct SharedLibraries: Equatable {
     /// Nil when the listing names none.
     private(set) var loader: String?
-    /// By the name that programs ask for.
+    /// The paths of the libraries, by the names that programs ask for.
     private(set) var paths: [String: String] = [:]
 
     private static let listingBytesMax = 1 << 20
@@ -22,7 +24,7 @@ struct SharedLibraries: Equatable {
         }
     }
 
-    /// Those of a dynamically linked program, and of the shared objects that it will open.
+    /// Lists the libraries of a dynamically linked program, and of the shared objects that it will open.
     static func of(_ program: String, opening objects: [String]) async throws -> SharedLibraries {
         let environment = ["LD_TRACE_LOADED_OBJECTS=1", "LD_PRELOAD=" + objects.joined(separator: ":")]
         let listing = try await output(of: Command([program], environment: environment, .ownGroup))

@@ -1,4 +1,4 @@
-// Makes a copy of a cache mount on this host that equals another node's.
+// Creates a copy of a cache mount on this host that equals another node's.
 import BlobStore
 package import Digests
 import Layers
@@ -8,9 +8,10 @@ import Sandbox
 import Stages
 import SystemPackage
 
-/// It updates an own copy in place only if that loses nothing. Otherwise it makes a further one, for which files that an
-/// own copy has at the same path are copied and not sent.
+/// `CacheMountReceiver` updates a local copy in place only if that loses nothing. Otherwise it creates a further copy, and
+/// takes the files that a local copy has at the same path from there, so they are not sent.
 package final class CacheMountReceiver {
+    /// `Origin` says where the files come from, and for whom the new copy is.
     enum Origin {
         case elsewhere
         /// A copy of this host, for a step of this host.
@@ -19,6 +20,7 @@ package final class CacheMountReceiver {
         case spare
     }
 
+    /// `Target` is the idle local copy that is updated in place, with its exclusive lease.
     private struct Target {
         let entry: CacheMountCopies.Entry
         let lease: CacheMounts.Lease
@@ -27,7 +29,7 @@ package final class CacheMountReceiver {
         let index: ContentIndex
     }
 
-    /// Own copies that are searched for files.
+    /// The most local copies that are searched for files.
     private static let sourcesMax = 2
 
     private let wanted: CacheMountRequest
@@ -43,7 +45,8 @@ package final class CacheMountReceiver {
     /// - Parameter header: `FrozenCopy.header`.
     /// - Parameter audience: for a copy from a remote cache, where it may go from here.
     package convenience init(
-        _ request: CacheMountRequest, header: [UInt8], listing: [UInt8], into caches: HostCacheMounts, audience: BlobDigest? = nil
+        _ request: CacheMountRequest, header: [UInt8], listing: [UInt8], into caches: HostCacheMounts,
+        audience: BlobDigest? = nil
     ) throws {
         var header = try CopyHeader(encoded: header)
         header.entry.copy.noteAudience(audience, isNew: true, isWritten: false)
@@ -60,7 +63,8 @@ package final class CacheMountReceiver {
     {
         var header = header
         if origin == .spare || header.entry.log.isReserved(against: request.need) { header.entry.log.reservation = nil }
-        let (entry, mounts) = (header.entry, try copies.mounts())
+        let entry = header.entry
+        let mounts = try copies.mounts()
         try CopyCheckpoints(copies, request.key).catchUp(directory: request.directory, in: mounts)
         let own = try copies.update(request.key, directory: request.directory) { $0.entries }
             .filter { $0.place.directory == request.directory }.sorted { $0.usedAt > $1.usedAt }
@@ -75,13 +79,21 @@ package final class CacheMountReceiver {
         {
             if let root = try? Directory(copies.path(other.place)) { try update.reuseFiles(of: root) }
         }
-        (wanted, source, files, self.isSpare) = (request, header, listing.digest, origin == .spare)
-        (self.copies, self.mounts, self.target, self.staging, self.update) = (copies, mounts, target, staging, update)
+        wanted = request
+        source = header
+        files = listing.digest
+        self.isSpare = origin == .spare
+        self.copies = copies
+        self.mounts = mounts
+        self.target = target
+        self.staging = staging
+        self.update = update
     }
 
-    /// An idle copy that `source` descends from, or that has not changed since it equalled one of which that holds.
+    /// Finds an idle copy that `source` descends from, or one that is unchanged since it equalled such a copy.
     private static func target(
-        among own: [CacheMountCopies.Entry], for source: CacheMountCopies.Entry, _ key: CacheMountKey, _ copies: CopyStore,
+        among own: [CacheMountCopies.Entry], for source: CacheMountCopies.Entry, _ key: CacheMountKey,
+        _ copies: CopyStore,
         _ mounts: CacheMounts
     ) throws -> Target? {
         for place in own.filter({ $0.sharesHistory(with: source) && $0.log.reservation == nil }).map(\.place) {
@@ -102,9 +114,10 @@ package final class CacheMountReceiver {
         return nil
     }
 
-    /// Throws unless the store has room for the files that are wanted.
+    /// Throws unless the store has disk space for the files that must be sent.
     package func requireSpace() async throws {
-        let (store, bytes) = (copies.store, wantedBytes)
+        let store = copies.store
+        let bytes = wantedBytes
         if (0...store.diskBytes).contains(bytes) {
             await store.evictor?.makeSpace(for: bytes)
             if bytes < store.freeBytes - (store.evictor?.reserve ?? 0) { return }
@@ -146,7 +159,7 @@ package final class CacheMountReceiver {
     }
 }
 
-/// A directory in the work area that goes with this object.
+/// `Staging` is a directory in the work area that is removed when the object is released.
 private final class Staging {
     let path: FilePath
 

@@ -1,28 +1,35 @@
-// The stored record of one cache's copies on a host, and the part of it that travels with a copy.
+// Encodes the stored record of a cache's copies on a host, and the entry that is sent with a copy.
 package import Digests
 import Mirroring
 import Stages
 import Wire
 
-/// A cache of one `CachePartition`: no step of another one mounts it.
+/// `CacheMountKey` identifies a cache within one `CachePartition`. No step of another partition mounts that cache.
 package struct CacheMountKey: Hashable, Sendable {
     /// `MountedCache.id`, or `CacheMountUse.cache` for a history.
     package let cache: BlobDigest
     package let partition: String
 
-    package init(cache: BlobDigest, partition: String) { (self.cache, self.partition) = (cache, partition) }
+    package init(cache: BlobDigest, partition: String) {
+        self.cache = cache
+        self.partition = partition
+    }
 
-    /// Names its files in the store.
+    /// The digest that names the cache's files in the store.
     var digest: BlobDigest { BlobDigest(of: Array("\(cache.hex) \(partition)".utf8)) }
 }
 
-/// The format is a sequence of varints, digests of 32 bytes, and lists with their count in front. An optional value is a
-/// list of at most one. The entries' logs come last, where release 0.3.0 ignores them, and drops them when it writes.
+/// `CacheMountRecord` is the stored state of all copies of one cache. The format is a sequence of varints, digests of 32
+/// bytes, and lists with their count in front. An optional value is a list of at most one. The entries' logs come last,
+/// where release 0.3.0 ignores them, and drops them when it writes.
 struct CacheMountRecord: Equatable {
     let key: CacheMountKey
     var copies: CacheMountCopies
 
-    init(key: CacheMountKey, copies: CacheMountCopies = CacheMountCopies()) { (self.key, self.copies) = (key, copies) }
+    init(key: CacheMountKey, copies: CacheMountCopies = CacheMountCopies()) {
+        self.key = key
+        self.copies = copies
+    }
 
     var encoded: [UInt8] {
         var bytes = key.cache.rawBytes
@@ -61,14 +68,16 @@ extension CacheMountCopies.Entry {
     }
 
     init(from reader: inout ByteReader) throws {
-        let (directory, head) = (try reader.digest(), try reader.digest())
+        let directory = try reader.digest()
+        let head = try reader.digest()
         let place = CacheMountCopies.Place(directory: directory, number: try reader.number())
         let copy = CacheMountCopy(
             writes: try reader.list { try $0.digest() }, missing: try reader.list { try $0.digest() },
             generation: try reader.signed())
         self.init(place: place, copy: copy, head: head, usedAt: try reader.signed())
         self.copy = copy
-        (self.copy.moveTime, measureAt) = (try reader.signed(), try reader.signed())
+        self.copy.moveTime = try reader.signed()
+        measureAt = try reader.signed()
         self.copy.untrackedUntil = try reader.list { try $0.signed() }.first
         steps = Dictionary(try reader.list { (try $0.digest(), try $0.signed()) }) { $1 }
         origin = try reader.list { CacheMountCopies.Origin(head: try $0.digest(), files: try $0.digest()) }.first

@@ -7,7 +7,8 @@ package import Stages
 import Synchronization
 import Tasks
 
-/// A copy that no step uses while this object lives. A copy that was read during a step could hold half of a write for ever.
+/// `FrozenCopy` keeps all steps off a copy while the object lives. A copy that was read during a step could keep half
+/// of a write for ever.
 package final class FrozenCopy: Sendable {
     let entry: CacheMountCopies.Entry
     package let listing: TreeListing
@@ -15,14 +16,18 @@ package final class FrozenCopy: Sendable {
     private let folder: CacheMountDirectory
 
     fileprivate init(
-        _ entry: CacheMountCopies.Entry, _ listing: TreeListing, _ lease: CacheMounts.Lease, in folder: CacheMountDirectory
+        _ entry: CacheMountCopies.Entry, _ listing: TreeListing, _ lease: CacheMounts.Lease,
+        in folder: CacheMountDirectory
     ) {
-        (self.entry, self.listing, self.lease, self.folder) = (entry, listing, lease, folder)
+        self.entry = entry
+        self.listing = listing
+        self.lease = lease
+        self.folder = folder
     }
 
     package var state: CacheMountCopy { entry.copy }
 
-    /// For `CacheMountReceiver`.
+    /// The encoded `CopyHeader`, which `CacheMountReceiver` takes.
     package var header: [UInt8] { CopyHeader(of: entry, in: folder).encoded }
 
     /// For a receiver of release 0.3.0.
@@ -34,6 +39,8 @@ package final class FrozenCopy: Sendable {
     }
 }
 
+/// `CacheMountSender` finds an idle copy that covers a request, and freezes it. Concurrent requests for one copy share its
+/// lock and its listing.
 package final class CacheMountSender: Sendable {
     private struct Shared: Sendable {
         weak var copy: FrozenCopy?
@@ -48,8 +55,8 @@ package final class CacheMountSender: Sendable {
 
     init(_ copies: CopyStore) { self.copies = copies }
 
-    /// Any idle copy that covers the need. If all are in use, it holds new steps back from one and waits for the need's
-    /// `patience`.
+    /// Freezes an idle copy that covers the need. If all are in use, it keeps new steps off one of them and waits up to
+    /// the need's `patience`.
     package func freeze(_ request: CacheMountRequest) async throws -> FrozenCopy {
         let mounts = try copies.mounts()
         if request.need.writes.isEmpty { try requireGain(request) }
@@ -81,12 +88,14 @@ package final class CacheMountSender: Sendable {
         _ request: CacheMountRequest, _ mounts: CacheMounts
     ) throws -> (copy: FrozenCopy?, busy: CacheMountCopies.Place) {
         try CopyCheckpoints(copies, request.key).catchUp(directory: request.directory, in: mounts)
-        var (shared, taken) = (FrozenCopy?.none, (entry: CacheMountCopies.Entry, lease: CacheMounts.Lease)?.none)
+        var shared = FrozenCopy?.none
+        var taken = (entry: CacheMountCopies.Entry, lease: CacheMounts.Lease)?.none
         let place = try copies.update(request.key, directory: request.directory) { record in
             var found = record.candidates(for: request.need, in: request.directory, step: nil)
             if request.need.writes.isEmpty { found.sort { $0.usedAt < $1.usedAt } }
             guard let first = found.first else { throw CacheMountUnavailable("it has no such copy") }
-            // For writes, the least recently used first: a spare keeps no step waiting. Otherwise the warmest.
+            // A request for writes takes the least recently used copy, since a spare keeps no step waiting. Any other
+            // takes the warmest.
             for entry in found.reversed() where entry.copy.isComplete == first.copy.isComplete {
                 shared = frozen.withLock { $0[entry.place]?.copy }
                 if shared == nil, let lease = try copies.lease(entry.place, exclusive: true, of: &record, in: mounts) {

@@ -1,4 +1,4 @@
-// Looks at the files of a copy after a step, and records whose writes that step has overwritten.
+// Examines the files of a copy after a step, and records whose writes that step has overwritten.
 import BlobStore
 import Digests
 import Layers
@@ -7,12 +7,16 @@ import Mirroring
 import Sandbox
 import Stages
 
-/// The files are read under a lock of the copy's notes, which is taken before that of the record: queries never wait for a walk.
+/// `CopyCheckpoints` takes the checkpoints of one cache's copies. It reads files under the lock of the copy's notes,
+/// which is taken before that of the record, so queries never wait for a walk.
 struct CopyCheckpoints {
     private let copies: CopyStore
     private let key: CacheMountKey
 
-    init(_ copies: CopyStore, _ key: CacheMountKey) { (self.copies, self.key) = (copies, key) }
+    init(_ copies: CopyStore, _ key: CacheMountKey) {
+        self.copies = copies
+        self.key = key
+    }
 
     private var folder: CacheMountDirectory { copies.store.cacheFolder }
 
@@ -35,7 +39,7 @@ struct CopyCheckpoints {
         }
     }
 
-    /// The same for the copies in `directory`, after a look for steps that were killed.
+    /// Catches up the copies in `directory`, after marking the users that were killed.
     func catchUp(directory: BlobDigest, in mounts: CacheMounts) throws {
         let entries = try copies.update(key, directory: directory) { record in
             for entry in record.entries { try copies.noteDeadUsers(of: entry.place, in: &record, mounts) }
@@ -65,7 +69,7 @@ struct CopyCheckpoints {
             record[place] = entry
             return (!results.contains(false), isSpoiled)
         }
-        // Nobody knows any more which inputs the outputs were made from.
+        // It is no longer known which inputs the outputs were built from.
         if isSpoiled || log.checkpoint == 0 { try folder.write(.inputs, of: CopyStore.name(place), nil) }
         return isValid
     }

@@ -1,11 +1,11 @@
-// Gives a step a copy of a cache mount that has what it needs, and that no conflicting step is using.
+// Chooses the copy of a cache mount that a step gets.
 import BlobStore
 import Digests
 import Linux
 import Sandbox
 import Stages
 
-/// A copy that a step has mounted.
+/// `MountedCopy` is a copy that a step has mounted, with the lease that the step holds on it.
 struct MountedCopy {
     let lease: CacheMounts.Lease
     let place: CacheMountCopies.Place
@@ -16,8 +16,10 @@ struct MountedCopy {
     fileprivate var use: CopyUse?
 }
 
+/// `CopyChooser` gives a step a copy that has what it needs and that no conflicting step is using. It starts an empty
+/// copy only if the step's need allows that.
 struct CopyChooser {
-    /// What a step wants of the copy.
+    /// `Wish` describes how a step will use the copy.
     struct Wish {
         let mount: CacheMounts.Request
         /// Nil for a read-only mount.
@@ -32,12 +34,13 @@ struct CopyChooser {
         var startsEmpty = false
     }
 
-    /// Only a copy that is reserved for another image has the writes.
+    /// `Reserved` is thrown when the only copy with the needed writes is reserved for another image.
     struct Reserved: Error {}
 
-    /// Milliseconds. A further copy also costs downloads and disk, which the times of steps do not show.
+    /// The least wait for a warm copy, in milliseconds. A further copy also costs downloads and disk space, which the
+    /// times of steps do not show.
     private static let warmPatienceMin: Int64 = 10_000
-    /// With so many copies a step waits for one of them, however long.
+    /// Once there are this many copies, a step waits for one of them without a timeout.
     private static let copiesMax = CacheMountDirectory.copiesMax / 2
 
     private let copies: CopyStore
@@ -50,7 +53,9 @@ struct CopyChooser {
 
     /// - Parameter saving: milliseconds that a warm copy is expected to save the step.
     init(_ request: CacheMountRequest, _ wish: Wish, saving: Int64, in copies: CopyStore) throws {
-        (self.copies, self.request, self.wish) = (copies, request, wish)
+        self.copies = copies
+        self.request = request
+        self.wish = wish
         self.saving = saving
         mounts = try copies.mounts()
         id = wish.write ?? .random()

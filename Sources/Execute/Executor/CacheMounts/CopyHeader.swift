@@ -1,12 +1,12 @@
-// What travels with the files of a copy, to another node or to a remote cache.
+// Encodes the metadata that is sent with the files of a copy to another node or a remote cache.
 import BlobStore
 import Layers
 import Mirroring
 import Stages
 import Wire
 
-/// The entry, then its log, its inventory and its inputs, each with its length in front. Release 0.3.0 writes and reads only
-/// the entry.
+/// `CopyHeader` is encoded as the entry, followed by its log, its inventory and its inputs, each of these with its
+/// length in front. Release 0.3.0 writes and reads only the entry.
 struct CopyHeader {
     var entry: CacheMountCopies.Entry
     private var inventory: [UInt8] = []
@@ -17,7 +17,8 @@ struct CopyHeader {
         self.entry = entry
         let name = CopyStore.name(entry.place)
         let stored = folder.read(.inventory, of: name).flatMap { try? TreeInventory(encoded: $0) }
-        (inventory, inputs) = (stored?.encoded(withStamps: false) ?? [], folder.read(.inputs, of: name) ?? [])
+        inventory = stored?.encoded(withStamps: false) ?? []
+        inputs = folder.read(.inputs, of: name) ?? []
     }
 
     init(encoded bytes: [UInt8]) throws {
@@ -25,7 +26,8 @@ struct CopyHeader {
         entry = try CacheMountCopies.Entry(from: &reader)
         guard !reader.isAtEnd else { return }
         try entry.readLog(try reader.bytes())
-        (inventory, inputs) = (try reader.bytes(), try reader.bytes())
+        inventory = try reader.bytes()
+        inputs = try reader.bytes()
     }
 
     var encoded: [UInt8] {

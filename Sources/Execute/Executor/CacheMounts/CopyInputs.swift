@@ -5,6 +5,8 @@ import Layers
 import Linux
 import Stages
 
+/// `CopyInputs` compares a step's input files with those that one copy has seen, to choose the times that the step
+/// sees. Only a writable mount changes the record.
 struct CopyInputs {
     private let copy: MountedCopy
     private let request: CacheMountRequest
@@ -34,7 +36,8 @@ struct CopyInputs {
     private func record(_ tree: InputTree, of step: InputStep, decide: (ShownTimes.Mount?) throws -> ShownTimes) throws
         -> ShownTimes
     {
-        let (folder, name) = (copies.store.cacheFolder, CopyStore.name(copy.place))
+        let folder = copies.store.cacheFolder
+        let name = CopyStore.name(copy.place)
         let log = try copies.update(request.key, directory: nil) { $0[copy.place]?.log } ?? CopyLog()
         let own = log.users.first { $0.id == copy.user }
         let others = log.users.filter { $0.id != copy.user && $0.flags.contains(.writes) }
@@ -62,9 +65,11 @@ struct CopyInputs {
         return shown
     }
 
-    /// Files from the future get the present time. Inputs would have to be later still, and tools would never be done.
+    /// Returns the time of the copy's newest file, after resetting times in the future to now. Inputs would otherwise
+    /// have to be later still, and tools would never be up to date.
     private func newest(in log: CopyLog) throws -> FileTime? {
-        let (newest, now) = (log.newest.map { FileTime(unixNanoseconds: $0) }, FileTime.present)
+        let newest = log.newest.map { FileTime(unixNanoseconds: $0) }
+        let now = FileTime.present
         guard isWritable, let newest, newest > now else { return newest }
         try TimeWriter(at: Directory(copies.path(copy.place))).limit(to: now)
         return now

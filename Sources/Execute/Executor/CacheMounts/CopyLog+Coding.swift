@@ -1,4 +1,4 @@
-// The stored form of a copy's log, in the notation of `CacheMountRecord`.
+// Encodes the log of a copy in the notation of `CacheMountRecord`.
 import Digests
 import Mirroring
 import Stages
@@ -49,9 +49,13 @@ extension CacheMountCopies.Entry {
         log.checkpoint = max(try reader.signed(), 0)
         log.newest = try reader.list { Int64(zigzag: try $0.varint()) }.first
         log.users = try reader.list { reader in
-            let (id, job, flags) = (try reader.digest(), try CacheMountJob(from: &reader), try reader.byte())
+            let id = try reader.digest()
+            let job = try CacheMountJob(from: &reader)
+            let flags = try reader.byte()
             var work = CopyUser.Work()
-            (work.command, work.recipe, work.sources) = (try reader.varint(), try reader.varint(), try reader.varint())
+            work.command = try reader.varint()
+            work.recipe = try reader.varint()
+            work.sources = try reader.varint()
             return CopyUser(
                 id: id, job: job, work: work, flags: CopyUser.Flags(rawValue: flags), startedAt: try reader.signed())
         }
@@ -63,8 +67,10 @@ extension CacheMountCopies.Entry {
         }
         log.images = try reader.list { try $0.digest() }
         log.dependencies = try reader.list { CopyLog.Dependency(image: try $0.digest(), write: try $0.digest()) }
-        log.reservation = try reader.list { CopyLog.Reservation(job: try CacheMountJob(from: &$0), until: try $0.signed()) }
-            .first
+        log.reservation = try reader.list {
+            CopyLog.Reservation(job: try CacheMountJob(from: &$0), until: try $0.signed())
+        }
+        .first
     }
 }
 
@@ -81,6 +87,7 @@ extension CacheMountJob {
             build: try reader.digest(), image: try reader.digest(),
             platform: String(decoding: try reader.bytes(), as: UTF8.self))
         owner = try reader.digest()
-        (hasReaders, protection) = (try reader.byte() == 1, Protection(rawValue: try reader.byte()) ?? .image)
+        hasReaders = try reader.byte() == 1
+        protection = Protection(rawValue: try reader.byte()) ?? .image
     }
 }

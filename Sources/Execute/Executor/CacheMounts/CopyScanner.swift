@@ -1,4 +1,4 @@
-// Walks the files of a copy for a transfer: to estimate its time, and to list them.
+// Walks the files of a copy for a transfer.
 import BlobStore
 import Layers
 import Linux
@@ -6,8 +6,10 @@ import Mirroring
 import Sandbox
 import Stages
 
+/// `CopyScanner` lists a copy and estimates how long it takes to move. The estimate is cached, so walks take a small
+/// share of the time.
 struct CopyScanner {
-    /// What a move is expected to take: `benchmarks/peers/cache_mounts.py move` measures it.
+    /// The expected speed of a move, as measured by `benchmarks/peers/cache_mounts.py move`.
     private static let bytesPerMillisecond: Int64 = 100_000
     private static let filesPerMillisecond: Int64 = 10
     /// A copy is measured again after so many times the duration of the last walk.
@@ -17,7 +19,7 @@ struct CopyScanner {
 
     init(_ copies: CopyStore) { self.copies = copies }
 
-    /// Milliseconds.
+    /// Returns the expected time to move the copy, in milliseconds.
     func moveTime(of entry: CacheMountCopies.Entry, in key: CacheMountKey) throws -> Int64 {
         let start = FileTime.present.unixMilliseconds
         guard entry.measureAt <= start else { return entry.copy.moveTime }

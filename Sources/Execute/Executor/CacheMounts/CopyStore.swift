@@ -1,4 +1,4 @@
-// The copies of cache mounts in a store: their records, their locks, and the removal of those that nobody wants.
+// Keeps the copies of cache mounts in a store.
 import BlobStore
 import Digests
 import Linux
@@ -7,12 +7,13 @@ import Stages
 import Synchronization
 import SystemPackage
 
-/// Several processes may use one store. A record changes only under its lock, which is never held while waiting for a copy.
+/// `CopyStore` manages the records and locks of copies, and removes surplus ones. Several processes may use one store.
+/// A record changes only under its lock, which is never held while waiting for a copy.
 final class CopyStore: Sendable {
     typealias Place = CacheMountCopies.Place
 
     let store: Store
-    /// Copies that steps must leave alone, so that those who use them now are the last before a transfer.
+    /// The copies on which no new step may start, so that they become idle for a transfer.
     private let gates = Mutex<[Place: Int]>([:])
 
     init(_ store: Store) { self.store = store }
@@ -31,12 +32,14 @@ final class CopyStore: Sendable {
 
     // MARK: Records
 
-    /// Those of all caches of the store.
-    var records: [CacheMountRecord] { folder.keys.compactMap { folder.read($0).flatMap { try? CacheMountRecord(encoded: $0) } } }
+    /// The records of all caches in the store.
+    var records: [CacheMountRecord] {
+        folder.keys.compactMap { folder.read($0).flatMap { try? CacheMountRecord(encoded: $0) } }
+    }
 
-    /// Runs `body` under the record's lock, and stores what it changed. The folder of caches must exist.
+    /// Runs `body` under the record's lock, and stores what it changed. The directory of caches must exist.
     ///
-    /// - Parameter directory: where copies may be that an earlier release made.
+    /// - Parameter directory: is searched for copies that an earlier release created.
     func update<Value>(
         _ key: CacheMountKey, directory: BlobDigest?, _ body: (inout CacheMountCopies) throws -> Value
     ) throws -> Value {
@@ -78,7 +81,8 @@ final class CopyStore: Sendable {
     ///
     /// - Parameter mayBeBehind: otherwise it is also nil until `CopyCheckpoints.catchUp`.
     func lease(
-        _ place: Place, exclusive: Bool, of copies: inout CacheMountCopies, in mounts: CacheMounts, mayBeBehind: Bool = false
+        _ place: Place, exclusive: Bool, of copies: inout CacheMountCopies, in mounts: CacheMounts,
+        mayBeBehind: Bool = false
     ) throws -> CacheMounts.Lease? {
         try noteDeadUsers(of: place, in: &copies, mounts)
         guard mayBeBehind || copies[place]?.log.isBehind != true,
@@ -89,7 +93,7 @@ final class CopyStore: Sendable {
         return nil
     }
 
-    /// Users whose copy is not locked were killed.
+    /// If nobody holds the copy's lock, the users in its log were killed, and are marked as ended.
     func noteDeadUsers(of place: Place, in copies: inout CacheMountCopies, _ mounts: CacheMounts) throws {
         guard var entry = copies[place], !entry.log.users.isEmpty,
             let alone = try mounts.lease(Self.name(place), exclusive: true)
@@ -104,7 +108,7 @@ final class CopyStore: Sendable {
         try folder.withLock(BlobDigest(of: Array(Self.name(place).utf8)), body)
     }
 
-    /// An entry that no step gets, and that goes with the next surplus.
+    /// Returns an entry that no step gets, and that is removed with the next surplus copies.
     static func damaged(_ place: Place) -> CacheMountCopies.Entry {
         CacheMountCopies.Entry(place: place, copy: CacheMountCopy(generation: -1), head: .random(), usedAt: 0)
     }

@@ -1,11 +1,12 @@
-// One user's time on a copy of a cache mount, between the marks that show damage (`CopyMarks`).
+// Marks the time during which a step or a transfer uses a copy of a cache mount.
 import BlobStore
 import Digests
 import Sandbox
 import Stages
 import Synchronization
 
-/// It must be neither created nor released under the lock of the copy's record.
+/// `CopyUse` holds one user's lease on a copy, and sets the marks that reveal damage (`CopyMarks`). It must be neither
+/// created nor released under the lock of the copy's record.
 final class CopyUse: Sendable {
     private let copies: CopyStore
     private let place: CopyStore.Place
@@ -16,11 +17,15 @@ final class CopyUse: Sendable {
 
     /// - Parameter user: `CopyUser.id` of a step.
     init(
-        of place: CopyStore.Place, _ lease: CacheMounts.Lease, key: CacheMountKey, writes: Bool, user: BlobDigest? = nil,
+        of place: CopyStore.Place, _ lease: CacheMounts.Lease, key: CacheMountKey, writes: Bool,
+        user: BlobDigest? = nil,
         in copies: CopyStore,
         _ mounts: CacheMounts
     ) throws {
-        (self.copies, self.place, self.key, self.mounts) = (copies, place, key, mounts)
+        self.copies = copies
+        self.place = place
+        self.key = key
+        self.mounts = mounts
         self.user = user
         self.lease = Mutex(lease)
         if writes { try copies.store.cacheFolder.withLock(key.digest) { try copies.marks(place).beginWrites() } }
@@ -29,7 +34,7 @@ final class CopyUse: Sendable {
     deinit { end() }
 
     /// Ends the lease. The last user of a shared copy ends the writes of all. After a failure the copy stays marked as
-    /// not synced, which costs it at the next boot.
+    /// not synced, so it is discarded after the next reboot.
     func end() {
         guard let lease = lease.withLock({ $0.take() }) else { return }
         defer { lease.end() }

@@ -7,13 +7,13 @@ package import Stages
 import SystemPackage
 import Tasks
 
-/// Fetches copies from other nodes.
+/// `CacheMountPeers` fetches copies of cache mounts from other nodes.
 package protocol CacheMountPeers: Sendable {
     /// Returns when this host has the copy, with the bytes of file contents that were sent.
     func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64
 }
 
-/// Asks for a copy that covers `need`.
+/// `CacheMountRequest` asks for a copy that covers `need`, within one partition.
 package struct CacheMountRequest: Hashable, Sendable {
     package let partition: String
     /// As `CacheMountCopies.Place.directory`.
@@ -21,15 +21,18 @@ package struct CacheMountRequest: Hashable, Sendable {
     package let need: CacheMountNeed
 
     package init(partition: String, directory: BlobDigest, need: CacheMountNeed) {
-        (self.partition, self.directory, self.need) = (partition, directory, need)
+        self.partition = partition
+        self.directory = directory
+        self.need = need
     }
 
     var key: CacheMountKey { CacheMountKey(cache: need.cache, partition: partition) }
 }
 
-/// One for each process. All calls block their thread.
+/// `HostCacheMounts` is the entry point to this host's cache mounts. Each process has one, and all its calls block their
+/// thread.
 package final class HostCacheMounts: Sendable {
-    /// Between two tries of a lock: flock can't be awaited.
+    /// The polling interval for a lock, since flock cannot be awaited.
     static let lockInterval = Duration.milliseconds(20)
 
     let copies: CopyStore
@@ -39,7 +42,8 @@ package final class HostCacheMounts: Sendable {
     private let fetches = SingleFlight<CacheMountKey>()
 
     package init(store: Store, peers: (any CacheMountPeers)? = nil) {
-        (copies, self.peers) = (CopyStore(store), peers)
+        copies = CopyStore(store)
+        self.peers = peers
         sender = CacheMountSender(copies)
     }
 
@@ -71,7 +75,9 @@ package final class HostCacheMounts: Sendable {
         }
         let now = FileTime.present.unixMilliseconds
         for (cache, uses) in Dictionary(grouping: query.uses, by: \.cache) where !superseded.contains(cache) {
-            guard let history = histories.read(CacheMountKey(cache: cache, partition: partition).digest) else { continue }
+            guard let history = histories.read(CacheMountKey(cache: cache, partition: partition).digest) else {
+                continue
+            }
             for use in uses {
                 let step = history.steps.last { $0.name == use.step }
                 report.warmth[use] = CacheMountWarmth(
@@ -83,9 +89,9 @@ package final class HostCacheMounts: Sendable {
 
     // MARK: Steps
 
-    /// Fetches a copy unless this host has one. The caller holds no copy: a sender may be waiting for it.
+    /// Fetches a copy unless this host has one. The caller must hold no copy, because a sender may be waiting for it.
     ///
-    /// - Returns: from where and how many bytes, if it did.
+    /// - Returns: the sending node and the bytes sent, if a copy was fetched.
     func obtain(_ request: CacheMountRequest) async throws -> (node: String, bytes: Int64)? {
         guard let peers, !request.need.writes.isEmpty || request.need.saving > 0 else { return nil }
         _ = try copies.mounts()
@@ -110,10 +116,12 @@ package final class HostCacheMounts: Sendable {
         }
     }
 
-    /// As `obtain`, from a remote cache.
-    func restore(_ request: CacheMountRequest, for step: BlobDigest, from remote: any RemoteCacheMounts) async throws -> (
-        name: String, bytes: Int64
-    )? {
+    /// Restores a copy from a remote cache, unless this host has one.
+    func restore(_ request: CacheMountRequest, for step: BlobDigest, from remote: any RemoteCacheMounts) async throws
+        -> (
+            name: String, bytes: Int64
+        )?
+    {
         _ = try copies.mounts()
         guard !hasCopy(for: request) else { return nil }
         return try await fetches.run(request.key) {
@@ -196,7 +204,7 @@ package final class HostCacheMounts: Sendable {
         try? histories.write(key, history)
     }
 
-    /// The longest time that moving one of the copies with the order's write would take; 0 where nothing moves.
+    /// Returns the longest time that moving a copy with the request's write would take, or 0 if nothing can move.
     func moveTime(after order: ExecRequest, for partition: String) -> Int64 {
         guard peers != nil, let write = order.cacheWrite else { return 0 }
         let keys = order.cacheNeeds.map { CacheMountKey(cache: $0.cache, partition: partition) }
@@ -221,15 +229,19 @@ package final class HostCacheMounts: Sendable {
         .map { key, entry in
             var need = CacheMountNeed(
                 cache: key.cache, writes: [CacheMountWrite(id: entry.head)], generation: entry.copy.generation)
-            (need.fallback, need.onOverwrite) = (.standIn, .ignore)
+            need.fallback = .standIn
+            need.onOverwrite = .ignore
             return CacheMountRequest(partition: key.partition, directory: entry.place.directory, need: need)
         }
     }
 
-    /// Fetches the copy from a node that hands it over, and takes that node's times of steps: they draw steps here.
+    /// Fetches the copy from a node that hands it over. It also merges that node's history, which attracts the cache's
+    /// steps to this node.
     package func takeOver(_ request: CacheMountRequest, history: [UInt8], from node: String) async throws {
         var need = request.need
-        (need.holders, need.fallback, need.onOverwrite) = ([node], .standIn, .ignore)
+        need.holders = [node]
+        need.fallback = .standIn
+        need.onOverwrite = .ignore
         _ = try await obtain(CacheMountRequest(partition: request.partition, directory: request.directory, need: need))
         try add(history: history, of: request)
     }

@@ -1,10 +1,11 @@
-// Starts a review's cache mounts from copies of those of its repository's protected refs (Scopes.md#cache-mounts).
+// Starts a review's cache mounts from those of its repository's protected refs (Scopes.md#cache-mounts).
 import BlobStore
 import Digests
 import Sandbox
 import Stages
 
-/// A review never mounts a protected copy, and nothing that it sends changes the state of one.
+/// `MountSeeds` duplicates protected copies for a review. A review never mounts a protected copy, and nothing that it
+/// sends changes the state of one.
 struct MountSeeds {
     /// Milliseconds for which a review may hold back the protected refs' steps while it waits for their copy.
     private static let patienceMax: Int64 = 5_000
@@ -17,7 +18,7 @@ struct MountSeeds {
         self.host = host
     }
 
-    /// The best first. Classes without logins share no mounts.
+    /// The partitions to seed from, best first. Classes without logins share no mounts.
     private var partitions: [String] {
         CachePartition(name: scope.partition).isScoped ? scope.trusted + scope.protected : []
     }
@@ -44,7 +45,9 @@ struct MountSeeds {
     }
 
     private func isOpen(_ cache: BlobDigest, of partition: String) -> Bool {
-        guard let hasSecrets = try? host.hasSecrets(CacheMountKey(cache: cache, partition: partition)) else { return false }
+        guard let hasSecrets = try? host.hasSecrets(CacheMountKey(cache: cache, partition: partition)) else {
+            return false
+        }
         return permits(hasSecrets: hasSecrets, of: partition)
     }
 
@@ -54,13 +57,15 @@ struct MountSeeds {
     ///   - mount: with the ID that all partitions share.
     ///   - remote: asked for a protected copy that no node has.
     func seed(
-        _ request: CacheMountRequest, of mount: CacheMounts.Request, for step: BlobDigest, remote: (any RemoteCacheMounts)?
+        _ request: CacheMountRequest, of mount: CacheMounts.Request, for step: BlobDigest,
+        remote: (any RemoteCacheMounts)?
     ) async throws -> Bool {
         for partition in partitions where !host.hasCopy(for: request) {
             var need = request.need
             need.keepsSpare = false
             need.patience = min(need.patience, Self.patienceMax)
-            let source = CacheMountRequest(partition: partition, directory: mount.named(in: partition).directory, need: need)
+            let source = CacheMountRequest(
+                partition: partition, directory: mount.named(in: partition).directory, need: need)
             do {
                 _ = try? await host.obtain(source)
                 if let remote { _ = try await host.restore(source, for: step, from: remote) }
@@ -73,7 +78,7 @@ struct MountSeeds {
 
     private func copy(_ source: CacheMountRequest, to request: CacheMountRequest) async throws -> Bool {
         var need = source.need
-        // No link is in the way, so any warm copy is worth it.
+        // The copy is local, so any warm one is worth duplicating.
         need.saving = .max
         let frozen = try await host.sender.freeze(
             CacheMountRequest(partition: source.partition, directory: source.directory, need: need))

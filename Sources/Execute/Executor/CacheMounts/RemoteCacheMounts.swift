@@ -1,7 +1,8 @@
-// How running steps restore cache mounts from a remote cache, and report what they did with them.
+// Defines how running steps use a remote cache for their cache mounts.
 package import Digests
 package import Stages
 
+/// `RemoteCacheMounts` restores cache mounts from a remote cache, and is told what successful steps did with them.
 package protocol RemoteCacheMounts: Sendable {
     /// As for `CacheMountCopy.noteAudience`.
     var mountAudience: BlobDigest? { get }
@@ -14,7 +15,7 @@ package protocol RemoteCacheMounts: Sendable {
     func note(_ use: MountUse)
 }
 
-/// What one or more steps did with a copy of a cache mount.
+/// `MountUse` records what one or more steps did with a copy of a cache mount.
 package struct MountUse: Sendable {
     package let copy: CacheMountCopies.Place
     /// Asks for the copy as the last step left it.

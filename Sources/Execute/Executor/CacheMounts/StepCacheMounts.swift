@@ -1,15 +1,18 @@
-// The cache mounts of one step, from fetching them to the record of its run.
+// Handles the cache mounts of one step, from fetching them to recording its run.
 import Digests
 import InputTimes
 import Reports
 import Sandbox
 import Stages
 
+/// `StepCacheMounts` holds the copies that one step mounts. It fetches all before it locks any, and locks them in a
+/// fixed order, so steps do not deadlock.
 struct StepCacheMounts {
+    /// `Cache` is one cache of the step, however many mounts name it.
     private struct Cache {
         let mounted: MountedCache
         let target: String
-        /// With the ID that all partitions share.
+        /// The mount, with the ID that all partitions share.
         let mount: CacheMounts.Request
         let request: CacheMountRequest
         var isWritable: Bool
@@ -41,7 +44,8 @@ struct StepCacheMounts {
         let need = order.cacheNeeds.first { $0.cache == cache.id } ?? CacheMountNeed(cache: cache.id)
         let new = Cache(
             mounted: cache, target: target, mount: request,
-            request: CacheMountRequest(partition: partition, directory: request.named(in: partition).directory, need: need),
+            request: CacheMountRequest(
+                partition: partition, directory: request.named(in: partition).directory, need: need),
             isWritable: false)
         if caches[request.id] == nil { caches[request.id] = new }
         if cache.isWritable { caches[request.id]?.isWritable = true }
@@ -61,7 +65,8 @@ struct StepCacheMounts {
                 step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step)
             wish.audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
             wish.hasSecrets = hasSecrets
-            (wish.work, wish.runsAlone) = (work, order.runsAlone)
+            wish.work = work
+            wish.runsAlone = order.runsAlone
             wish.startsEmpty = order.startsEmpty && isRepeated(cache)
             let copy = try await host.mount(cache.request, wish)
             caches[id]?.copy = copy
@@ -150,7 +155,7 @@ struct StepCacheMounts {
 }
 
 extension ExecRequest {
-    /// With the ID of a new run's writes, if it has any and its client tracks them.
+    /// The request with a new ID for this run's writes, if it has a writable cache mount and its client tracks writes.
     var withCacheWrite: ExecRequest {
         guard !cacheNeeds.isEmpty, MountedCache.all(in: work.mounts, of: title).contains(where: \.isWritable) else {
             return self

@@ -1,9 +1,11 @@
-// What a step runs and with what, as far as that can change outputs that it keeps in a cache mount.
+// Hashes what a step runs, as far as that can change the outputs that it keeps in a cache mount.
 import Images
 import InputTimes
 import Mirroring
 import Stages
 
+/// `StepRecipe` covers a step's command, its tools, and the variables that those read. It leaves out other variables,
+/// which may change with every build.
 struct StepRecipe {
     /// Build tools read these without being told to.
     private static let toolVariables: Set<Substring> = ["CC", "CXX", "LD", "LDLIBS", "GOOS", "GOARCH", "CROSS_COMPILE"]
@@ -13,7 +15,8 @@ struct StepRecipe {
     private let text: String
 
     init(_ work: RunWork, of order: ExecRequest) {
-        (self.order, self.work) = (order, work)
+        self.order = order
+        self.work = work
         var words = work.arguments + [String(decoding: work.script ?? [], as: UTF8.self)]
         if case .stapel(let stapel) = order.work { words = stapel.commands?.items ?? [] }
         text = words.joined(separator: "\n")
@@ -42,7 +45,7 @@ struct StepRecipe {
         let scripts = try BuildScripts(in: sources.tree, command: expandedText, variables: names, open: sources.open)
         let tools = sources.toolchains + [String(sources.tree.toolsHash), String(scripts.hash)]
         let command = [text, work.workingDirectory]
-        // A step that was put in below this one may be there only to touch files.
+        // The layer count is included because a step that was inserted below this one may be there only to touch files.
         let host = [order.programPlatform?.description ?? "", String(sources.layerCount)]
         let variables = variables(inScripts: scripts.variables)
         return InputStep(

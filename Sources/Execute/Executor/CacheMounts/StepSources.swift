@@ -1,4 +1,4 @@
-// The files that a step with cache mounts reads, and the layers that show them with other times (MeshInternals.md#file-times).
+// Shows the input files of a step with cache mounts with other times (MeshInternals.md#file-times).
 import BlobStore
 import Digests
 import InputTimes
@@ -9,10 +9,11 @@ import Sandbox
 import Stages
 import SystemPackage
 
-/// A time can't be set in a layer that other steps use, and must not reach the step's own. So a mirror in which many files
-/// need one is replaced by another mirror. An overlay copies any other such files into a directory that is mounted above the rest.
+/// `StepSources` holds the files that a step reads from its root and its bind mounts. A time can't be set in a layer
+/// that other steps use, and must not reach the step's own. So a mirror in which many files need one is replaced by
+/// another mirror. An overlay copies any other such files into a directory that is mounted above the rest.
 struct StepSources {
-    /// The step's root, or what it bind-mounts.
+    /// `Source` is the step's root or one of its bind mounts.
     private struct Source {
         /// Top first.
         let lower: [String]
@@ -28,7 +29,7 @@ struct StepSources {
     private(set) var tree = InputTree()
     /// The names of the layers that `LayerInputs` takes for toolchains.
     private(set) var toolchains: [String] = []
-    /// Of the step's root.
+    /// The number of layers in the step's root.
     private(set) var layerCount = 0
     private var sources: [Source] = []
     private let place: StagePlace
@@ -38,7 +39,8 @@ struct StepSources {
 
     /// - Parameter paths: as `StepRecipe.paths`.
     init(root lower: [String], in place: StagePlace, of store: Store, paths: [String]) throws {
-        (self.place, listings) = (place, LayerDigests(of: store.layers))
+        self.place = place
+        listings = LayerDigests(of: store.layers)
         let kept = LayerInputs.projects(around: paths.map(Self.path))
         let own = try LayerInputs(reading: Directory(place.upper), sources: kept, mayBeToolchain: false)
         ownFiles = Set(own.files.map(\.path))
@@ -106,7 +108,8 @@ struct StepSources {
         for index in changed where isOwn(index) { try own.set(times[index], of: tree.entries[index].pathInSource) }
         var lower: [Int?: [String]] = [:]
         for (number, indices) in Dictionary(grouping: changed.filter { !isOwn($0) }, by: { tree.entries[$0].source }) {
-            var (directories, rest) = (sources[number].lower, [Int]())
+            var directories = sources[number].lower
+            var rest = [Int]()
             // The first layer of the root is the step's own.
             for (depth, part) in Dictionary(grouping: indices, by: { tree.entries[$0].layer - (number == 0 ? 1 : 0) }) {
                 let wanted = Dictionary(uniqueKeysWithValues: part.map { (tree.entries[$0].pathInSource, times[$0]) })
@@ -137,7 +140,8 @@ struct StepSources {
     }
 
     private func layer(of indices: [Int], _ times: [FileTime], on lower: [String]) async throws -> [String] {
-        let (upper, merged) = (try place.makeFolder("times"), try place.makeFolder("merged"))
+        let upper = try place.makeFolder("times")
+        let merged = try place.makeFolder("merged")
         let top = try Directory(FilePath(lower[0])).status()
         try Directory(upper).file().setMetadata(
             owner: top.owner, group: top.group, permissions: top.permissions, attributes: [])

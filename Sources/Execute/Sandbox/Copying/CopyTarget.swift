@@ -20,12 +20,19 @@ final class CopyTarget {
     private(set) var opened: Handle?
 
     init(_ handle: Handle, path: FileName) {
-        (self.path, parent, name, origin, opened) = (path, nil, "", nil, handle)
+        self.path = path
+        parent = nil
+        name = ""
+        origin = nil
+        opened = handle
     }
 
     init(_ name: FileName, in parent: CopyTarget, from origin: Origin) {
         path = FileName(content: parent.path.bytes.dropLast() + [47] + name.bytes.dropLast())
-        (self.parent, self.name, self.origin, opened) = (parent, name, origin, nil)
+        self.parent = parent
+        self.name = name
+        self.origin = origin
+        opened = nil
     }
 
     /// Opens it, making it and what is above it as `copier` sees fit.

@@ -173,7 +173,7 @@ struct CopyWriter {
             throw SandboxError.request("the source \(source.text) was changed while it was copied")
         }
         let made = try Kernel.makeFile(name, at: parent)
-        try Kernel.copyContent(from: from, to: made, size: status.size) { count in
+        try FileContent.copy(from: from, to: made, size: status.size) { count in
             summary.bytes += count
             try checkpoint()
         }

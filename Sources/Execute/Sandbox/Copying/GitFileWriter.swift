@@ -47,7 +47,8 @@ package struct GitFileWriter {
     }
 
     private init(_ request: Request, _ root: RootDirectory, _ checkpoint: @escaping () throws -> Void) throws {
-        (self.request, self.root) = (request, root)
+        self.request = request
+        self.root = root
         uid = request.owner.isEmpty ? nil : try Accounts(of: root).uid(request.owner[...])
         gid = request.group.isEmpty ? nil : try Accounts(of: root).gid(request.group[...])
         writer = CopyWriter(

@@ -36,7 +36,8 @@ struct ImportFilter {
     private let hasIncludes: Bool
 
     init(add: String, includes: [String], excludes: [String]) throws {
-        (base, hasIncludes) = (add.utf8.split(separator: GoPath.slash).map(Array.init), !includes.isEmpty)
+        base = add.utf8.split(separator: GoPath.slash).map(Array.init)
+        hasIncludes = !includes.isEmpty
         for (globs, isIncluded) in [(excludes, false), (includes, true)] {
             for glob in globs {
                 for spelling in try Self.spellings(of: glob) {
@@ -88,7 +89,8 @@ struct ImportFilter {
 
     /// With the states that follow without a byte, each once. Those all lie ahead, so one ordered pass finds them.
     private func closure(_ states: [Int]) -> [Int] {
-        var (waiting, found) = (states.sorted(by: >), [Int]())
+        var waiting = states.sorted(by: >)
+        var found = [Int]()
         while let state = waiting.popLast() {
             guard state != found.last else { continue }
             found.append(state)
@@ -143,7 +145,8 @@ struct ImportFilter {
     }
 
     private static func compile(_ part: [UInt8]) -> [Node] {
-        var (nodes, rest) = ([Node](), part[...])
+        var nodes = [Node]()
+        var rest = part[...]
         while let byte = rest.first {
             var length = 1
             if byte == star {

@@ -8,7 +8,8 @@ extension ImportTree {
     /// stays: the caller drops the layer.
     package func copy(to destination: String, in target: RootDirectory, owner: String = "", group: String = "") throws {
         var writer = CopyWriter(root: target, owner: nil, mode: nil, checkpoint: checkpoint)
-        (writer.origin, writer.keepsHardLinks) = (.image, false)
+        writer.origin = .image
+        writer.keepsHardLinks = false
         if !owner.isEmpty || !group.isEmpty {
             let accounts = try Accounts(of: target)
             writer.userID = try owner.isEmpty ? nil : accounts.uid(owner[...])
@@ -36,7 +37,10 @@ private struct ImportCopier: ImportVisitor {
     /// Of missing parents of the destination, and of a copy of an image's root.
     private static let plainMode: UInt32 = 0o755
 
-    init(writer: CopyWriter, destination: FileName) { (self.writer, self.destination) = (writer, destination) }
+    init(writer: CopyWriter, destination: FileName) {
+        self.writer = writer
+        self.destination = destination
+    }
 
     mutating func enter(_ directory: ImportTree.Directory) throws {
         let opened = try stack.isEmpty ? openDestination(for: directory) : open(directory)

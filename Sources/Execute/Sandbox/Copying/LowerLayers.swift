@@ -118,7 +118,8 @@ final class LowerLayers {
             return String(decoding: try Kernel.readAll(file, limit: RootDirectory.accountFileBytesMax), as: UTF8.self)
         }
         // Without either file only numbers resolve here. A name fails, and the copy on the overlay decides.
-        let (passwd, group) = (try text("passwd"), try text("group"))
+        let passwd = try text("passwd")
+        let group = try text("group")
         let accounts = Accounts(passwd: passwd, group: group, isOnNothing: passwd.isEmpty && group.isEmpty)
         outline?.accounts = accounts
         return accounts

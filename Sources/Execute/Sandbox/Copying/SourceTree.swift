@@ -15,7 +15,8 @@ package struct SourceTree {
     /// nothing, or if none names a directory: single files are copied about as fast as they are hashed.
     package static func all(of patterns: [String], in lower: [String]) throws -> [SourceTree]? {
         let overlay = try LowerLayers(lower)
-        var (trees, hasDirectory) = ([SourceTree](), false)
+        var trees = [SourceTree]()
+        var hasDirectory = false
         for pattern in patterns {
             let source = try SourcePattern(pattern)
             let names = try source.base.map { try FileName($0) }

@@ -16,7 +16,10 @@ struct Architecture: Hashable, Sendable {
         isBigEndian: Bool = false
     ) {
         emulated = Platform(os: "linux", architecture: name, variant: variant)
-        (qemuName, self.machine, self.is64Bit, self.isBigEndian) = (qemu, machine, is64Bit, isBigEndian)
+        qemuName = qemu
+        self.machine = machine
+        self.is64Bit = is64Bit
+        self.isBigEndian = isBigEndian
     }
 
     static let i386 = Architecture("386", qemu: "i386", machine: 3, is64Bit: false)
@@ -58,7 +61,8 @@ struct Architecture: Hashable, Sendable {
     }
 
     private func bytes(_ value: UInt16) -> [UInt8] {
-        let (high, low) = (UInt8(value >> 8), UInt8(value & 0xff))
+        let high = UInt8(value >> 8)
+        let low = UInt8(value & 0xff)
         return isBigEndian ? [high, low] : [low, high]
     }
 }

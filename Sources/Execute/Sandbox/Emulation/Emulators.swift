@@ -34,7 +34,8 @@ struct Emulators: Sendable {
 
     /// Debian 12 has the suffix `-static`; Debian 13 links the plain name statically, and Debian 12 does not.
     func program(for architecture: Architecture) -> String? {
-        let (name, path) = ("qemu-" + architecture.qemuName, searchPath ?? Self.defaultPath)
+        let name = "qemu-" + architecture.qemuName
+        let path = searchPath ?? Self.defaultPath
         return Command.find(name + "-static", in: path)
             ?? Command.find(name, in: path).flatMap { Self.isStatic($0) ? $0 : nil }
     }

@@ -42,7 +42,8 @@ struct StepEmulation {
         let emulator = try Handle.open(path: path)
         defer { withExtendedLifetime(emulator) {} }
         try Self.register(handler(try Kernel.procLink(of: emulator).text, flags: "POCF"), in: table)
-        (self.namespace, held) = ((namespace, users), [table])
+        self.namespace = (namespace, users)
+        held = [table]
         return true
     }
 

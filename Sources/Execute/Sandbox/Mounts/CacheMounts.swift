@@ -135,12 +135,14 @@ package struct CacheMounts: Sendable {
     }
 
     private func fill(_ made: Handle, _ request: Request) throws {
-        var (owner, mode) = (request.owner, request.mode & 0o7777)
+        var owner = request.owner
+        var mode = request.mode & 0o7777
         if let seed = request.seed {
             let source = CopySource(root: seed, origin: .image, patterns: ["/"])
             try FileCopier.copy(CopyRequest(sources: [source], destination: "/"), into: RootDirectory(handle: made))
             let status = try Kernel.status(of: seed.handle)
-            (owner, mode) = (FileOwner(uid: status.owner, gid: status.group), status.permissions)
+            owner = FileOwner(uid: status.owner, gid: status.group)
+            mode = status.permissions
         }
         try Kernel.chown("", at: made, owner)
         try Kernel.changeMode(of: made, mode, request.id)

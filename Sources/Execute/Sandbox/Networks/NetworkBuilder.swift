@@ -17,7 +17,7 @@ struct NetworkBuilder {
     /// Only where the thread could not come back.
     private let visitor: NetworkVisitor?
 
-    struct Made {
+    struct Built {
         let nat: ChildProcess
         let namespace: Handle
     }
@@ -30,7 +30,7 @@ struct NetworkBuilder {
     }
 
     /// Throws `CancellationError` when the stop signal is raised.
-    func make(_ rules: NetworkRules) throws -> Made {
+    func make(_ rules: NetworkRules) throws -> Built {
         let (input, holder) = try startHolder()
         defer {
             holder.end()
@@ -45,7 +45,7 @@ struct NetworkBuilder {
             try load(rules)
             return rules.needsV6 && refuseAdvertisements()
         }
-        let made = Made(nat: try startNAT(of: holder, v6: v6), namespace: namespace)
+        let made = Built(nat: try startNAT(of: holder, v6: v6), namespace: namespace)
         guard v6 else { return made }
         do {
             try inside(namespace) { try configureV6(rules.routes6) }
@@ -73,13 +73,13 @@ struct NetworkBuilder {
     }
 
     /// Puts `rules` in place of those that the network has.
-    func replaceRules(of made: Made, by rules: NetworkRules) throws {
+    func replaceRules(of made: Built, by rules: NetworkRules) throws {
         try inside(made.namespace) { try load(rules) }
     }
 
     /// The holder echoes a byte when its namespaces are there.
     private func startHolder() throws -> (input: Handle, holder: ChildProcess) {
-        let input = try Kernel.pipe()
+        let input = try ChildIO.pipe()
         try Kernel.writeAll([0], to: input.write)
         let holder = try ChildProcess(system: programs.holder, input: input.read, errors: .lossyPipe)
         do {
@@ -92,7 +92,7 @@ struct NetworkBuilder {
     }
 
     private func startNAT(of holder: ChildProcess, v6: Bool) throws -> ChildProcess {
-        let ready = try Kernel.pipe()
+        let ready = try ChildIO.pipe()
         let nat = try ChildProcess(system: programs.nat(of: holder.id, v6: v6), input: ready.write, errors: .lossyPipe)
         do {
             try wait(for: ready.read, of: nat, "slirp4netns")

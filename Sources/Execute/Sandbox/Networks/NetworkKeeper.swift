@@ -23,7 +23,7 @@ struct NetworkKeeper {
     private let firstInput: Handle
     private let addresses: Handle
     private var rules: NetworkRules
-    private var live: [Int: NetworkBuilder.Made] = [:]
+    private var live: [Int: NetworkBuilder.Built] = [:]
 
     /// On the thread that will call `run`, which must not be used for anything afterwards.
     init(pool: NetworkPool, stop: StopSignal, relay: ThreadRelay) throws {
@@ -39,7 +39,7 @@ struct NetworkKeeper {
             node: try NodeAddresses.now(), refused: pool.configuration.refused,
             trustsSteps: pool.configuration.trustsSteps)
         try Kernel.checkShim(linux_new_process_namespace(), "create", "a PID namespace")
-        let input = try Kernel.pipe()
+        let input = try ChildIO.pipe()
         firstProcess = try ChildProcess(system: [pool.programs.cat], input: input.read, errors: .lossyPipe)
         firstInput = input.write
     }

@@ -143,7 +143,7 @@ extension NetworkPool {
         state.withLock { $0.nextNumber(live: live, size: configuration.size) }
     }
 
-    func add(_ number: Int, _ made: NetworkBuilder.Made) {
+    func add(_ number: Int, _ made: NetworkBuilder.Built) {
         let network = network(number, made.namespace, exit: made.nat.exit)
         state.withLock { $0.add(network, isNew: true) }?.resume(returning: network)
     }

@@ -93,7 +93,10 @@ struct NetworkPoolState {
 
     mutating func close(_ failure: any Error) -> (waiting: [Continuation], dropped: [PooledNetwork]) {
         self.failure = failure
-        defer { (waiting, ready) = ([], []) }
+        defer {
+            waiting = []
+            ready = []
+        }
         return (waiting.map(\.continuation), ready)
     }
 }

@@ -19,7 +19,8 @@ struct NodeAddresses: Equatable, Sendable {
             throw SystemError(call: "list addresses of", path: "this host", code: errno)
         }
         defer { unsafe freeifaddrs(list) }
-        var (v4, v6) = (Set<String>(), Set<String>())
+        var v4 = Set<String>()
+        var v6 = Set<String>()
         var next = unsafe list
         while let entry = unsafe next {
             unsafe next = unsafe entry.pointee.ifa_next

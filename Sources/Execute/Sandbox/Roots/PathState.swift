@@ -20,7 +20,10 @@ package struct PathState {
         } catch let error as SystemError where error.code == ENOTDIR || error.code == ELOOP { return nil }
         let leaf = location.leaf ?? .itself
         guard location.exists, let status = try Kernel.status(leaf, at: location.deepest) else { return nil }
-        (self.status, self.leaf, parts, directory) = (status, leaf, location.parts, location.deepest)
+        self.status = status
+        self.leaf = leaf
+        parts = location.parts
+        directory = location.deepest
         attributes =
             [.regular, .directory].contains(status.kind)
             ? FileAttributes.ofLayer(try Kernel.open(leaf, at: directory, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK))

@@ -146,7 +146,7 @@ struct LegacyGroups {
         return String(decoding: text, as: UTF8.self)
     }
 
-    /// Removes the groups; busy ones are left to `Runtime.reap`.
+    /// Removes the groups; busy ones are left to `ContainerReaper.reap`.
     func remove() {
         for group in held { try? Kernel.remove(try name(in: group.controller), at: group.tree, directory: true) }
     }

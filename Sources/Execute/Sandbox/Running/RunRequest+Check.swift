@@ -56,7 +56,8 @@ extension ExtraHost {
         guard !bytes.isEmpty, bytes.count <= Self.nameBytesMax, bytes.allSatisfy({ $0 > 0x20 && $0 != 0x7F }) else {
             return false
         }
-        var (v4, v6) = (in_addr(), in6_addr())
+        var v4 = in_addr()
+        var v6 = in6_addr()
         return unsafe inet_pton(AF_INET, address, &v4) == 1 || inet_pton(AF_INET6, address, &v6) == 1
     }
 }

@@ -22,7 +22,7 @@ package struct RunRequest: Sendable {
     /// An existing private directory on this host; everything the run makes in it is gone when the run ends.
     package var workDirectory: String
     /// Where the OCI runtime keeps what it knows of running containers: one folder per weft process, on a tmpfs such as
-    /// below /run. See `Runtime.reap`.
+    /// below /run. See `ContainerReaper.reap`.
     package var stateRoot: String
     /// Unique on this host: letters, digits, `-` and `_`, at most 64.
     package var id: String

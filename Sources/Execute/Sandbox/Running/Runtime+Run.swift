@@ -148,7 +148,7 @@ extension Runtime {
             try ChildProcess(
                 system: setID.command(command + ["run"] + options + [request.id]),
                 input: try request.terminal?.reader ?? request.input.map(Handle.duplicate)
-                    ?? (isMapped ? Kernel.pipe().read : nil))
+                    ?? (isMapped ? ChildIO.pipe().read : nil))
         }
         let child = try setID.start(warn: warn) {
             try control.groups.inside {

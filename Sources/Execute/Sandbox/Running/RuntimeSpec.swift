@@ -153,8 +153,12 @@ struct RuntimeSpec {
     }
 
     private var system: [Mount] {
-        var (source, bind) = (devices, "bind")
-        if isRootless, case .host = network { (source, bind) = ("/sys", "rbind") }
+        var source = devices
+        var bind = "bind"
+        if isRootless, case .host = network {
+            source = "/sys"
+            bind = "rbind"
+        }
         guard let source else { return Self.systemMounts }
         return Self.systemMounts.map { mount in
             guard mount.type == "sysfs" else { return mount }

@@ -12,7 +12,9 @@ package struct SetIDGuard {
         ///   - lower: with `upper`, the directories of the step's overlay; top first.
         ///   - isTraced: for the run after one that may have lost a bit.
         package init(upper: String, lower: [String], isTraced: Bool) {
-            (self.upper, self.lower, self.isTraced) = (upper, lower, isTraced)
+            self.upper = upper
+            self.lower = lower
+            self.isTraced = isTraced
         }
     }
 

@@ -23,14 +23,16 @@ package final class StepTerminal: Sendable {
 
     /// - Parameter size: nil for a pipe in place of a terminal.
     package init(size: Size?) throws {
-        let (reader, writer) = try size.map(Self.openTerminal) ?? Kernel.pipe()
+        let (reader, writer) = try size.map(Self.openTerminal) ?? ChildIO.pipe()
         try Kernel.check(fcntl(writer.raw, F_SETFL, O_NONBLOCK), "configure", "a terminal")
         self.reader = reader
         state = Mutex(State(writer: writer, size: size))
     }
 
     private static func openTerminal(_ size: Size) throws -> (read: Handle, write: Handle) {
-        var (writer, reader, modes) = (CInt(-1), CInt(-1), termios())
+        var writer = CInt(-1)
+        var reader = CInt(-1)
+        var modes = termios()
         var window = winsize(ws_row: size.rows, ws_col: size.columns, ws_xpixel: 0, ws_ypixel: 0)
         unsafe cfmakeraw(&modes)
         try Kernel.check(unsafe openpty(&writer, &reader, nil, &modes, &window), "open", "a pseudo-terminal")

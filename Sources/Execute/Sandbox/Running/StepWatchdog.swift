@@ -5,7 +5,7 @@ import Synchronization
 import SystemPackage
 
 /// Steps run in cgroups of their own, and a parent-death signal does not reach them through the OCI runtime. The watchdog
-/// waits for the end of a pipe that only its parent holds. It only kills: state is removed by `Runtime.reap`, under the lock
+/// waits for the end of a pipe that only its parent holds. It only kills: state is removed by `ContainerReaper.reap`, under the lock
 /// of the dead process's work area.
 package final class StepWatchdog: Sendable {
     /// The first argument of the program when it runs as a watchdog; the second is the state root.
@@ -26,7 +26,7 @@ package final class StepWatchdog: Sendable {
     package func start() throws {
         try running.withLock { running in
             guard running == nil else { return }
-            let (read, write) = try Kernel.pipe()
+            let (read, write) = try ChildIO.pipe()
             var command = Command(
                 [OwnProgram.pathForChild, Self.argument, stateRoot], environment: Command.inheritedEnvironment(),
                 .ownGroup)
@@ -45,7 +45,7 @@ package final class StepWatchdog: Sendable {
         _ = try Kernel.readAll(Handle.duplicate(of: .standardInput), limit: 1)
         for pass in 1...passesMax {
             let isRunning = hasRuntime(stateRoot)
-            Runtime.killContainers(in: stateRoot)
+            ContainerReaper.killContainers(in: stateRoot)
             if pass >= passesMin, !isRunning { break }
             usleep(passMicroseconds)
         }

@@ -55,7 +55,7 @@ package final class StepsGroup: Sendable {
         stateRoot.split(separator: "/").last.map(String.init) ?? "steps"
     }
 
-    /// Leaves groups alone that a step still uses: `Runtime.reap` ends those.
+    /// Leaves groups alone that a step still uses: `ContainerReaper.reap` ends those.
     package func remove() { Self.remove(name, below: .own) }
 
     /// Names of the groups of steps in it.

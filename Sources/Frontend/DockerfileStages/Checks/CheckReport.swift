@@ -28,7 +28,8 @@ package struct CheckReport: Sendable {
 
     /// - Parameter bases: nil where they could not be resolved: only the rules that need none apply.
     package init(_ recipe: ImageRecipe, bases: [BaseName: BaseImage]?) {
-        let (file, given) = (recipe.dockerfile, recipe.givenArguments[Self.argument])
+        let file = recipe.dockerfile
+        let given = recipe.givenArguments[Self.argument]
         options = given.map { CheckOptions($0) } ?? CheckOptions(comment: file.directives.check ?? "")
         ownOptions = file.notes.comments.compactMapValues {
             $0.lazy.compactMap(Directives.check).first.map(CheckOptions.init(comment:))

@@ -57,7 +57,8 @@ struct InstructionChecks {
     }
 
     private mutating func checkOrder(_ item: StageScan.Item, _ report: inout CheckReport) {
-        let (keyword, location) = (item.expanded.keyword, item.written.location)
+        let keyword = item.expanded.keyword
+        let location = item.written.location
         if case .workdir(let path) = item.expanded, !path.hasPrefix("/"), !hasWorkdir(item.stage) {
             report.add(
                 .workdirRelativePath, at: location,

@@ -25,7 +25,8 @@ package struct TargetParameters: Sendable {
 
     package init(_ recipe: ImageRecipe, bases: [BaseName: BaseImage]) throws {
         let scan = try StageScan(recipe, bases: bases)
-        let (globals, given) = (scan.lowering.globals.values, recipe.givenArguments)
+        let globals = scan.lowering.globals.values
+        let given = recipe.givenArguments
         let expander = Expander(escape: recipe.dockerfile.directives.escape)
         func names(in text: String?) -> Set<String> {
             (try? expander.expand(text ?? "", globals)).map { $0.used.union($0.missing) } ?? []

@@ -44,7 +44,9 @@ struct DockerfileAssembly {
     }
 
     private mutating func take(_ located: StatementReader.Located) throws(Fault) {
-        let (source, line, lastLine) = (source, located.line, located.lastLine)
+        let source = source
+        let line = located.line
+        let lastLine = located.lastLine
         let locate = { source.location(ofByte: line.sourceOffset(of: $0), endLine: lastLine) }
         let statement = located.statement
         let location = locate(statement.keyword.offset)

@@ -30,7 +30,8 @@ extension IgnorePatterns {
     /// A CR alone ends a line, too: read as one pattern, such a file would exclude nothing. `Icon[CR]` and `Icon[CRCR]`, the
     /// usual patterns for the folder icons of macOS, stay whole.
     private static func withLineFeeds(_ bytes: [UInt8]) -> [UInt8] {
-        let (carriageReturn, lineFeed) = (UInt8(ascii: "\r"), UInt8(ascii: "\n"))
+        let carriageReturn = UInt8(ascii: "\r")
+        let lineFeed = UInt8(ascii: "\n")
         var result = bytes
         var following = lineFeed
         for index in bytes.indices.reversed() {

@@ -41,9 +41,9 @@ extension MetaDocument {
     private static func keepLimit(_ limit: FieldReader?) throws(ConfigError) -> KeepPolicy.Limit? {
         guard let limit else { return nil }
         try limit.allow(["last", "in", "operator"])
-        let (last, period, name) = (
-            try limit.int("last"), try limit.string("in"), try limit.string("operator") ?? "And"
-        )
+        let last = try limit.int("last")
+        let period = try limit.string("in")
+        let name = try limit.string("operator") ?? "And"
         guard ["And", "Or"].contains(name) else {
             throw limit.error("operator", "`operator` must be And or Or, not \(name).")
         }

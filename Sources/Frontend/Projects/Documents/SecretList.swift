@@ -36,7 +36,8 @@ struct SecretList {
             return Secret(id: id.isEmpty ? environment : id, source: .environment(environment))
         }
         if !file.isEmpty {
-            let (home, base) = (context.options.homeDirectory, context.options.projectDirectory)
+            let home = context.options.homeDirectory
+            let base = context.options.projectDirectory
             let path = RelativePath.expand(file, home: home, base: base)
             guard loose || context.giterminism.allowsSecretFile(path, home: home, base: base) else {
                 throw context.forbidden(node, "the secret from the file `\(file)`", by: "config.secrets.allowFiles")

@@ -38,7 +38,9 @@ package struct Include: Sendable, Hashable {
         var files = FileMapping(add: try Self.path("add", fields), to: try Self.path("to", fields))
         files.includePaths = try Self.globs("includePaths", fields)
         files.excludePaths = try Self.globs("excludePaths", fields)
-        (self.remote, self.files, location) = (remote, files, fields.source.location(fields.node))
+        self.remote = remote
+        self.files = files
+        location = fields.source.location(fields.node)
     }
 
     private static func revision(_ fields: FieldReader) throws(ConfigError) -> GitRemote.Revision {

@@ -31,7 +31,8 @@ struct IncludedTemplates {
     /// All templates in the order in which they are parsed. Aliases come first: they replace nothing that werf has.
     func around(_ own: [Template], warn: (@Sendable (String) -> Void)?) -> [Template] {
         if byPath.isEmpty { return own }
-        let (names, paths) = (Set(own.map(\.name)), Set(own.map(\.file)))
+        let names = Set(own.map(\.name))
+        let paths = Set(own.map(\.file))
         for template in byPath where paths.contains(template.name) {
             warn?(
                 "\(template.file): its `define` blocks replace those of the project's file with that path, as in werf. "

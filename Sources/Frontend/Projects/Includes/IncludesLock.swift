@@ -46,7 +46,8 @@ package struct IncludesLock: Sendable {
         for item in try FieldReader(node, in: source, section: "the file").list("includes") ?? [] {
             let fields = try FieldReader(item, in: source, section: "an entry")
             let commit = try fields.string("commit") ?? ""
-            let (tag, branch) = (try fields.nonEmpty("tag"), try fields.nonEmpty("branch"))
+            let tag = try fields.nonEmpty("tag")
+            let branch = try fields.nonEmpty("branch")
             let revision: GitRemote.Revision = tag.map { .tag($0) } ?? branch.map { .branch($0) } ?? .commit(commit)
             entries.append(
                 Entry(

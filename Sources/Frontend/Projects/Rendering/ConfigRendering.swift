@@ -13,7 +13,8 @@ struct ConfigRendering {
     func render(_ path: String, _ text: String) throws(ConfigError) -> (text: String, source: ConfigSource) {
         var engine = TemplateEngine(limits: options.limits.templates)
         engine.debug = options.debug
-        (engine.host, engine.warn) = (options.templateHost, options.warn)
+        engine.host = options.templateHost
+        engine.warn = options.warn
         addFunctions(to: &engine)
         do {
             for (name, file, text) in try templates() { try engine.add(text, as: name, file: file) }

@@ -22,7 +22,8 @@ struct AutomaticExcludes {
             func joined(_ glob: String) -> Path {
                 to.isEmpty ? Path(glob.utf8) : glob == "." ? to : to + [GoPath.slash] + glob.utf8
             }
-            (self.to, self.location) = (to, location)
+            self.to = to
+            self.location = location
             paths = files.includePaths.isEmpty && !to.isEmpty ? [to] : files.includePaths.map(joined)
             included = Set(paths)
             for path in paths + files.excludePaths.map(joined) { cover(path) }
@@ -39,7 +40,10 @@ struct AutomaticExcludes {
     /// Of all images so far: their number grows with the square of the mappings that share a target.
     private var comparisons = 0
 
-    init(limits: ConfigLimits, version: WerfVersion) { (self.limits, self.version) = (limits, version) }
+    init(limits: ConfigLimits, version: WerfVersion) {
+        self.limits = limits
+        self.version = version
+    }
 
     mutating func add(to image: inout StapelImage) throws(ConfigError) {
         let mappings = image.git.map { ($0.files, $0.location) } + image.imports.map { ($0.files, $0.location) }
@@ -51,7 +55,8 @@ struct AutomaticExcludes {
         let gitByDirectory = Dictionary(grouping: image.git.indices) { targets[$0].to }
         for inner in targets.indices {
             let candidates = mergesImports && inner >= image.git.count ? gitByDirectory : byDirectory
-            let (paths, location) = (targets[inner].paths, targets[inner].location)
+            let paths = targets[inner].paths
+            let location = targets[inner].location
             for directory in Self.selfAndParents(of: targets[inner].to) {
                 for outer in candidates[directory] ?? [] where outer != inner {
                     try exclude(paths, at: location, from: &targets[outer])

@@ -24,7 +24,8 @@ struct BaseReference {
                 "fromArtifact", "an image can't have both `fromArtifact` and `\(written[1].key)`.", hint: "Keep one.")
         }
         (key, text) = first
-        (line, column) = (node.line, node.column)
+        line = node.line
+        column = node.column
     }
 
     func resolved(

@@ -86,7 +86,8 @@ enum GitMappingList {
             if let name = try password.nonEmpty("env") { sources.append(.environment(name)) }
             if let value = try password.nonEmpty("value") { sources.append(.value(value)) }
             if let path = try password.nonEmpty("src") {
-                let (home, base) = (context.options.homeDirectory, context.options.projectDirectory)
+                let home = context.options.homeDirectory
+                let base = context.options.projectDirectory
                 sources.append(.file(RelativePath.expand(path, home: home, base: base)))
             }
         }

@@ -6,7 +6,8 @@ enum ScriptSection {
 
     /// A stage has a script if it has commands or a cache version of its own.
     static func read(_ parent: FieldReader, into image: inout StapelImage) throws(ConfigError) {
-        let (shell, ansible) = (try parent.fields("shell"), try parent.fields("ansible"))
+        let shell = try parent.fields("shell")
+        let ansible = try parent.fields("ansible")
         guard shell == nil || ansible == nil else {
             throw parent.error(
                 "ansible", "an image can't have both `shell` and `ansible`.",

@@ -22,7 +22,9 @@ enum ConfigDocuments {
             if hasContent {
                 documents.append(ConfigDocument(text: String(decoding: content, as: UTF8.self), firstLine: firstLine))
             }
-            (content, hasContent, firstLine) = ([], false, number + 1)
+            content = []
+            hasContent = false
+            firstLine = number + 1
         }
         var rest = Array(text.utf8)[...]
         while !rest.isEmpty {

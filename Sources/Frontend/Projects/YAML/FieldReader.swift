@@ -118,16 +118,6 @@ struct FieldReader {
         }
     }
 
-    /// Keys that werf has and this version does not: refused by name, never passed over.
-    func refuse(_ unsupported: [String: String]) throws(ConfigError) {
-        for pair in pairs {
-            guard let what = unsupported[pair.key] else { continue }
-            throw source.error(
-                pair.keyLine, pair.keyColumn,
-                "`\(pair.key)` in \(section): \(what) not supported by this version of weft.")
-        }
-    }
-
     func error(_ key: String, _ problem: String, hint: String? = nil) -> ConfigError {
         guard let pair = pair(key) else { return source.error(node, problem, hint: hint) }
         return source.error(pair.value, problem, hint: hint)

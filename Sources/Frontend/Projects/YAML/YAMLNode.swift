@@ -36,10 +36,6 @@ struct YAMLNode: Sendable {
         if case .scalar(let scalar) = content { return scalar }
         return nil
     }
-
-    func value(of key: String) -> YAMLNode? {
-        pairs?.first { $0.key == key }?.value
-    }
 }
 
 struct YAMLPair: Sendable {

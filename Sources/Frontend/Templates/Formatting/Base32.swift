@@ -22,7 +22,9 @@ enum Base32 {
         let bytes = text.utf8.filter { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }
         let padding = bytes.reversed().prefix { $0 == UInt8(ascii: "=") }.count
         guard bytes.count % 8 == 0, [0, 1, 3, 4, 6].contains(padding) else { return nil }
-        var (result, bits, count): ([UInt8], Int, Int) = ([], 0, 0)
+        var result: [UInt8] = []
+        var bits: Int = 0
+        var count: Int = 0
         for byte in bytes.dropLast(padding) {
             guard let value = alphabet.firstIndex(of: byte) else { return nil }
             bits = (bits << 5 | value) & 0xFFFF

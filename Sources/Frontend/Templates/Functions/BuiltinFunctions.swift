@@ -1,4 +1,4 @@
-// The functions that every template may use: text/template's own, sprig's and werf's.
+// Collects the functions that every template may use: text/template's own, sprig's and werf's.
 
 enum BuiltinFunctions {
     private static let hasStrictForm: Set<String> = [
@@ -11,9 +11,14 @@ enum BuiltinFunctions {
     static var all: [String: TemplateFunction] {
         var table: [String: TemplateFunction] = [:]
         for add in [
-            addComparison, addPrinting, addText, addWords, addCases, addWrapping, addLists, addListParts, addMaps,
-            addMerging, addNumbers, addFloats, addChoices, addKinds, addEncodings, addChecksums, addExpressions,
-            addPaths, addURLs, addVersions, addTimes, addDurations, addClock, addRandom, addPasswords, addCertificates,
+            ComparisonFunctions.addComparison, PrintingFunctions.addPrinting, TextFunctions.addText,
+            TextFunctions.addWords, CaseFunctions.addCases, WrappingFunctions.addWrapping, ListFunctions.addLists,
+            ListFunctions.addListParts, MapFunctions.addMaps, MapFunctions.addMerging, NumberFunctions.addNumbers,
+            FloatFunctions.addFloats, ChoiceFunctions.addChoices, ChoiceFunctions.addKinds,
+            EncodingFunctions.addEncodings, Checksums.addChecksums, ExpressionFunctions.addExpressions,
+            PathFunctions.addPaths, URLFunctions.addURLs, VersionFunctions.addVersions, TimeFunctions.addTimes,
+            TimeFunctions.addDurations, TimeFunctions.addClock, RandomFunctions.addRandom,
+            PasswordFunctions.addPasswords, CertificateFunctions.addCertificates,
         ] { add(&table) }
         // They differ in how they fail, which ends a template either way.
         for name in table.keys where hasStrictForm.contains(name) {

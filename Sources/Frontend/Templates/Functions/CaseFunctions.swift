@@ -1,6 +1,6 @@
-// upper, title, snakecase and their kin.
+// Defines the template functions that change the case of text, such as `upper`, `title` and `snakecase`.
 
-extension BuiltinFunctions {
+enum CaseFunctions {
     static func addCases(_ table: inout [String: TemplateFunction]) {
         func add(_ name: String, _ change: @escaping (String) -> String) {
             table.add(name, 1) { (call) throws(FunctionFailure) in try call.made(change(try call.string(0))) }

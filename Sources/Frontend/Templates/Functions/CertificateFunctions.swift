@@ -1,7 +1,7 @@
-// sprig's private keys and certificates. A certificate is a map with the keys `Cert` and `Key`.
+// Defines sprig's functions for private keys and certificates. A certificate is a map with the keys `Cert` and `Key`.
 import GoCompat
 
-extension BuiltinFunctions {
+enum CertificateFunctions {
     /// What a search for primes costs, and what a signature: a loop of them must reach the step limit soon.
     private static let largeKeySteps = 1_500_000
     private static let certificateSteps = 200_000
@@ -40,7 +40,8 @@ extension BuiltinFunctions {
     private static func issue(
         _ role: Role, key: String?, _ call: TemplateCall
     ) throws(FunctionFailure) -> TemplateValue {
-        let (name, isCA) = (try call.string(0), role == .authority)
+        let name = try call.string(0)
+        let isCA = role == .authority
         let (addresses, dnsNames) = isCA ? ([], []) : (try strings(call, 1), try strings(call, 2))
         let days = try call.int(isCA ? 1 : 3)
         guard days.magnitude <= daysMax else { throw FunctionFailure("at most \(daysMax) days are supported.") }

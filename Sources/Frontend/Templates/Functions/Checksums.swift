@@ -1,6 +1,6 @@
-// sha1sum and adler32sum: of text, or of a file that is no text.
+// Defines the template functions `sha1sum` and `adler32sum`, which take text or the bytes of a binary file.
 
-extension BuiltinFunctions {
+enum Checksums {
     static func addChecksums(_ table: inout [String: TemplateFunction]) {
         table.add("sha1sum", 1) { (call) throws(FunctionFailure) in
             let bytes = try call.bytes(0)
@@ -10,7 +10,8 @@ extension BuiltinFunctions {
         table.add("adler32sum", 1) { (call) throws(FunctionFailure) in
             let bytes = try call.bytes(0)
             try call.budget.spend(steps: bytes.count / TemplateBudget.bytesPerStep + 1)
-            var (low, high) = (1, 0)
+            var low = 1
+            var high = 0
             for byte in bytes {
                 low = (low + Int(byte)) % 65521
                 high = (high + low) % 65521
@@ -46,7 +47,11 @@ enum SHA1 {
     }
 
     private static func mix(_ words: [UInt32], into state: inout [UInt32]) {
-        var (a, b, c, d, e) = (state[0], state[1], state[2], state[3], state[4])
+        var a = state[0]
+        var b = state[1]
+        var c = state[2]
+        var d = state[3]
+        var e = state[4]
         for (index, word) in words.enumerated() {
             let (chosen, constant): (UInt32, UInt32) =
                 switch index {
@@ -56,7 +61,11 @@ enum SHA1 {
                 default: (b ^ c ^ d, 0xCA62_C1D6)
                 }
             let next = rotated(a, 5) &+ chosen &+ e &+ constant &+ word
-            (a, b, c, d, e) = (next, a, rotated(b, 30), c, d)
+            e = d
+            d = c
+            c = rotated(b, 30)
+            b = a
+            a = next
         }
         for (index, value) in [a, b, c, d, e].enumerated() { state[index] &+= value }
     }

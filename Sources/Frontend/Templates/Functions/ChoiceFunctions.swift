@@ -1,7 +1,7 @@
-// default, ternary and their kin; fail, required; what a value is.
-import GoCompat
+// Defines the template functions that choose a value (`default`, `ternary`), reject one (`fail`, `required`) or tell
+// its kind.
 
-extension BuiltinFunctions {
+enum ChoiceFunctions {
     static func addChoices(_ table: inout [String: TemplateFunction]) {
         table.add("default", 1...2) { (call) in
             call.count == 2 && call.arguments[1].isTrue ? call.arguments[1] : call.arguments[0]
@@ -35,33 +35,12 @@ extension BuiltinFunctions {
             .bool(try call.string(0) == call.arguments[1].typeName)
         }
         table.add("typeIsLike", 2) { (call) throws(FunctionFailure) in
-            let (wanted, name) = (try call.string(0), call.arguments[1].typeName)
+            let wanted = try call.string(0)
+            let name = call.arguments[1].typeName
             return .bool(wanted == name || "*" + wanted == name)
         }
         table.add("deepEqual", 2) { (call) throws(FunctionFailure) in
-            .bool(try areDeeplyEqual(call.arguments[0], call.arguments[1], call.budget, depth: 0))
+            .bool(try ListFunctions.areDeeplyEqual(call.arguments[0], call.arguments[1], call.budget, depth: 0))
         }
-    }
-
-    static func addPaths(_ table: inout [String: TemplateFunction]) {
-        table.add("base", 1) { (call) throws(FunctionFailure) in
-            let path = try call.string(0)
-            guard let last = path.split(separator: "/").last else { return .string(path.isEmpty ? "." : "/") }
-            return .string(String(last))
-        }
-        table.add("dir", 1) { (call) throws(FunctionFailure) in
-            let path = try call.string(0)
-            guard let slash = path.lastIndex(of: "/") else { return .string(".") }
-            return .string(GoPath.clean(String(path[...slash])))
-        }
-        table.add("ext", 1) { (call) throws(FunctionFailure) in
-            let name = try call.string(0).split(separator: "/", omittingEmptySubsequences: false).last ?? ""
-            return .string(name.lastIndex(of: ".").map { String(name[$0...]) } ?? "")
-        }
-        table.add("clean", 1) { (call) throws(FunctionFailure) in .string(GoPath.clean(try call.string(0))) }
-        table.add("isAbs", 1) { (call) throws(FunctionFailure) in .bool(try call.string(0).hasPrefix("/")) }
-        for (name, path) in [
-            ("osBase", "base"), ("osDir", "dir"), ("osExt", "ext"), ("osClean", "clean"), ("osIsAbs", "isAbs"),
-        ] { table[name] = table[path] }
     }
 }

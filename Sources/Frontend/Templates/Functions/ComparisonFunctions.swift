@@ -1,6 +1,6 @@
-// eq, ne, lt, le, gt, ge, not, len, index: text/template's own functions.
+// Defines text/template's own `eq`, `ne`, `lt`, `le`, `gt`, `ge`, `not`, `len` and `index`.
 
-extension BuiltinFunctions {
+enum ComparisonFunctions {
     static func addComparison(_ table: inout [String: TemplateFunction]) {
         table.add("eq", atLeast: 2) { (call) throws(FunctionFailure) in
             for other in call.arguments.dropFirst() where try areEqual(call.arguments[0], other) { return .bool(true) }

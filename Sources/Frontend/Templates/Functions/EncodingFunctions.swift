@@ -1,7 +1,7 @@
-// base64, base32 and JSON.
+// Defines the template functions for base64, base32 and JSON.
 import GoCompat
 
-extension BuiltinFunctions {
+enum EncodingFunctions {
     static func addEncodings(_ table: inout [String: TemplateFunction]) {
         table.add("b64enc", 1) { (call) throws(FunctionFailure) in
             let bytes = try call.bytes(0)

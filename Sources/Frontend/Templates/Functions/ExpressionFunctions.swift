@@ -1,7 +1,7 @@
-// sprig's functions with regular expressions.
+// Defines sprig's functions for regular expressions.
 import GoCompat
 
-extension BuiltinFunctions {
+enum ExpressionFunctions {
     /// Instructions times scalars that count as one step.
     private static let workPerStep = 16
     /// What compiling a short expression costs.
@@ -9,7 +9,7 @@ extension BuiltinFunctions {
 
     static func addExpressions(_ table: inout [String: TemplateFunction]) {
         for must in ["", "must"] {
-            func add(_ name: String, _ arguments: Int, _ body: @escaping Body) {
+            func add(_ name: String, _ arguments: Int, _ body: @escaping BuiltinFunctions.Body) {
                 table.add(must.isEmpty ? "regex\(name)" : "mustRegex\(name)", arguments, body)
             }
             add("Match", 2) { (call) throws(FunctionFailure) in
@@ -134,7 +134,8 @@ extension BuiltinFunctions {
         guard limit != 0 else { return .list(of: [TemplateValue]()) }
         if !(try call.string(0).isEmpty), text.isEmpty { return .list(of: [""]) }
         var parts: [TemplateValue] = []
-        var (start, end) = (0, 0)
+        var start = 0
+        var end = 0
         for match in try matches(of: expression, in: text, call) {
             if limit > 0, parts.count == limit - 1 { break }
             guard let matchStart = match[0], let matchEnd = match[1] else { continue }

@@ -1,6 +1,6 @@
-// Functions that make and take apart lists.
+// Defines the template functions that build lists and take them apart.
 
-extension BuiltinFunctions {
+enum ListFunctions {
     static func addLists(_ table: inout [String: TemplateFunction]) {
         for name in ["list", "tuple"] {
             table.add(name, atLeast: 0) { (call) throws(FunctionFailure) in try call.made(call.arguments) }
@@ -89,8 +89,8 @@ extension BuiltinFunctions {
         table.add("slice", 1...3) { (call) throws(FunctionFailure) in
             let items = try call.list(0)
             guard !items.isEmpty else { return .none }
-            let low = call.count > 1 ? integer(call.arguments[1]) : 0
-            let high = call.count > 2 ? integer(call.arguments[2]) : items.count
+            let low = call.count > 1 ? NumberFunctions.integer(call.arguments[1]) : 0
+            let high = call.count > 2 ? NumberFunctions.integer(call.arguments[2]) : items.count
             guard 0 <= low, low <= high, high <= items.count else {
                 throw FunctionFailure(
                     "the slice \(low) to \(high) is out of range: the list has \(items.count) elements.")
@@ -98,7 +98,8 @@ extension BuiltinFunctions {
             return try call.made(Array(items[low..<high]))
         }
         table.add("chunk", 2) { (call) throws(FunctionFailure) in
-            let (size, items) = (try call.int(0), try call.list(1))
+            let size = try call.int(0)
+            let items = try call.list(1)
             guard size > 0 else { throw FunctionFailure("the chunk size must be greater than 0.") }
             try call.budget.spend(elements: items.count)
             let chunks = stride(from: 0, to: items.count, by: size).map { start in
@@ -140,7 +141,7 @@ extension BuiltinFunctions {
         case (.list, _), (.map, _), (.object, _), (_, .list), (_, .map), (_, .object): return false
         default:
             guard left.typeName == right.typeName else { return false }
-            return try areEqual(left, right)
+            return try ComparisonFunctions.areEqual(left, right)
         }
     }
 }

@@ -1,6 +1,7 @@
-// dict and its kin. Where Go walks a map in random order, keys here go by their bytes.
+// Defines the template functions for maps, such as `dict`. Where Go walks a map in random order, they sort the keys by
+// bytes.
 
-extension BuiltinFunctions {
+enum MapFunctions {
     static func addMaps(_ table: inout [String: TemplateFunction]) {
         table.add("dict", atLeast: 0) { (call) throws(FunctionFailure) in
             try call.budget.spend(elements: call.count)

@@ -1,20 +1,17 @@
-// Arithmetic on whole numbers, and conversions; what is no number counts as 0, as in sprig.
+// Defines the template functions for integer arithmetic and conversions. As in sprig, a value that is no number counts
+// as 0.
 
-extension BuiltinFunctions {
+enum NumberFunctions {
     static func addNumbers(_ table: inout [String: TemplateFunction]) {
         table.add("add", atLeast: 0) { (call) in .int(call.arguments.reduce(0) { $0 &+ integer($1) }) }
         table.add("add1", 1) { (call) in .int(integer(call.arguments[0]) &+ 1) }
         table.add("sub", 2) { (call) in .int(integer(call.arguments[0]) &- integer(call.arguments[1])) }
         table.add("mul", atLeast: 1) { (call) in .int(call.arguments.reduce(1) { $0 &* integer($1) }) }
         table.add("div", 2) { (call) throws(FunctionFailure) in
-            let (left, right) = (integer(call.arguments[0]), integer(call.arguments[1]))
-            guard right != 0 else { throw FunctionFailure("division by zero.") }
-            return .int(left.dividedReportingOverflow(by: right).partialValue)
+            .int(integer(call.arguments[0]).dividedReportingOverflow(by: try divisor(call)).partialValue)
         }
         table.add("mod", 2) { (call) throws(FunctionFailure) in
-            let (left, right) = (integer(call.arguments[0]), integer(call.arguments[1]))
-            guard right != 0 else { throw FunctionFailure("division by zero.") }
-            return .int(left.remainderReportingOverflow(dividingBy: right).partialValue)
+            .int(integer(call.arguments[0]).remainderReportingOverflow(dividingBy: try divisor(call)).partialValue)
         }
         for name in ["max", "biggest"] {
             table.add(name, atLeast: 1) { (call) in .int(call.arguments.map(integer).max() ?? 0) }
@@ -24,6 +21,12 @@ extension BuiltinFunctions {
         table.add("float64", 1) { (call) in .float(float(call.arguments[0])) }
         table.add("atoi", 1) { (call) throws(FunctionFailure) in .int(Int(try call.string(0)) ?? 0) }
         table.add("toDecimal", 1) { (call) throws(FunctionFailure) in .int(Int(try call.text(0), radix: 8) ?? 0) }
+    }
+
+    private static func divisor(_ call: TemplateCall) throws(FunctionFailure) -> Int {
+        let divisor = integer(call.arguments[1])
+        guard divisor != 0 else { throw FunctionFailure("division by zero.") }
+        return divisor
     }
 
     static func integer(_ value: TemplateValue) -> Int {

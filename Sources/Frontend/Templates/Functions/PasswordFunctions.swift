@@ -1,7 +1,7 @@
 // sprig's password hashes, derived passwords and AES. Where sprig returns a message instead of failing, so do these.
 import GoCompat
 
-extension BuiltinFunctions {
+enum PasswordFunctions {
     /// What bcrypt or scrypt costs: a loop of them must reach the step limit soon.
     private static let passwordHashSteps = 200_000
     private static let bcryptBytesMax = 72
@@ -10,16 +10,19 @@ extension BuiltinFunctions {
     static func addPasswords(_ table: inout [String: TemplateFunction]) {
         table.add("bcrypt", 1) { (call) throws(FunctionFailure) in .string(try bcrypt(try call.bytes(0), call)) }
         table.add("htpasswd", 2) { (call) throws(FunctionFailure) in
-            let (user, password) = (try call.string(0), try call.bytes(1))
+            let user = try call.string(0)
+            let password = try call.bytes(1)
             guard !user.utf8.contains(UInt8(ascii: ":")) else { return try call.made("invalid username: " + user) }
             return try call.made(user + ":" + bcrypt(password, call))
         }
         table.add("derivePassword", 5) { (call) throws(FunctionFailure) in try call.made(derivedPassword(call)) }
         table.add("encryptAES", 2) { (call) throws(FunctionFailure) in
-            let (key, text) = (try aesKey(call), try call.bytes(1))
+            let key = try aesKey(call)
+            let text = try call.bytes(1)
             guard !text.isEmpty else { return .string("") }
             let host = try call.varyingHost()
-            let (iv, padding) = (host.randomBytes(blockBytes), blockBytes - text.count % blockBytes)
+            let iv = host.randomBytes(blockBytes)
+            let padding = blockBytes - text.count % blockBytes
             let blocks = text + repeatElement(UInt8(padding), count: padding)
             return try call.made(Base64.encode(iv + host.crypto.aes(blocks, key: key, iv: iv, encrypts: true)))
         }
@@ -44,7 +47,8 @@ extension BuiltinFunctions {
 
     /// sprig takes the last byte for the length of the padding and checks nothing else.
     private static func decrypted(_ call: TemplateCall) throws(FunctionFailure) -> String {
-        let (key, text) = (try aesKey(call), try call.string(1))
+        let key = try aesKey(call)
+        let text = try call.string(1)
         guard !text.isEmpty else { return "" }
         guard let bytes = Base64.decode(lines: text), bytes.count > blockBytes, bytes.count % blockBytes == 0 else {
             throw FunctionFailure("the input is not what `encryptAES` returns: base64 of an IV and of whole blocks.")
@@ -70,7 +74,8 @@ extension BuiltinFunctions {
     ]
 
     private static func passwordAlphabet(_ symbol: Character) -> [Character] {
-        let (consonants, digits) = ("BCDFGHJKLMNPQRSTVWXYZ", "0123456789")
+        let consonants = "BCDFGHJKLMNPQRSTVWXYZ"
+        let digits = "0123456789"
         let letters = "AEIOUaeiou" + consonants + consonants.lowercased()
         let alphabet =
             switch symbol {
@@ -90,8 +95,10 @@ extension BuiltinFunctions {
         guard let counter = UInt32(exactly: try call.int(0)) else {
             throw FunctionFailure("the counter must be between 0 and \(UInt32.max).")
         }
-        let (type, password) = (try call.string(1), try call.bytes(2))
-        let (user, site) = (try call.bytes(3), try call.bytes(4))
+        let type = try call.string(1)
+        let password = try call.bytes(2)
+        let user = try call.bytes(3)
+        let site = try call.bytes(4)
         guard let patterns = passwordPatterns[type]?.split(separator: " ") else {
             return "cannot find password template " + type
         }

@@ -1,6 +1,6 @@
-// print, printf, println, quoting and escaping, and werf's printing for debugging.
+// Defines `print`, `printf`, `println`, the functions that quote and escape, and werf's functions for debug output.
 
-extension BuiltinFunctions {
+enum PrintingFunctions {
     static func addPrinting(_ table: inout [String: TemplateFunction]) {
         table.add("print", atLeast: 0) { (call) throws(FunctionFailure) in
             var text = ""

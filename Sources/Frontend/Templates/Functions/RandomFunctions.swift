@@ -1,12 +1,13 @@
-// sprig's random strings, numbers and UUIDs, and its choice of a host's address.
+// Defines sprig's functions for random strings, numbers and UUIDs, and its choice of a host's address.
 import GoCompat
 
-extension BuiltinFunctions {
+enum RandomFunctions {
     /// What a DNS query costs: a loop of them must reach the step limit soon.
     private static let lookupSteps = 20_000
 
     static func addRandom(_ table: inout [String: TemplateFunction]) {
-        let (digits, letters) = (Array<UInt8>(0x30...0x39), Array<UInt8>(0x41...0x5A) + Array<UInt8>(0x61...0x7A))
+        let digits = Array<UInt8>(0x30...0x39)
+        let letters = Array<UInt8>(0x41...0x5A) + Array<UInt8>(0x61...0x7A)
         for (name, alphabet) in [
             ("randAlpha", letters), ("randAlphaNum", letters + digits), ("randNumeric", digits),
             ("randAscii", Array<UInt8>(0x20...0x7E)),
@@ -27,7 +28,8 @@ extension BuiltinFunctions {
             return try call.made(count == 0 ? "" : Base64.encode(try call.varyingHost().randomBytes(count)))
         }
         table.add("randInt", 2) { (call) throws(FunctionFailure) in
-            let (low, high) = (try call.int(0), try call.int(1))
+            let low = try call.int(0)
+            let high = try call.int(1)
             guard low < high else { throw FunctionFailure("the minimum \(low) must be less than the maximum \(high).") }
             let offset = try call.varyingHost().random(below: UInt(bitPattern: high &- low))
             return .int(low &+ Int(bitPattern: offset))
@@ -43,7 +45,8 @@ extension BuiltinFunctions {
             try call.made(uuid(try call.varyingHost().randomBytes(16)))
         }
         table.add("getHostByName", 1) { (call) throws(FunctionFailure) in
-            let (name, host) = (try call.string(0), try call.varyingHost())
+            let name = try call.string(0)
+            let host = try call.varyingHost()
             try call.budget.spend(steps: lookupSteps)
             let addresses = try host.addresses(of: name)
             guard !addresses.isEmpty else { throw FunctionFailure("\(GoQuote.quote(name)) has no address.") }

@@ -1,6 +1,6 @@
-// Functions that cut, search, pad and replace text.
+// Defines the template functions that cut, search, pad and replace text.
 
-extension BuiltinFunctions {
+enum TextFunctions {
     static func addText(_ table: inout [String: TemplateFunction]) {
         table.add("trim", 1) { (call) throws(FunctionFailure) in
             try call.made(try call.string(0).trimming(\.isGoSpace))
@@ -12,12 +12,14 @@ extension BuiltinFunctions {
             }
         }
         table.add("trimSuffix", 2) { (call) throws(FunctionFailure) in
-            let (suffix, text) = (try call.string(0), try call.string(1))
+            let suffix = try call.string(0)
+            let text = try call.string(1)
             return try call.made(
                 text.hasByteSuffix(suffix) ? text.bytes(0..<(text.utf8.count - suffix.utf8.count)) : text)
         }
         table.add("trimPrefix", 2) { (call) throws(FunctionFailure) in
-            let (prefix, text) = (try call.string(0), try call.string(1))
+            let prefix = try call.string(0)
+            let text = try call.string(1)
             return try call.made(text.hasBytePrefix(prefix) ? text.bytes(prefix.utf8.count..<text.utf8.count) : text)
         }
         table.add("contains", 2) { (call) throws(FunctionFailure) in
@@ -30,20 +32,25 @@ extension BuiltinFunctions {
             .bool(try call.string(1).hasByteSuffix(try call.string(0)))
         }
         table.add("replace", 3) { (call) throws(FunctionFailure) in
-            let (old, new, text) = (try call.string(0), try call.string(1), try call.string(2))
+            let old = try call.string(0)
+            let new = try call.string(1)
+            let text = try call.string(2)
             let found = old.isEmpty ? text.unicodeScalars.count + 1 : text.byteOffsets(of: old).count
             let added = found.multipliedReportingOverflow(by: new.utf8.count)
             try call.budget.spend(bytes: added.overflow ? .max : text.utf8.count &+ added.partialValue)
             return .string(text.replacingBytes(old, with: new))
         }
         table.add("repeat", 2) { (call) throws(FunctionFailure) in
-            let (count, text) = (max(try call.int(0), 0), try call.string(1))
+            let count = max(try call.int(0), 0)
+            let text = try call.string(1)
             let size = count.multipliedReportingOverflow(by: max(text.utf8.count, 1))
             try call.budget.spend(bytes: size.overflow ? .max : size.partialValue)
             return .string(String(repeating: text, count: count))
         }
         table.add("substr", 3) { (call) throws(FunctionFailure) in
-            let (start, end, text) = (try call.int(0), try call.int(1), try call.string(2))
+            let start = try call.int(0)
+            let end = try call.int(1)
+            let text = try call.string(2)
             let size = text.utf8.count
             if start < 0 { return try call.made(text.bytes(0..<max(end, 0))) }
             if end < 0 || end > size { return try call.made(text.bytes(start..<max(size, start))) }
@@ -51,7 +58,8 @@ extension BuiltinFunctions {
             return try call.made(text.bytes(start..<end))
         }
         table.add("trunc", 2) { (call) throws(FunctionFailure) in
-            let (count, text) = (try call.int(0), try call.string(1))
+            let count = try call.int(0)
+            let text = try call.string(1)
             let size = text.utf8.count
             if count < 0 { return try call.made(size > count.magnitude ? text.bytes((size + count)..<size) : text) }
             return try call.made(text.bytes(0..<count))
@@ -61,7 +69,8 @@ extension BuiltinFunctions {
     }
 
     private static func indented(_ call: TemplateCall) throws(FunctionFailure) -> String {
-        let (count, text) = (try call.int(0), try call.string(1))
+        let count = try call.int(0)
+        let text = try call.string(1)
         guard count >= 0 else { throw FunctionFailure("an indentation can't be negative.") }
         let lines = text.utf8.count { $0 == UInt8(ascii: "\n") } + 1
         let size = lines.multipliedReportingOverflow(by: count)
@@ -78,7 +87,8 @@ extension BuiltinFunctions {
             .string(try call.int(2) == 1 ? try call.string(0) : try call.string(1))
         }
         table.add("join", 2) { (call) throws(FunctionFailure) in
-            let (separator, texts) = (try call.text(0), try call.textList(1))
+            let separator = try call.text(0)
+            let texts = try call.textList(1)
             let size = texts.reduce(0) { $0 + $1.utf8.count + separator.utf8.count }
             try call.budget.spend(bytes: size)
             return .string(texts.joined(separator: separator))

@@ -1,7 +1,7 @@
-// sprig's functions on times and durations.
+// Defines sprig's functions for times and durations.
 import GoCompat
 
-extension BuiltinFunctions {
+enum TimeFunctions {
     static func addTimes(_ table: inout [String: TemplateFunction]) {
         table.add("date", 2) { (call) throws(FunctionFailure) in
             try written(try call.string(0), try timeOrNow(call, 1), "Local", call)
@@ -28,7 +28,8 @@ extension BuiltinFunctions {
             ("dateModify", false), ("date_modify", false), ("mustDateModify", true), ("must_date_modify", true),
         ] {
             table.add(name, 2) { (call) throws(FunctionFailure) in
-                let (duration, time) = (try duration(call), try time(call, 1))
+                let duration = try duration(call)
+                let time = try time(call, 1)
                 guard duration != nil || !isStrict else {
                     throw FunctionFailure("\(GoQuote.quote(try call.string(0))) is not a duration such as \"-1h30m\".")
                 }
@@ -87,7 +88,8 @@ extension BuiltinFunctions {
     }
 
     private static func read(_ call: TemplateCall) throws(FunctionFailure) -> TemplateTime? {
-        let (layout, text) = (try call.string(0), try call.string(1))
+        let layout = try call.string(0)
+        let text = try call.string(1)
         try call.budget.spend(steps: layout.utf8.count + text.utf8.count)
         return TimeReader.read(text, TimeLayout(layout))
     }

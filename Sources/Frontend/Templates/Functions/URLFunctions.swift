@@ -1,6 +1,6 @@
-// urlParse and urlJoin.
+// Defines the template functions `urlParse` and `urlJoin`.
 
-extension BuiltinFunctions {
+enum URLFunctions {
     static func addURLs(_ table: inout [String: TemplateFunction]) {
         table.add("urlParse", 1) { (call) throws(FunctionFailure) in
             let text = try call.string(0)

@@ -1,6 +1,6 @@
-// semver and semverCompare.
+// Defines the template functions `semver` and `semverCompare`.
 
-extension BuiltinFunctions {
+enum VersionFunctions {
     static func addVersions(_ table: inout [String: TemplateFunction]) {
         table.add("semver", 1) { (call) throws(FunctionFailure) in .object(try version(call, 0)) }
         table.add("semverCompare", 2) { (call) throws(FunctionFailure) in

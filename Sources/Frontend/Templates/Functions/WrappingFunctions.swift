@@ -1,6 +1,6 @@
-// wrap, wrapWith, abbrev and abbrevboth: text cut to a width, which goutils counts in bytes.
+// Defines `wrap`, `wrapWith`, `abbrev` and `abbrevboth`. They cut text to a width, which goutils counts in bytes.
 
-extension BuiltinFunctions {
+enum WrappingFunctions {
     static func addWrapping(_ table: inout [String: TemplateFunction]) {
         table.add("wrap", 2) { (call) throws(FunctionFailure) in
             try wrapped(try call.string(1), to: try call.int(0), by: "\n", cutsWords: false, call)
@@ -12,11 +12,14 @@ extension BuiltinFunctions {
             )
         }
         table.add("abbrev", 2) { (call) throws(FunctionFailure) in
-            let (width, text) = (try call.int(0), try call.string(1))
+            let width = try call.int(0)
+            let text = try call.string(1)
             return try call.made(width < 4 ? text : abbreviated(text, from: 0, to: width))
         }
         table.add("abbrevboth", 3) { (call) throws(FunctionFailure) in
-            let (start, width, text) = (try call.int(0), try call.int(1), try call.string(2))
+            let start = try call.int(0)
+            let width = try call.int(1)
+            let text = try call.string(2)
             let isNarrow = width < 4 || start > 0 && width < 7
             return try call.made(isNarrow ? text : abbreviated(text, from: start, to: width))
         }

@@ -164,7 +164,8 @@ struct TemplateParser {
         try nest(start)
         defer { nesting -= 1 }
         let outer = (variables, loops)
-        (variables, loops) = ([""], 0)
+        variables = [""]
+        loops = 0
         defer { (variables, loops) = outer }
         let (nodes, end) = try parseList()
         guard case .endAction = end else { throw unexpected(end, in: "`\(keyword)`") }

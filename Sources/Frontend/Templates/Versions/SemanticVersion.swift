@@ -62,14 +62,16 @@ struct SemanticVersion {
         if prerelease == other.prerelease { return 0 }
         // A release comes after its prereleases.
         if prerelease.isEmpty || other.prerelease.isEmpty { return prerelease.isEmpty ? 1 : -1 }
-        let (left, right) = (prerelease.parts(separatedBy: "."), other.prerelease.parts(separatedBy: "."))
+        let left = prerelease.parts(separatedBy: ".")
+        let right = other.prerelease.parts(separatedBy: ".")
         for (one, two) in zip(left, right) where one != two { return Self.precedes(one, two) ? -1 : 1 }
         return left.count < right.count ? -1 : 1
     }
 
     /// Numbers come before words.
     private static func precedes(_ left: String, _ right: String) -> Bool {
-        let (one, two) = (isNumber(left) ? UInt64(left) : nil, isNumber(right) ? UInt64(right) : nil)
+        let one = isNumber(left) ? UInt64(left) : nil
+        let two = isNumber(right) ? UInt64(right) : nil
         if let one, let two { return one < two }
         if one == nil, two == nil { return bytesPrecede(left, right) }
         return one != nil

@@ -44,7 +44,8 @@ extension MeshUploads {
     private func ask(
         _ holder: NodePlace, for request: UploadRequest, _ client: RegistryClient, _ progress: (Int64) -> Void
     ) async throws {
-        let (answers, name) = (Body(), holder.name)
+        let answers = Body()
+        let name = holder.name
         defer { answers.finish() }
         let (head, body) = try await layers.links.connection(to: holder.address)
             .exchange(request.head(PeerPath.uploads), body: answers)

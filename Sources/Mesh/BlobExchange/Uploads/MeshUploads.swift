@@ -32,7 +32,9 @@ package final class MeshUploads: LayerUploads {
     private let isCompressionHinted = Atomic(false)
 
     package init(_ layers: PeerLayers, buildClass: String, tokenRegistries: [String]) {
-        (self.layers, self.buildClass, self.tokenRegistries) = (layers, buildClass, tokenRegistries)
+        self.layers = layers
+        self.buildClass = buildClass
+        self.tokenRegistries = tokenRegistries
     }
 
     package func upload(

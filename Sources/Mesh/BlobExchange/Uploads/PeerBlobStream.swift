@@ -21,12 +21,18 @@ actor PeerBlobStream {
     private var position: Int64 = 0
 
     init(_ blob: BlobDigest, at holder: NodePlace, _ links: PeerLinks) {
-        (self.blob, self.holder, self.links) = (blob, holder, links)
+        self.blob = blob
+        self.holder = holder
+        self.links = links
     }
 
     /// A `BlobSource`.
     func read(_ offset: Int64, _ countMax: Int) async throws -> [UInt8] {
-        if offset != position { (body, unread, position) = (nil, [], offset) }
+        if offset != position {
+            body = nil
+            unread = []
+            position = offset
+        }
         if unread.isEmpty {
             do {
                 unread = try await nextPiece()[...]

@@ -63,8 +63,11 @@ package final class UploadService: Sendable {
         authenticated = policy.rules.map { rule in
             rule.dockerConfig.map { RegistryClient(sharing: anonymous, as: DockerCredentials(directory: FilePath($0))) }
         }
-        (self.policy, self.store, self.anonymous) = (policy, store, anonymous)
-        (self.refusals, self.logger) = (refusals, logger)
+        self.policy = policy
+        self.store = store
+        self.anonymous = anonymous
+        self.refusals = refusals
+        self.logger = logger
     }
 
     package var counts: Counts { counted.withLock { $0 } }

@@ -9,7 +9,7 @@ final class RestingUpstreams: Sendable {
     /// How long an upstream is left alone after that.
     static let rest = Duration.seconds(10)
 
-    struct Trouble: Error, CustomStringConvertible {
+    struct Unavailable: Error, CustomStringConvertible {
         let description: String
     }
 
@@ -21,10 +21,10 @@ final class RestingUpstreams: Sendable {
     {
         let now = ContinuousClock.now
         if let end = ends.withLock({ $0[name] }), end > now {
-            throw Trouble(description: "\(name) did not respond; retrying in \(end - now)")
+            throw Unavailable(description: "\(name) did not respond; retrying in \(end - now)")
         }
         do {
-            let silence = Trouble(description: "\(name) did not respond within \(Self.questionMax)")
+            let silence = Unavailable(description: "\(name) did not respond within \(Self.questionMax)")
             let answer = try await Deadline.within(Self.questionMax, otherwise: silence, question)
             ends.withLock { $0[name] = nil }
             return answer
@@ -36,7 +36,7 @@ final class RestingUpstreams: Sendable {
     }
 
     private static func isSilence(_ error: any Error) -> Bool {
-        if error is Trouble { return true }
+        if error is Unavailable { return true }
         guard let error = error as? RegistryError else { return false }
         return [.unreachable, .unavailable, .rateLimited].contains(error.kind)
     }

@@ -17,7 +17,10 @@ package struct SourcesInOrder: MissingContents {
         peers: any MissingContents, upstreams: any MissingContents, distrust: PeerPenalties,
         isOwn: @escaping @Sendable (RepoName) -> Bool
     ) {
-        (self.peers, self.upstreams, self.distrust, self.isOwn) = (peers, upstreams, distrust, isOwn)
+        self.peers = peers
+        self.upstreams = upstreams
+        self.distrust = distrust
+        self.isOwn = isOwn
     }
 
     package func manifest(

@@ -37,7 +37,9 @@ final class UpstreamLists<Key: Hashable & Sendable & CustomStringConvertible, Li
         sizeMax: Int, size: @escaping @Sendable (List) -> Int,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
     ) {
-        (self.sizeMax, self.size, self.now) = (sizeMax, size, now)
+        self.sizeMax = sizeMax
+        self.size = size
+        self.now = now
     }
 
     /// The list as it was at `oldest` or later. `fetch`: nil when there is none.

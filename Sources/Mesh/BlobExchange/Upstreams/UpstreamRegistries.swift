@@ -21,7 +21,9 @@ package struct UpstreamRegistries: MissingContents {
 
     /// - Parameter client: may speak without TLS to `plainHTTPHosts`.
     package init(_ upstreams: [Upstream], _ client: RegistryClient, distrust: PeerPenalties) {
-        (self.upstreams, self.client, self.distrust) = (upstreams, client, distrust)
+        self.upstreams = upstreams
+        self.client = client
+        self.distrust = distrust
     }
 
     /// Hosts of the upstreams whose addresses begin with `http://`.

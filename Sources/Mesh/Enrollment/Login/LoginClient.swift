@@ -75,7 +75,8 @@ package struct LoginClient: Sendable {
 
     /// Throws `UsageError` where a retry is of no use.
     private func exchange(_ token: String, at node: PeerAddress) async throws -> Login {
-        let (authority, key) = (try await authority(at: node), NodeKey())
+        let authority = try await authority(at: node)
+        let key = NodeKey()
         let signed = try CertificateRequest(CertificateSubject(name: "job", role: .client), key: key)
         let response: LoginResponse = try await Self.post(
             LoginRequest(token: token, request: Hexadecimal.text(signed.der)), to: node, JoinPath.login,

@@ -82,7 +82,8 @@ package struct LoginService: HTTPService {
 
     private func logIn(_ request: LoginRequest, from caller: Caller) async throws -> LoginResponse {
         let grant = try await verifier.grant(for: request.token, denied: denied.current)
-        let (name, buildClass) = (grant.subject.name, grant.subject.classes[0])
+        let name = grant.subject.name
+        let buildClass = grant.subject.classes[0]
         guard let wanted = try? CertificateRequest(der: Hexadecimal.bytes(request.request) ?? []) else {
             throw LoginRefusal("the certificate request is malformed, or not signed with its key")
         }

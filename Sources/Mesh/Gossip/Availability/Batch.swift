@@ -27,7 +27,10 @@ package final class Batch: Sendable {
         _ owner: NodeName, epoch: UInt64, from: UInt64, to: UInt64, added: [UInt64], removed: [UInt64],
         signer: any RecordSigner
     ) {
-        (self.owner, self.epoch, self.from, self.to) = (owner, epoch, from, to)
+        self.owner = owner
+        self.epoch = epoch
+        self.from = from
+        self.to = to
         self.added = added.sorted()
         self.removed = removed.sorted()
         var writer = PacketWriter()
@@ -66,8 +69,13 @@ package final class Batch: Sendable {
         guard added.count + removed.count <= AvailabilityLimits.batchNamesMax else {
             throw .tooMuch(.names, limit: AvailabilityLimits.batchNamesMax)
         }
-        (self.owner, self.epoch, self.from, self.to) = (owner, epoch, from, to)
-        (self.added, self.removed, self.signed) = (added, removed, signed)
+        self.owner = owner
+        self.epoch = epoch
+        self.from = from
+        self.to = to
+        self.added = added
+        self.removed = removed
+        self.signed = signed
     }
 
     package func isGenuine(_ signer: any RecordSigner, key: [UInt8]) -> Bool {

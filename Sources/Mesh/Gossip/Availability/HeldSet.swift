@@ -52,7 +52,10 @@ struct HeldSet: Sendable {
     }
 
     mutating func forget(until moment: Moment) {
-        (names, chain, version, mutedUntil) = ([], BatchChain(), 0, moment)
+        names = []
+        chain = BatchChain()
+        version = 0
+        mutedUntil = moment
     }
 
     /// `batch` fits and is genuine.
@@ -64,7 +67,9 @@ struct HeldSet: Sendable {
         names.subtract(batch.removed)
         let room = max(AvailabilityLimits.namesMax - names.count, 0)
         names.formUnion(batch.added.prefix(room))
-        (epoch, version, changedAt) = (batch.epoch, batch.to, moment)
+        epoch = batch.epoch
+        version = batch.to
+        changedAt = moment
         isBehind = false
         chain.append(batch)
     }

@@ -1,4 +1,4 @@
-// ContentLocator about other nodes: taken from their signed batches, dropped with them, for room, or after a lie.
+// Beliefs about other nodes: taken from their signed batches, dropped with them, for room, or after a lie.
 
 extension Holdings {
     mutating func setMembers(_ peers: [Peer]) {

@@ -84,7 +84,10 @@ package struct Holdings: Sendable {
     package init(
         name: NodeName, key: [UInt8], epoch: UInt64, signer: any RecordSigner, seed: UInt64, at moment: Moment
     ) {
-        (self.name, self.key, self.epoch, self.signer) = (name, key, epoch, signer)
+        self.name = name
+        self.key = key
+        self.epoch = epoch
+        self.signer = signer
         choices = SeededChoices(seed: seed)
         now = moment
         exchangeAt = moment + Int64(choices.below(Int(AvailabilityLimits.exchangeInterval)))
@@ -146,6 +149,4 @@ package struct Holdings: Sendable {
     package func count(of node: NodeName) -> Int { slots[node].map { sets[$0].names.count } ?? 0 }
 
     package var ownCount: Int { own.names.count }
-
-    package func isLiar(_ node: NodeName) -> Bool { slots[node].map { sets[$0].isLiar } ?? false }
 }

@@ -59,7 +59,11 @@ struct OwnDigests: Sendable {
     private mutating func forget() {
         let held = log.filter { $0.isAdded && latest[$0.name] == $0.version }
         life += 1
-        (log, latest, version, removals, oldest) = ([], [:], 0, 0, 0)
+        log = []
+        latest = [:]
+        version = 0
+        removals = 0
+        oldest = 0
         for change in held { note(change.name, isAdded: true) }
     }
 
@@ -82,7 +86,8 @@ struct OwnDigests: Sendable {
     }
 
     private func place(after version: UInt64) -> Int {
-        var (low, high) = (0, log.count)
+        var low = 0
+        var high = log.count
         while low < high {
             let middle = (low + high) / 2
             if log[middle].version <= version { low = middle + 1 } else { high = middle }

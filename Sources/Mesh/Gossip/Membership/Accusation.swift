@@ -31,7 +31,10 @@ package final class Accusation: Sendable {
         writer.text(Tag.name, record.name.text)
         writer.number(Tag.incarnation, record.incarnation)
         writer.text(Tag.accuser, accuser.text)
-        (self.charge, name, incarnation, self.accuser) = (charge, record.name, record.incarnation, accuser)
+        self.charge = charge
+        name = record.name
+        incarnation = record.incarnation
+        self.accuser = accuser
         let message = SignedBytes.message(Self.purpose, writer.bytes)
         signed = SignedBytes(body: writer.bytes, signature: signer.signature(of: message))
     }
@@ -55,7 +58,10 @@ package final class Accusation: Sendable {
         guard let charge else { throw .wrong(.accusation) }
         guard let name, let accuser else { throw .missing(.name) }
         guard let incarnation else { throw .missing(.incarnation) }
-        (self.charge, self.name, self.incarnation, self.accuser) = (charge, name, incarnation, accuser)
+        self.charge = charge
+        self.name = name
+        self.incarnation = incarnation
+        self.accuser = accuser
         self.signed = signed
     }
 

@@ -10,8 +10,6 @@ package struct BucketSet: Hashable, Sendable {
 
     init(words: [UInt64]) { self.words = words }
 
-    package var isEmpty: Bool { words.allSatisfy { $0 == 0 } }
-
     package func contains(_ bucket: Int) -> Bool { words[bucket >> 6] >> UInt64(bucket & 63) & 1 == 1 }
 
     package mutating func insert(_ bucket: Int) { words[bucket >> 6] |= 1 << UInt64(bucket & 63) }

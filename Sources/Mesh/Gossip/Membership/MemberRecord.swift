@@ -28,7 +28,10 @@ package final class MemberRecord: Sendable {
         writer.number(Tag.incarnation, incarnation)
         card.write(to: &writer)
         if hasLeft { writer.number(Tag.hasLeft, 1) }
-        (self.name, self.incarnation, self.card, self.hasLeft) = (name, incarnation, card, hasLeft)
+        self.name = name
+        self.incarnation = incarnation
+        self.card = card
+        self.hasLeft = hasLeft
         let message = SignedBytes.message(Self.purpose, writer.bytes)
         signed = SignedBytes(body: writer.bytes, signature: signer.signature(of: message))
         nameHash = name.stableHash
@@ -52,7 +55,10 @@ package final class MemberRecord: Sendable {
         guard let name else { throw .missing(.name) }
         guard let incarnation else { throw .missing(.incarnation) }
         guard !card.peerAddress.isEmpty else { throw .missing(.address) }
-        (self.name, self.incarnation, self.card, self.hasLeft) = (name, incarnation, card, hasLeft)
+        self.name = name
+        self.incarnation = incarnation
+        self.card = card
+        self.hasLeft = hasLeft
         self.signed = signed
         nameHash = name.stableHash
     }

@@ -67,7 +67,8 @@ extension Swim {
 
     private mutating func takeNews() -> [News] {
         guard !news.isEmpty else { return [] }
-        let (table, bytesMax) = (table, Timing.newsBytesMax * Int(meshFactor))
+        let table = table
+        let bytesMax = Timing.newsBytesMax * Int(meshFactor)
         return news.take(bytesMax: bytesMax, sendsMax: timing.newsSends(members: members)) { item in
             guard let slot = table.slot(of: item.name) else { return false }
             let row = table.rows[slot]

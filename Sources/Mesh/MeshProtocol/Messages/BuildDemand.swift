@@ -13,7 +13,9 @@ package struct BuildDemand: Hashable, Sendable {
     package let runningElsewhere: Int
 
     package init(build: String, backlog: Int, runningElsewhere: Int) {
-        (self.build, self.backlog, self.runningElsewhere) = (build, backlog, runningElsewhere)
+        self.build = build
+        self.backlog = backlog
+        self.runningElsewhere = runningElsewhere
     }
 }
 

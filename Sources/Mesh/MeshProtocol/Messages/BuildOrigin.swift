@@ -36,8 +36,11 @@ extension BuildOrigin: Message {
         func text(_ tag: Int, _ name: String) throws(MessageError) -> String {
             try fields.text(tag, name, max: Self.textBytesMax)
         }
-        (caller, command, target) = (try text(1, "caller"), try text(2, "command"), try text(3, "target"))
-        (source, ref) = (try text(4, "source"), try text(5, "ref"))
+        caller = try text(1, "caller")
+        command = try text(2, "command")
+        target = try text(3, "target")
+        source = try text(4, "source")
+        ref = try text(5, "ref")
         commandStartedAt = try fields.count(6, "commandStartedAt")
         tags = try fields.texts(7, "tags", max: Self.listMax).map(Self.cut)
         links = try fields.texts(8, "links", max: Self.listMax).map(Self.cut)

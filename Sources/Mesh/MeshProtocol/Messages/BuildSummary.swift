@@ -56,7 +56,9 @@ package struct BuildSummary: Hashable, Sendable {
     package private(set) var groupID: String
 
     package init(owner: String, buildClass: String, nonce: String) {
-        (self.owner, self.buildClass, self.nonce) = (owner, buildClass, nonce)
+        self.owner = owner
+        self.buildClass = buildClass
+        self.nonce = nonce
         id = Self.id(of: [owner, buildClass, nonce])
         groupID = id
     }
@@ -66,7 +68,7 @@ package struct BuildSummary: Hashable, Sendable {
         groupID = Self.id(of: [owner, buildClass, origin.command, origin.caller])
     }
 
-    /// Also a valid name for a group of `ShippedOrder`.
+    /// Also a valid name for a group of `ShippedRequest`.
     package static func id(of parts: [String]) -> String {
         String(BlobDigest(of: Array(parts.joined(separator: "\0").utf8)).hex.prefix(16))
     }
@@ -121,17 +123,22 @@ extension BuildSummary: Message {
             try fields.text(tag, name, max: Self.textBytesMax)
         }
         self.init(owner: try text(1, "owner"), buildClass: try text(2, "class"), nonce: try text(3, "nonce"))
-        (project, commit, repo) = (try text(4, "project"), try text(5, "commit"), try text(6, "repo"))
-        (error, cancelledBy) = (try text(7, "error"), try text(8, "cancelledBy"))
+        project = try text(4, "project")
+        commit = try text(5, "commit")
+        repo = try text(6, "repo")
+        error = try text(7, "error")
+        cancelledBy = try text(8, "cancelledBy")
         startedAt = try fields.count(9, "startedAt")
         guard startedAt < 1 << 43 else { throw MessageError("startedAt", .outOfRange) }
         milliseconds = try fields.count(10, "milliseconds")
         outcome = try fields.choice(11, "outcome")
         isLogTruncated = try fields.flag(12, "isLogTruncated")
         counts = try fields.message(13, "counts")
-        (activeStages, queuedStages) = (try fields.count(14, "active"), try fields.count(15, "queued"))
+        activeStages = try fields.count(14, "active")
+        queuedStages = try fields.count(15, "queued")
         if let origin: BuildOrigin = try fields.optionalMessage(16, "origin") { setOrigin(origin) }
-        (job, branch) = (try text(17, "job"), try text(18, "branch"))
+        job = try text(17, "job")
+        branch = try text(18, "branch")
         scope = try text(19, "scope")
         tenant = try text(20, "tenant")
         source = try text(21, "source")
@@ -151,8 +158,10 @@ extension BuildCounts: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        (built, failed) = (try fields.count(1, "built"), try fields.count(2, "failed"))
-        (repoHits, stepHits) = (try fields.count(3, "repoHits"), try fields.count(4, "stepHits"))
+        built = try fields.count(1, "built")
+        failed = try fields.count(2, "failed")
+        repoHits = try fields.count(3, "repoHits")
+        stepHits = try fields.count(4, "stepHits")
         contentHits = try fields.count(5, "contentHits")
         waitMilliseconds = try fields.count(6, "waitMilliseconds")
         for index in waits.indices { waits[index] = try fields.count(7 + index, "waits") }

@@ -1,4 +1,4 @@
-// The parts of `StepQuery` and `RememberedSteps` about cache mounts, and what a step needs of them.
+// The parts of `StepQuery` and `CachedSteps` about cache mounts, and what a step needs of them.
 package import Digests
 package import RPC
 package import Stages
@@ -38,7 +38,10 @@ private struct WarmCacheMount: Message {
     let use: CacheMountUse
     let warmth: CacheMountWarmth
 
-    init(_ use: CacheMountUse, _ warmth: CacheMountWarmth) { (self.use, self.warmth) = (use, warmth) }
+    init(_ use: CacheMountUse, _ warmth: CacheMountWarmth) {
+        self.use = use
+        self.warmth = warmth
+    }
 
     func write(to fields: inout FieldWriter) {
         fields.message(1, use)
@@ -89,10 +92,12 @@ extension CacheMountNeed: Message {
             generation: try fields.count(3, "generation"))
         fallback = Fallback(rawValue: try fields.count(4, "fallback")) ?? .none
         holders = Array(try fields.texts(5, "holders").prefix(Self.holdersMax))
-        (patience, keepsSpare) = (try fields.count(6, "patience"), try fields.flag(7, "keepsSpare"))
+        patience = try fields.count(6, "patience")
+        keepsSpare = try fields.flag(7, "keepsSpare")
         job = try fields.optionalMessage(8, "job") ?? .unknown
         onOverwrite = OnOverwrite(rawValue: try fields.count(9, "onOverwrite")) ?? .fallBack
-        (saving, hasPartners) = (try fields.count(10, "saving"), try fields.flag(11, "hasPartners"))
+        saving = try fields.count(10, "saving")
+        hasPartners = try fields.flag(11, "hasPartners")
     }
 }
 
@@ -167,8 +172,10 @@ extension CacheMountCopy: Message {
         self.init(
             writes: try fields.blobDigests(1, "writes"), missing: try fields.blobDigests(2, "missing"),
             generation: try fields.count(3, "generation"))
-        (untrackedUntil, moveTime) = (try fields.optionalCount(4, "untrackedUntil"), try fields.count(5, "moveTime"))
-        let (lost, jobs) = (try fields.blobDigests(6, "overwritten"), try fields.blobDigests(7, "overwrittenBy"))
+        untrackedUntil = try fields.optionalCount(4, "untrackedUntil")
+        moveTime = try fields.count(5, "moveTime")
+        let lost = try fields.blobDigests(6, "overwritten")
+        let jobs = try fields.blobDigests(7, "overwrittenBy")
         for (write, job) in zip(lost, jobs) { noteOverwritten(write, by: job) }
     }
 }
@@ -186,7 +193,10 @@ package struct CacheMountTransfer: Message, Hashable, Sendable {
     package static let bytesMax = 256 << 10
 
     package init(partition: String, directory: BlobDigest, need: CacheMountNeed, history: [UInt8] = []) {
-        (self.partition, self.directory, self.need, self.history) = (partition, directory, need, history)
+        self.partition = partition
+        self.directory = directory
+        self.need = need
+        self.history = history
     }
 
     package func write(to fields: inout FieldWriter) {

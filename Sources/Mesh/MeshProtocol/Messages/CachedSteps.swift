@@ -25,7 +25,7 @@ package struct StepQuery: Hashable, Sendable {
 }
 
 /// Decoding checks no signature. Whoever uses a record must do that.
-package struct RememberedSteps: Hashable, Sendable {
+package struct CachedSteps: Hashable, Sendable {
     package let steps: [StageDigest: StepRecord]
     package let caches: CacheMountReport
     /// From a remote cache: its repository, and the gzip blobs in which that has the steps' layers.
@@ -35,7 +35,8 @@ package struct RememberedSteps: Hashable, Sendable {
     package var hasFailed = false
 
     package init(steps: [StageDigest: StepRecord], caches: CacheMountReport = CacheMountReport()) {
-        (self.steps, self.caches) = (steps, caches)
+        self.steps = steps
+        self.caches = caches
     }
 }
 
@@ -62,7 +63,7 @@ extension StepQuery: Message {
     }
 }
 
-/// The statement is not part of the message: `RememberedSteps` sends each certificate once.
+/// The statement is not part of the message: `CachedSteps` sends each certificate once.
 extension StepRecord: Message {
     package func write(to fields: inout FieldWriter) {
         fields.message(1, layer)
@@ -153,7 +154,8 @@ private struct KeyedStepRecord: Message {
         digest = try fields.stageDigest(1, "digest")
         step = try fields.message(2, "step")
         guard try fields.nextTag() == 3 else {
-            (statement, place) = (nil, 0)
+            statement = nil
+            place = 0
             return
         }
         (statement, place) = try fields.group(3, "statement") { fields throws(MessageError) in
@@ -163,7 +165,7 @@ private struct KeyedStepRecord: Message {
     }
 }
 
-extension RememberedSteps: Message {
+extension CachedSteps: Message {
     package func write(to fields: inout FieldWriter) {
         var places: [[UInt8]: Int] = [:]
         var certificates: [[UInt8]] = []

@@ -6,7 +6,7 @@ import Stages
 package struct EarlierLayers: Hashable, Sendable {
     /// The watcher of the earlier request.
     package let request: String
-    /// The numbers of its first entries that are left out of `ExecRequest.parent` and of `ShippedOrder.layers`.
+    /// The numbers of its first entries that are left out of `ExecRequest.parent` and of `ShippedRequest.layers`.
     package let parentCount: Int
     package let shippedCount: Int
 }
@@ -17,7 +17,7 @@ package struct RequestLayers: Sendable {
     private let parent: [LayerID]
     private let shipped: [ShippedLayer]
 
-    package init(of order: ShippedOrder) {
+    package init(of order: ShippedRequest) {
         request = order.watcher
         parent = order.order.parent.layers
         shipped = order.layers
@@ -25,13 +25,13 @@ package struct RequestLayers: Sendable {
 
     package var count: Int { max(parent.count, shipped.count) }
 
-    package func shared(with order: ShippedOrder) -> EarlierLayers {
+    package func shared(with order: ShippedRequest) -> EarlierLayers {
         EarlierLayers(
             request: request, parentCount: zip(parent, order.order.parent.layers).prefix { $0 == $1 }.count,
             shippedCount: zip(shipped, order.layers).prefix { $0 == $1 }.count)
     }
 
-    package func shorten(_ order: ShippedOrder) -> ShippedOrder {
+    package func shorten(_ order: ShippedRequest) -> ShippedRequest {
         let shared = shared(with: order)
         var short = order.replacing(
             parent: Array(order.order.parent.layers[shared.parentCount...]),
@@ -41,7 +41,7 @@ package struct RequestLayers: Sendable {
     }
 
     /// Nil if the order names more layers than this request had, or than an image can have.
-    package func complete(_ order: ShippedOrder) -> ShippedOrder? {
+    package func complete(_ order: ShippedRequest) -> ShippedRequest? {
         guard let earlier = order.earlier, earlier.parentCount <= parent.count, earlier.shippedCount <= shipped.count,
             earlier.parentCount + order.order.parent.layers.count <= Manifest.layersMax
         else { return nil }
@@ -51,8 +51,8 @@ package struct RequestLayers: Sendable {
     }
 }
 
-extension ShippedOrder {
-    fileprivate func replacing(parent: [LayerID], shipped: [ShippedLayer]) -> ShippedOrder {
+extension ShippedRequest {
+    fileprivate func replacing(parent: [LayerID], shipped: [ShippedLayer]) -> ShippedRequest {
         var order = order
         order.parent = StageContent(root: order.parent.root, layers: parent, changes: order.parent.changes)
         var replaced = replacing(order)

@@ -110,7 +110,10 @@ private struct SourceWords: Message {
     let stage: StageIndex
     let words: [DigestWord]
 
-    init(_ stage: StageIndex, _ words: [DigestWord]) { (self.stage, self.words) = (stage, words) }
+    init(_ stage: StageIndex, _ words: [DigestWord]) {
+        self.stage = stage
+        self.words = words
+    }
 
     func write(to fields: inout FieldWriter) {
         fields.message(1, stage)
@@ -126,7 +129,10 @@ private struct SourceContent: Message {
     let stage: StageIndex
     let content: StageContent
 
-    init(_ stage: StageIndex, _ content: StageContent) { (self.stage, self.content) = (stage, content) }
+    init(_ stage: StageIndex, _ content: StageContent) {
+        self.stage = stage
+        self.content = content
+    }
 
     func write(to fields: inout FieldWriter) {
         fields.message(1, stage)

@@ -6,12 +6,14 @@ import Stages
 package struct HandoverRequest: Hashable, Sendable {
     /// The class of the builds that use `steps`.
     package let partition: String
-    package let steps: RememberedSteps
+    package let steps: CachedSteps
     /// The peer fetches them from the caller.
     package let layers: [ShippedLayer]
 
-    package init(partition: String, steps: RememberedSteps, layers: [ShippedLayer]) {
-        (self.partition, self.steps, self.layers) = (partition, steps, layers)
+    package init(partition: String, steps: CachedSteps, layers: [ShippedLayer]) {
+        self.partition = partition
+        self.steps = steps
+        self.layers = layers
     }
 }
 

@@ -109,7 +109,10 @@ package struct LedgerPlace: Hashable, Sendable {
     package let last: StageID
     package let version: Int64
 
-    package init(last: StageID, version: Int64) { (self.last, self.version) = (last, version) }
+    package init(last: StageID, version: Int64) {
+        self.last = last
+        self.version = version
+    }
 }
 
 package struct LedgerRecords: Hashable, Sendable {
@@ -131,7 +134,10 @@ package struct LedgerVoter: Hashable, Sendable {
     /// `host:port` of its peers listener; empty where the node that answers has not met it.
     package let address: String
 
-    package init(name: String, address: String) { (self.name, self.address) = (name, address) }
+    package init(name: String, address: String) {
+        self.name = name
+        self.address = address
+    }
 }
 
 package enum LedgerAnswer: Hashable, Sendable {

@@ -2,7 +2,7 @@
 package import RPC
 package import Stages
 
-package struct NodeCard: Hashable, Sendable {
+package struct NodeInfo: Hashable, Sendable {
     /// Orders that may wait on a node.
     package static let waitersMax = 10_000
 
@@ -51,7 +51,7 @@ package struct NodeCard: Hashable, Sendable {
     /// Orders that take slots of a class, whoever gave them and of whatever class they are: those that don't fit in the slots
     /// which the class can't use. No more than there can be, whatever the node says.
     package func orders(inSlotsOf buildClass: String) -> Int {
-        let orders = min(running, NodeCard.waitersMax) + min(waiting, NodeCard.waitersMax)
+        let orders = min(running, NodeInfo.waitersMax) + min(waiting, NodeInfo.waitersMax)
         return max(orders - (slots - slots(of: buildClass)), 0)
     }
 
@@ -95,7 +95,10 @@ package struct ClassSlots: Hashable, Sendable {
     package let buildClass: String
     package let slots: Int
 
-    package init(buildClass: String, slots: Int) { (self.buildClass, self.slots) = (buildClass, slots) }
+    package init(buildClass: String, slots: Int) {
+        self.buildClass = buildClass
+        self.slots = slots
+    }
 }
 
 package struct MemberRow: Hashable, Sendable {
@@ -134,7 +137,7 @@ package struct MemberRows: Hashable, Sendable {
     package init(rows: [MemberRow]) { self.rows = rows }
 }
 
-extension NodeCard: Message {
+extension NodeInfo: Message {
     package func write(to fields: inout FieldWriter) {
         fields.text(1, name)
         fields.text(2, version)

@@ -1,9 +1,9 @@
 // What a node does when it is called: the protocol that a node fulfils, without links and coders.
 package import RPC
 
-/// The distributed actor `NodeDesk` is a thin shell over it.
+/// The distributed actor `NodeService` is a thin shell over it.
 package protocol NodeServices: Sendable {
-    func card() async -> NodeCard
+    func card() async -> NodeInfo
     func report(_ demand: BuildDemand) async -> BuildSlots
     /// Calls `offer` once a slot is idle, and reserves that for the build which accepts it, until the task is cancelled.
     func offerSlot(_ request: SlotRequest, to peer: PeerIdentity, _ offer: SlotTaker.Decision) async
@@ -11,7 +11,7 @@ package protocol NodeServices: Sendable {
     func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer
     // What looks at disks runs beside the desk, which would answer nobody else meanwhile.
-    @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps
+    @concurrent func remembered(_ query: StepQuery) async -> CachedSteps
     @concurrent func usage(_ query: UsageQuery) async -> NodeUsage
     /// Throws `CallError.refused` for a caller that may not build as the query's class.
     @concurrent func probe(_ query: RegistryQuery, from peer: PeerIdentity) async throws -> RegistryAnswer
@@ -20,7 +20,7 @@ package protocol NodeServices: Sendable {
     @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer
     @concurrent func patchConflict(_ query: PatchQuery) async -> PatchAnswer
     /// The caller is `IncomingCall.current?.peer`; nil for one in this process.
-    @concurrent func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome
+    @concurrent func perform(_ order: ShippedRequest, events: EventQueue) async -> ShardOutcome
     func claim(_ query: ClaimQuery, from peer: PeerIdentity) async -> ClaimAnswers
     func refresh(_ claims: ClaimRefresh, from peer: PeerIdentity) async
     func release(_ releases: ClaimReleases, from peer: PeerIdentity) async

@@ -15,7 +15,10 @@ package struct PatchQuery: Hashable, Sendable {
     package let check: PatchCheck
 
     package init(build: String, partition: String, layers: [BlobDigest], check: PatchCheck) {
-        (self.build, self.partition, self.layers, self.check) = (build, partition, layers, check)
+        self.build = build
+        self.partition = partition
+        self.layers = layers
+        self.check = check
     }
 }
 

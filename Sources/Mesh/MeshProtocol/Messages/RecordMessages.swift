@@ -15,7 +15,9 @@ package struct RecordChunk: Hashable, Sendable {
     package let bytes: [UInt8]
 
     package init(_ stream: RecordStream, at offset: Int, bytes: [UInt8] = []) {
-        (self.stream, self.offset, self.bytes) = (stream, offset, bytes)
+        self.stream = stream
+        self.offset = offset
+        self.bytes = bytes
     }
 }
 
@@ -56,7 +58,8 @@ package struct RecordAnswer: Hashable, Sendable {
     package var deletedUntil: Int64 = 0
 
     package init(builds: [BuildSummary] = [], chunks: [RecordChunk] = []) {
-        (self.builds, self.chunks) = (builds, chunks)
+        self.builds = builds
+        self.chunks = chunks
     }
 }
 
@@ -86,7 +89,8 @@ extension BuildFilter: Message {
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         limit = try fields.count(1, "limit")
-        (idPrefix, project) = (try fields.text(2, "idPrefix"), try fields.text(3, "project"))
+        idPrefix = try fields.text(2, "idPrefix")
+        project = try fields.text(3, "project")
         isRunning = try fields.flag(4, "isRunning")
         startedSince = try fields.count(5, "startedSince")
         isByGroup = try fields.flag(6, "isByGroup")

@@ -10,7 +10,10 @@ package struct SSHRequest: Message, Hashable {
     /// As `SSHExchange` takes them.
     package let messages: [[UInt8]]
 
-    package init(agent: String, messages: [[UInt8]]) { (self.agent, self.messages) = (agent, messages) }
+    package init(agent: String, messages: [[UInt8]]) {
+        self.agent = agent
+        self.messages = messages
+    }
 
     package func write(to fields: inout FieldWriter) {
         fields.text(1, agent)

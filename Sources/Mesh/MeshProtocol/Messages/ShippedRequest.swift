@@ -6,7 +6,7 @@ import Scheduling
 package import Stages
 
 /// Roots of contents are scratch or bases.
-package struct ShippedOrder: Sendable {
+package struct ShippedRequest: Sendable {
     /// Name of the build: for fairness, logs and claims. `[a-z0-9-]`, 1 to 64 bytes.
     package let build: String
     package let order: ExecRequest
@@ -21,7 +21,7 @@ package struct ShippedOrder: Sendable {
     package var caller = ""
     /// The rest of the shard: the node makes them after this one, on what it made. A node of a version that does not know of
     /// them makes this one only, and is asked again.
-    package internal(set) var following: [ShippedOrder]
+    package internal(set) var following: [ShippedRequest]
     /// The groups whose builds share slots as one, the widest first: a server's caller, and that caller's command. Older nodes
     /// ignore them.
     package internal(set) var groups: [String]
@@ -37,7 +37,7 @@ package struct ShippedOrder: Sendable {
 
     package init(
         build: String, order: ExecRequest, contexts: [ShippedContext], layers: [ShippedLayer], secrets: [ShippedSecret],
-        watcher: String, partition: String, following: [ShippedOrder] = [], groups: [String] = []
+        watcher: String, partition: String, following: [ShippedRequest] = [], groups: [String] = []
     ) {
         self.build = build
         self.order = order
@@ -78,7 +78,7 @@ package enum StageOutcome: Sendable {
     case recalled
 }
 
-extension ShippedOrder: Message {
+extension ShippedRequest: Message {
     package func write(to fields: inout FieldWriter) {
         fields.text(1, build)
         fields.message(2, order)
@@ -158,7 +158,8 @@ extension StageOutcome: Message {
         case 1: self = .made(try fields.message(1, "made"))
         case 2:
             self = try fields.group(2, "failed") { fields throws(MessageError) in
-                let (message, isRetryable) = (try fields.text(1, "message"), try fields.flag(2, "isRetryable"))
+                let message = try fields.text(1, "message")
+                let isRetryable = try fields.flag(2, "isRetryable")
                 let memory: Int64 = try fields.count(8, "memory")
                 return memory > 0
                     ? .outOfMemory(message: message, memory: memory)

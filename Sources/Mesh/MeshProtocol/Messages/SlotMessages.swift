@@ -24,7 +24,7 @@ package struct SlotReply: Hashable, Sendable {
 }
 
 package struct RecallRequest: Hashable, Sendable {
-    /// `ShippedOrder.watcher` of the request whose step is queued.
+    /// `ShippedRequest.watcher` of the request whose step is queued.
     package let watcher: String
 
     package init(watcher: String) { self.watcher = watcher }

@@ -35,7 +35,8 @@ extension TerminalReply: Message {
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(try fields.choice(1, "state"))
         input = try fields.data(2, "input", max: chunkBytesMax)
-        (columns, rows) = (try fields.count(3, "columns"), try fields.count(4, "rows"))
+        columns = try fields.count(3, "columns")
+        rows = try fields.count(4, "rows")
         kind = try fields.text(5, "kind")
     }
 }

@@ -9,7 +9,9 @@ package struct UsageQuery: Hashable, Sendable {
     package let count: UInt8
 
     package init(start: UInt32 = 0, minutes: UInt16 = 0, count: UInt8 = 0) {
-        (self.start, self.minutes, self.count) = (start, minutes, count)
+        self.start = start
+        self.minutes = minutes
+        self.count = count
     }
 
     /// Nil for a minute outside of all periods.
@@ -27,7 +29,9 @@ package struct NodeUsage: Hashable, Sendable {
     package let servedBytes: [Int64]
 
     package init(diskBytes: Int64, freeBytes: Int64, servedBytes: [Int64]) {
-        (self.diskBytes, self.freeBytes, self.servedBytes) = (diskBytes, freeBytes, servedBytes)
+        self.diskBytes = diskBytes
+        self.freeBytes = freeBytes
+        self.servedBytes = servedBytes
     }
 }
 
@@ -61,7 +65,8 @@ extension NodeUsage: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        (diskBytes, freeBytes) = (try fields.count(1, "diskBytes"), try fields.count(2, "freeBytes"))
+        diskBytes = try fields.count(1, "diskBytes")
+        freeBytes = try fields.count(2, "freeBytes")
         let periods: [Period] = try fields.messages(3, "served", max: Int(UInt8.max))
         servedBytes = periods.map(\.bytes)
     }

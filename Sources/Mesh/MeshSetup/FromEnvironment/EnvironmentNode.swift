@@ -31,7 +31,8 @@ package struct EnvironmentNode: Sendable {
         // Joining starts threads before the node does.
         Heap.limitFragmentation()
         let variables = NodeVariables(environment: environment)
-        let (role, directory) = (try variables.role(), variables.directory)
+        let role = try variables.role()
+        let directory = variables.directory
         config = directory.appending(NodeInstallation.configName).string
         let state = try SetupState.read(in: directory)
         guard state != nil || !CertificateFiles.exists(FilePath(config)) else {
@@ -122,7 +123,8 @@ package struct EnvironmentNode: Sendable {
     }
 
     private static func run(_ job: Job, _ logger: Logger) async throws {
-        var (failures, last) = (0, "")
+        var failures = 0
+        var last = ""
         while true {
             do {
                 try await job.work()

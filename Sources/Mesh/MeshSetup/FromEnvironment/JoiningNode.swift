@@ -82,7 +82,8 @@ struct JoiningNode {
         try node.checkHost(node.parse(node.configText(name: variables.name, isVoter: isVoter, [:])))
         let enrolled = try await client.enroll(
             name: variables.name, isNameFixed: false, address: node.address, previous: pair)
-        let (name, response) = (enrolled.issued.peer.name, enrolled.response)
+        let name = enrolled.issued.peer.name
+        let response = enrolled.response
         try MeshJoin.writeLedgerFiles(enrolled, to: node.directory)
         try ClientConfig(issued: enrolled.issued, key: enrolled.key, authority: client.authority)
             .writeCertificates(to: node.directory)

@@ -36,7 +36,11 @@ struct MeshSecrets: Sendable {
             return try CertificateSubject(name: "ci-server", role: .client, classes: classes)
         }
         clients = [("identity", jobs)] + (servers.map { [("server", $0)] } ?? [])
-        (self.prefix, self.node, self.voters, clientAddress, self.logger) = (prefix, node, voters, address, logger)
+        self.prefix = prefix
+        self.node = node
+        self.voters = voters
+        clientAddress = address
+        self.logger = logger
     }
 
     /// Returns when volume and Secret have the same CA.

@@ -70,8 +70,10 @@ struct NodeVariables: Sendable {
 
     func installation(at host: HostAddress) throws -> NodeInstallation {
         var options = NodeOptions()
-        (options.directory, options.store) = (self["DIR"], self["STORE"])
-        (options.extraConfig, options.service) = (self["EXTRA_CONFIG"], .manual)
+        options.directory = self["DIR"]
+        options.store = self["STORE"]
+        options.extraConfig = self["EXTRA_CONFIG"]
+        options.service = .manual
         options.address = self["ADDRESS"]
         options.port = try value("PEER_PORT") { text in
             guard let port = Int(text), (1...65_535).contains(port) else { throw UsageError("write 1 to 65535") }

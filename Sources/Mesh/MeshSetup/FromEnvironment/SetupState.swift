@@ -24,8 +24,14 @@ struct SetupState: Codable {
     /// Of a node that has the CA.
     let name: String?
 
-    init(_ membership: Membership) { (self.membership, name) = (membership, nil) }
-    init(authority name: String) { (membership, self.name) = (nil, name) }
+    init(_ membership: Membership) {
+        self.membership = membership
+        name = nil
+    }
+    init(authority name: String) {
+        membership = nil
+        self.name = name
+    }
 
     static func read(in directory: FilePath) throws -> Self? {
         let path = directory.appending(fileName)

@@ -19,7 +19,9 @@ struct ProjectImages: Sendable {
     private static let rejectedSuffix = "-rejected"
 
     init(store: Store, files: RegistryFiles, cores: Int) {
-        (self.store, self.files, self.cores) = (store, files, cores)
+        self.store = store
+        self.files = files
+        self.cores = cores
     }
 
     /// Projects whose names no registry takes are left out.
@@ -48,7 +50,8 @@ struct ProjectImages: Sendable {
             else { return nil }
             manifests.append(EncodedDocument(bytes: served.bytes, mediaType: served.mediaType).descriptor)
         }
-        let (index, folder) = (stages.index(of: manifests).encoded(), RepoDirectory(repo, in: files))
+        let index = stages.index(of: manifests).encoded()
+        let folder = RepoDirectory(repo, in: files)
         if try !folder.hasManifest(index.digest) || store.blobs.verifiedSize(index.digest) == nil {
             try keep(index, for: index.digest, in: folder)
         }

@@ -35,7 +35,9 @@ package final class RegistryClaims: StoreClaims {
     package init(
         _ contents: StoredContents, _ parts: ManifestParts = ManifestParts(), caches: [RepoPattern] = [], now: Int64
     ) {
-        (self.contents, self.parts, self.caches) = (contents, parts, caches)
+        self.contents = contents
+        self.parts = parts
+        self.caches = caches
         self.now = now
     }
 
@@ -46,7 +48,8 @@ package final class RegistryClaims: StoreClaims {
 
     private func claims(of repo: RepoName) throws -> [StoreClaim] {
         let folder = contents.folder(repo)
-        let (manifests, packed) = (Set(try folder.manifests()), Set(try folder.packed()))
+        let manifests = Set(try folder.manifests())
+        let packed = Set(try folder.packed())
         // What is kept of elsewhere, or packed of a local image, comes again.
         let pushed = manifests.subtracting(packed).filter { !folder.isFetched($0) }
         let tags = try Self.tags(in: folder)
@@ -93,7 +96,8 @@ package final class RegistryClaims: StoreClaims {
     private func whole(
         _ roots: Set<BlobDigest>, among manifests: Set<BlobDigest>, _ folder: RepoDirectory
     ) throws -> Set<BlobDigest> {
-        var (found, open) = (roots, Array(roots))
+        var found = roots
+        var open = Array(roots)
         while let manifest = open.popLast() {
             let referrers = try folder.referrers(of: manifest).filter { !folder.isFetched($0) }
             for part in try parts.parts(of: manifest, in: contents.store.blobs) + referrers

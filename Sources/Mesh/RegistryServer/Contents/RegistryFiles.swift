@@ -77,11 +77,6 @@ struct RegistryFiles: Sendable {
         return try Directory(path).names().map { String(decoding: $0, as: UTF8.self) }.sorted()
     }
 
-    /// Makes names in the folder outlive a crash of the machine.
-    func sync(_ path: FilePath) throws {
-        do { try Kernel.syncDirectory(path) } catch { throw Self.failure(error, "sync", path) }
-    }
-
     private func makeFolders(_ path: FilePath) throws {
         if contains(path) { return }
         var folder = root

@@ -100,7 +100,8 @@ struct RepoDirectory: Sendable {
         if isFetched { try files.mark(fetchedPath(digest)) } else { _ = try files.remove(fetchedPath(digest)) }
     }
     func removeBlob(_ digest: BlobDigest) throws -> Bool {
-        let (pushed, fetched) = (try files.remove(blobPath(digest)), try files.remove(fetchedPath(digest)))
+        let pushed = try files.remove(blobPath(digest))
+        let fetched = try files.remove(fetchedPath(digest))
         return pushed || fetched
     }
     /// Those that were pushed.

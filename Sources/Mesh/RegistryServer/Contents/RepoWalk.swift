@@ -28,7 +28,9 @@ struct RepoWalk {
 
     /// - Parameter isWhole: to the end, whatever it costs, and with repos whose first manifest is yet to come.
     init(_ files: RegistryFiles, after last: String?, isWhole: Bool = false) {
-        (self.files, self.last, self.isWhole) = (files, last, isWhole)
+        self.files = files
+        self.last = last
+        self.isWhole = isWhole
     }
 
     /// Nil after the last one.

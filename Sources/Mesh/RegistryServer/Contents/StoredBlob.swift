@@ -9,7 +9,9 @@ package final class StoredBlob: Sendable {
 
     /// Takes over `file`, and closes it with its last reference.
     package init(_ digest: BlobDigest, size: Int64, file: FileDescriptor) {
-        (self.digest, self.size, self.file) = (digest, size, file)
+        self.digest = digest
+        self.size = size
+        self.file = file
     }
 
     deinit { try? file.close() }

@@ -44,7 +44,8 @@ package struct StoredContents: RegistryContents {
     package func isReadOnly(_ repo: RepoName) throws -> Bool { try projects.contains(repo) }
 
     package func tags(of repo: RepoName) throws -> [String]? {
-        let (own, folder) = (try projects.tags(of: repo), folder(repo))
+        let own = try projects.tags(of: repo)
+        let folder = folder(repo)
         guard !own.isEmpty || folder.exists else { return nil }
         let pushed = try folder.tags()
         return own.isEmpty ? pushed : Set(own).union(pushed).sorted()

@@ -1,12 +1,18 @@
-// Blobs: whole or in part, from the disk or as they arrive from elsewhere.
+// Answers requests that read or delete a blob.
 import Digests
 import HTTPMessages
 import HTTPTypes
 import SystemPackage
 
-extension RegistryService {
+/// `BlobHandler` serves a blob or a range of it, from disk or while it arrives from a peer or an upstream.
+struct BlobHandler: Sendable {
+    let gate: RegistryGate
+    let contents: any RegistryContents
+    let parts: PullThrough
+    let log: @Sendable (String) -> Void
+
     func blob(_ digest: BlobDigest, _ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.pull, repo, request)
+        try await gate.require(.pull, repo, request)
         guard let place = try await parts.blob(digest, of: repo) else { throw Self.unknown(digest, repo) }
         let size = place.size
         var fields: HTTPFields = [
@@ -27,7 +33,7 @@ extension RegistryService {
         }
     }
 
-    /// A range of other bytes than these is none.
+    /// A range is ignored if `If-Range` names other content.
     private static func range(_ fields: HTTPFields, _ digest: BlobDigest, size: Int64) -> ByteRange {
         if let condition = fields[.ifRange], condition != EntityTags.text(digest) { return .whole }
         return ByteRange.read(fields[.range], size: size)
@@ -52,18 +58,18 @@ extension RegistryService {
         }
     }
 
-    /// The caller gave up: nothing is wrong here.
+    /// A caller that disconnects is no error of this node.
     private static func isLeaving(_ error: any Error) -> Bool { error is Body.Failure || error is CancellationError }
 
-    static func unknown(_ digest: BlobDigest, _ repo: RepoName) -> RegistryRefusal {
+    private static func unknown(_ digest: BlobDigest, _ repo: RepoName) -> RegistryRefusal {
         RegistryRefusal(.blobUnknown, "\(repo) has no blob \(digest)")
     }
 
     func deleteBlob(
         _ digest: BlobDigest, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
-        try await require(.delete, repo, request)
-        try requireWritable(repo)
+        try await gate.require(.delete, repo, request)
+        try gate.requireWritable(repo)
         guard try contents.unlink(digest, from: repo) else { throw Self.unknown(digest, repo) }
         return .empty(.accepted)
     }

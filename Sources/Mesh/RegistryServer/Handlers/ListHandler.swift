@@ -1,17 +1,28 @@
-// Lists: tags of a repo, repos, and what refers to a manifest; each in pages, of this node and others together.
+// Answers requests for the tags of a repo, the catalog, and the referrers of a manifest.
 import Digests
 import HTTPMessages
 import HTTPTypes
 import Images
 
-extension RegistryService {
+/// `ListHandler` serves lists in pages, merging this node's entries with those of its peers and upstreams. It limits how
+/// many requests ask other hosts at once.
+struct ListHandler: Sendable {
+    let gate: RegistryGate
+    let contents: any RegistryContents
+    let missing: (any MissingContents)?
+    let listers: CallerLimits
+    let silent: SilentSources
+    let timeMax: Duration
+    let counterBook: CounterBook
+    let log: @Sendable (String) -> Void
+
     func tags(_ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.pull, repo, request)
+        try await gate.require(.pull, repo, request)
         let page = try Page(request.query)
         let permit = try permitForList(request)
         defer { withExtendedLifetime(permit) {} }
         let upstream = await upstreamTags(of: repo, page)
-        let withRemembered = parts.missing == nil ? isPeerAsking(request) : upstream.failure != nil
+        let withRemembered = missing == nil ? isPeerAsking(request) : upstream.failure != nil
         let names = try tags(of: repo, upstream.tags, withRemembered: withRemembered).map { page.window(of: $0) }
         let answer = try await merged(.tags(repo, withRemembered: withRemembered)) { last, count in
             names.map { ListPage($0, after: last, count: count) }
@@ -26,7 +37,7 @@ extension RegistryService {
         }
     }
 
-    /// Nil when this node has no such repo.
+    /// Returns nil if this node has no such repo.
     private func tags(of repo: RepoName, _ upstream: [String]?, withRemembered: Bool) throws -> [String]? {
         let own = try contents.tags(of: repo)
         let others = try upstream ?? (withRemembered ? contents.rememberedTags(of: repo) : [])
@@ -35,9 +46,9 @@ extension RegistryService {
         return others.isEmpty ? own : Set(own).union(others).sorted()
     }
 
-    /// What tags there are now only the upstream knows; where it can't be asked, what was known of it counts.
+    /// Only the upstream knows the current tags. If it cannot be reached, the cached ones are listed.
     private func upstreamTags(of repo: RepoName, _ page: Page) async -> (tags: [String]?, failure: MissingFailure?) {
-        guard let missing = parts.missing else { return (nil, nil) }
+        guard let missing else { return (nil, nil) }
         do {
             return (try await missing.upstreamTags(of: repo, isNewList: page.last == nil), nil)
         } catch { return (nil, MissingFailure("\(error)")) }
@@ -47,34 +58,34 @@ extension RegistryService {
         request.query[RegistryList.rememberedName] == RegistryList.rememberedValue
     }
 
-    /// Only the repos that the caller may pull.
+    /// Lists only the repos that the caller may pull.
     func catalog(_ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.pull, nil, request)
+        try await gate.require(.pull, nil, request)
         let page = try Page(request.query)
         let permit = try permitForList(request)
         defer { withExtendedLifetime(permit) {} }
-        let (asker, rights, contents) = (request.asker, rights, contents)
+        let asker = request.asker
         let answer = try await merged(.catalog) { last, count in
             ListPage(try contents.repos(after: last, count: count + 1).map(\.text), after: nil, count: count)
         }.answer(page) { name in
             guard let repo = RepoName(name) else { return false }
-            return await rights.may(.pull, repo, asker) == .allowed
+            return await gate.rights.may(.pull, repo, asker) == .allowed
         }
         return try document(answer, page, .catalog) { try CatalogDocument(repositories: $0.map(\.name)).json }
     }
 
-    /// An empty list where nothing refers to it, or it does not exist. The upstream of the repo is one more who is asked:
-    /// what refers to a manifest may be anywhere, and stays where it was pushed.
+    /// The list is empty if the manifest has no referrers or does not exist. The repo's upstream is asked too, since a
+    /// referrer stays where it was pushed.
     func referrers(
         of subject: BlobDigest, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
-        try await require(.pull, repo, request)
+        try await gate.require(.pull, repo, request)
         let page = try Page(request.query)
         let permit = try permitForList(request)
         defer { withExtendedLifetime(permit) {} }
         let filter = request.query["artifactType"]
         let list = RegistryList.referrers(subject, repo)
-        let upstream = try parts.missing?.upstreamReferrers(of: subject, in: repo, isNewList: page.last == nil)
+        let upstream = try missing?.upstreamReferrers(of: subject, in: repo, isNewList: page.last == nil)
         let answer = try await merged(list, upstream) { last, count in
             let names = try contents.referrers(of: subject, in: repo).map(\.description)
             return try await described(ListPage.rest(of: names, after: last), of: repo, count: count)
@@ -88,8 +99,7 @@ extension RegistryService {
         }
     }
 
-    /// The first `count` of the manifests that are there, with what they say of themselves; fewer where that is enough for
-    /// one answer.
+    /// Describes the first `count` of the manifests that exist, or fewer if they fill a response.
     private func described(_ names: ArraySlice<String>, of repo: RepoName, count: Int) async throws -> ListPage {
         var found = ListPage([], hasMore: false)
         var byteCount = 0
@@ -108,9 +118,9 @@ extension RegistryService {
 
     // MARK: All lists
 
-    /// Nil where nobody else is asked.
+    /// Returns nil if this registry asks no other host.
     private func permitForList(_ request: RegistryRequest) throws -> CallerLimits.Permit? {
-        guard parts.missing != nil else { return nil }
+        guard missing != nil else { return nil }
         guard let permit = listers.enter(request.served.caller) else {
             counterBook.change { $0.refusedByLimits += 1 }
             throw RegistryRefusal(.tooManyRequests, "too many concurrent list requests", fields: [.retryAfter: "1"])
@@ -118,10 +128,10 @@ extension RegistryService {
         return permit
     }
 
-    /// Of an answer without what the upstream would say now.
+    /// Returns the headers of a response that lacks the upstream's current entries.
     private func staleFields() -> HTTPFields {
         counterBook.change { $0.staleAnswers += 1 }
-        return [.warning: Self.staleWarning]
+        return [.warning: ManifestHandler.staleWarning]
     }
 
     private func merged(
@@ -129,8 +139,8 @@ extension RegistryService {
         own: @escaping @Sendable (_ last: String?, _ count: Int) async throws -> ListPage?
     ) -> MergedList {
         MergedList(
-            list: list, own: own, others: (parts.missing?.listSources ?? []) + (upstream.map { [$0] } ?? []),
-            silent: silent, timeMax: limits.listTimeMax, log: log)
+            list: list, own: own, others: (missing?.listSources ?? []) + (upstream.map { [$0] } ?? []),
+            silent: silent, timeMax: timeMax, log: log)
     }
 
     private func document(

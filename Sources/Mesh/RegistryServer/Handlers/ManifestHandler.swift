@@ -1,14 +1,21 @@
-// Manifests: served by tag or digest in a form that the caller can read; pushed only when all they name is there.
+// Answers requests that read, push or delete a manifest.
 import Digests
 import HTTPMessages
 import HTTPTypes
 import Images
 
-extension RegistryService {
+/// `ManifestHandler` serves a manifest by tag or digest in a media type that the caller accepts. It stores a pushed manifest
+/// only if the repo has everything that the manifest refers to.
+struct ManifestHandler: Sendable {
+    let gate: RegistryGate
+    let contents: any RegistryContents
+    let parts: PullThrough
+    let counterBook: CounterBook
+
     func manifest(
         _ reference: ManifestReference, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
-        try await require(.pull, repo, request)
+        try await gate.require(.pull, repo, request)
         guard let found = try await found(reference, repo) else { throw Self.unknown(reference, repo) }
         let accepted = AcceptedTypes(request.fields[values: .accept])
         let manifest = try await readable(found.manifest, reference, repo, accepted)
@@ -26,7 +33,7 @@ extension RegistryService {
         return .document(manifest.bytes, type: manifest.mediaType.name, fields: fields)
     }
 
-    /// Nobody could be asked whether it is still so (RFC 7234 5.5.1).
+    /// This warning marks a response that could not be revalidated (RFC 7234 5.5.1).
     static let staleWarning = "110 - \"Response is Stale\""
 
     private func found(_ reference: ManifestReference, _ repo: RepoName) async throws -> PullThrough.StoredAnswer? {
@@ -63,8 +70,8 @@ extension RegistryService {
     func putManifest(
         _ reference: ManifestReference, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
-        try await require(.push, repo, request)
-        try requireWritable(repo)
+        try await gate.require(.push, repo, request)
+        try gate.requireWritable(repo)
         let manifest = try await received(request)
         var tag: String?
         switch reference {
@@ -102,7 +109,7 @@ extension RegistryService {
         } catch let error as ImageError { throw RegistryRefusal(.manifestInvalid, "\(error)") }
     }
 
-    /// All that it names is in this repo, as long as it says.
+    /// Checks that the repo has each part, with the size that the manifest gives.
     private func checkParts(of manifest: StoredManifest, _ repo: RepoName) async throws {
         for part in manifest.parts {
             let size: Int64?
@@ -124,8 +131,8 @@ extension RegistryService {
     func deleteManifest(
         _ reference: ManifestReference, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
-        try await require(.delete, repo, request)
-        try requireWritable(repo)
+        try await gate.require(.delete, repo, request)
+        try gate.requireWritable(repo)
         let isRemoved =
             switch reference {
             case .tag(let tag): try contents.removeTag(tag, from: repo)

@@ -1,9 +1,14 @@
-// Who comes in: the check before everything else, the base path and the way to tokens.
+// Checks the rights of a request, and answers the base path and token requests.
 import HTTPMessages
 import HTTPTypes
 
-extension RegistryService {
-    /// The same answer whether or not the repo exists.
+/// `RegistryGate` refuses callers that lack a right, and counts those refusals. Handlers call it before they read the store.
+struct RegistryGate: Sendable {
+    let rights: any RegistryRights
+    let contents: any RegistryContents
+    let counterBook: CounterBook
+
+    /// The refusal is the same whether or not the repo exists.
     func require(_ action: RegistryAction, _ repo: RepoName?, _ request: RegistryRequest) async throws {
         switch await rights.may(action, repo, request.asker) {
         case .allowed: return

@@ -1,16 +1,26 @@
-// Pushing blobs: at once, in chunks that go on where a cut connection ended, or by mounting another repo's.
+// Answers requests that push a blob.
 import BlobStore
 import Digests
 import HTTPMessages
 import HTTPTypes
 
-extension RegistryService {
+/// `UploadHandler` receives a blob in one request, in chunks, or as a mount from another repo. A chunked upload resumes
+/// where a broken connection left it, and a blob enters a repo only if it has the digest that the caller gave.
+struct UploadHandler: Sendable {
+    let gate: RegistryGate
+    let contents: any RegistryContents
+    let uploads: UploadTable
+    let bytesMax: Int64
+    let counterBook: CounterBook
+    let now: @Sendable () -> ContinuousClock.Instant
+
     func beginUpload(_ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.push, repo, request)
-        try requireWritable(repo)
+        try await gate.require(.push, repo, request)
+        try gate.requireWritable(repo)
         if let mounted = try await mounted(repo, request) { return mounted }
         let digest = try request.digest()
-        let (host, start) = (request.served.caller.host, now())
+        let host = request.served.caller.host
+        let start = now()
         do {
             try uploads.checkRoom(for: host, now: start)
         } catch {
@@ -22,18 +32,18 @@ extension RegistryService {
             UploadID(using: &generator), repo: repo, host: host, writer: try contents.beginBlob(), now: start)
         uploads.add(upload)
         guard let digest else { return try Self.state(upload, .accepted) }
-        // Without an id that anybody knows there is nothing to go on with.
+        // The caller never learns the ID, so this upload cannot be resumed.
         defer { uploads.remove(upload) }
         try await receive(request, into: upload, at: nil)
         return try finish(upload, digest)
     }
 
-    /// Nil when there is nothing to mount: then an upload begins.
+    /// Returns nil if there is nothing to mount, and an upload begins instead.
     private func mounted(_ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse? {
         guard let text = request.query["mount"] else { return nil }
         guard let digest = BlobDigest(text) else { throw RegistryRoute.badDigest(text) }
         guard let source = request.query["from"].flatMap({ RepoName($0) }),
-            await rights.may(.pull, source, request.asker) == .allowed,
+            await gate.rights.may(.pull, source, request.asker) == .allowed,
             try await contents.blob(digest, of: source) != nil
         else { return nil }
         try contents.link(digest, to: repo, isFetched: false)
@@ -41,19 +51,19 @@ extension RegistryService {
     }
 
     func uploadStatus(_ id: UploadID, _ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.push, repo, request)
+        try await gate.require(.push, repo, request)
         return try Self.state(uploads.find(id, of: repo), .noContent)
     }
 
     func appendToUpload(_ id: UploadID, _ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.push, repo, request)
+        try await gate.require(.push, repo, request)
         let upload = try uploads.find(id, of: repo)
         try await receive(request, into: upload, at: try Self.start(request))
         return try Self.state(upload, .accepted)
     }
 
     func finishUpload(_ id: UploadID, _ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.push, repo, request)
+        try await gate.require(.push, repo, request)
         let upload = try uploads.find(id, of: repo)
         guard let digest = try request.digest() else {
             throw RegistryRefusal(.digestInvalid, "the digest parameter is missing")
@@ -64,16 +74,15 @@ extension RegistryService {
     }
 
     func cancelUpload(_ id: UploadID, _ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.push, repo, request)
+        try await gate.require(.push, repo, request)
         uploads.remove(try uploads.find(id, of: repo))
         return .empty(.noContent)
     }
 
     // MARK: Bytes
 
-    /// What came before the connection was cut stays, and the upload can go on there.
+    /// The bytes that arrived before a connection broke are kept, so the upload can resume.
     private func receive(_ request: RegistryRequest, into upload: Upload, at start: Int64?) async throws {
-        let bytesMax = limits.uploadBytesMax
         guard request.contentLength.map({ $0 <= bytesMax }) ?? true else {
             uploads.remove(upload)
             throw RegistryRefusal(
@@ -99,7 +108,7 @@ extension RegistryService {
 
     private struct CutBody: Error { let reason: String }
 
-    /// Each kind of connection has its own errors, and none of them is the fault of what has come.
+    /// Each kind of connection has its own errors, and none of them invalidates the bytes received so far.
     private static func next(of body: Body) async throws -> [UInt8]? {
         do { return try await body.next() } catch {
             if error is CancellationError { throw error }
@@ -107,7 +116,7 @@ extension RegistryService {
         }
     }
 
-    /// Where the bytes belong by their header; nil without one: at the end.
+    /// Returns the offset from `Content-Range`, or nil if the bytes are to be appended.
     private static func start(_ request: RegistryRequest) throws -> Int64? {
         guard let text = request.fields[.contentRange] else { return nil }
         guard let range = ContentRange(text), request.contentLength.map({ $0 == range.count }) ?? true else {

@@ -38,14 +38,20 @@ final class CallerLimits: Sendable {
     private let perAddressMax: Int
     private let state = Mutex(State())
 
-    init(_ countMax: Int, perAddress: Int) { (self.countMax, perAddressMax) = (countMax, perAddress) }
+    init(_ countMax: Int, perAddress: Int) {
+        self.countMax = countMax
+        perAddressMax = perAddress
+    }
 
     /// A request that is being answered, its body too; it ends with this value.
     final class Permit: Sendable {
         private let owner: CallerLimits
         private let address: String
 
-        fileprivate init(_ owner: CallerLimits, _ address: String) { (self.owner, self.address) = (owner, address) }
+        fileprivate init(_ owner: CallerLimits, _ address: String) {
+            self.owner = owner
+            self.address = address
+        }
 
         deinit { owner.leave(address) }
     }

@@ -9,10 +9,16 @@ struct ListEntry: Hashable, Sendable {
     /// In an answer.
     let byteCount: Int
 
-    init(_ name: String) { (self.name, referrer, byteCount) = (name, nil, name.utf8.count) }
+    init(_ name: String) {
+        self.name = name
+        referrer = nil
+        byteCount = name.utf8.count
+    }
 
     init(_ referrer: Referrer) throws {
-        (name, self.referrer, byteCount) = (referrer.digest, referrer, try referrer.json.count)
+        name = referrer.digest
+        self.referrer = referrer
+        byteCount = try referrer.json.count
     }
 }
 
@@ -20,7 +26,10 @@ struct ListPage: Hashable, Sendable {
     var entries: [ListEntry]
     var hasMore: Bool
 
-    init(_ entries: [ListEntry], hasMore: Bool) { (self.entries, self.hasMore) = (entries, hasMore) }
+    init(_ entries: [ListEntry], hasMore: Bool) {
+        self.entries = entries
+        self.hasMore = hasMore
+    }
 
     /// The first `count` of `names`, which are in order, after `last`.
     init(_ names: [String], after last: String?, count: Int) {

@@ -10,7 +10,10 @@ package struct ListSource: Sendable {
     /// `path`: with its query, as clients of registries ask. `bytesMax`: of the answer; a longer one is an error.
     package typealias Get = @Sendable (_ path: String, _ bytesMax: Int) async throws -> ListAnswer?
 
-    package init(_ source: MissingSource, get: @escaping Get) { (self.source, self.get) = (source, get) }
+    package init(_ source: MissingSource, get: @escaping Get) {
+        self.source = source
+        self.get = get
+    }
 }
 
 package struct ListAnswer: Hashable, Sendable {
@@ -18,7 +21,10 @@ package struct ListAnswer: Hashable, Sendable {
     /// It came with a header `Link`: names follow. Where they are is asked for by the last name, never by the link.
     package let hasMore: Bool
 
-    package init(bytes: [UInt8], hasMore: Bool) { (self.bytes, self.hasMore) = (bytes, hasMore) }
+    package init(bytes: [UInt8], hasMore: Bool) {
+        self.bytes = bytes
+        self.hasMore = hasMore
+    }
 
     /// All of a list of referrers.
     package init(_ referrers: [Referrer]) throws {

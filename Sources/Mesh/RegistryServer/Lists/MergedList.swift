@@ -33,7 +33,8 @@ struct MergedList: Sendable {
         var merge = ListMerge(sources: asked.count + 1, after: page.last)
         var answer = Answer()
         answer.leftOut = Set(others.map(\.source)).subtracting(asked.map(\.source))
-        var (byteCount, nameCount) = (0, 0)
+        var byteCount = 0
+        var nameCount = 0
         while nameCount < Self.namesMax {
             switch merge.next() {
             case .end: return answer
@@ -118,7 +119,8 @@ struct MergedList: Sendable {
     ) async -> [Int: Reply] {
         await withTaskGroup(of: (Int, Reply).self) { group in
             for question in questions {
-                let (source, count) = (asked[question.source - 1], Self.count(question, page))
+                let source = asked[question.source - 1]
+                let count = Self.count(question, page)
                 group.addTask { (question.source, await reply(source, question.last, count)) }
             }
             group.addTask {

@@ -80,7 +80,8 @@ struct BlobArrival: Sendable {
             guard let file = progress.file else { throw MissingFailure("the download ended before any data arrived") }
             try check(passed, in: file)
             try await copy(file, passed.offset..<max(passed.offset, available), to: body)
-            (passed.offset, passed.file) = (max(passed.offset, available), file)
+            passed.offset = max(passed.offset, available)
+            passed.file = file
         }
         return passed
     }

@@ -19,7 +19,8 @@ struct BlobFetch: Sendable {
 
     /// Ends the flight in whatever way.
     func run(_ flight: BlobFlight, from first: MissingBlob) async {
-        var (found, refused) = (first, Set<MissingSource>())
+        var found = first
+        var refused = Set<MissingSource>()
         while true {
             do {
                 try await receive(flight, from: found)

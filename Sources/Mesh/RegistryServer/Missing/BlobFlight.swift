@@ -34,12 +34,18 @@ final class BlobFlight: Sendable {
     let size: Int64
     private let state = Mutex(State())
 
-    init(_ digest: BlobDigest, size: Int64) { (self.digest, self.size) = (digest, size) }
+    init(_ digest: BlobDigest, size: Int64) {
+        self.digest = digest
+        self.size = size
+    }
 
     // MARK: Who fetches
 
     func begin(_ file: StoredBlob, available: Int64) {
-        change { ($0.file, $0.available) = (file, available) }
+        change {
+            $0.file = file
+            $0.available = available
+        }
     }
 
     func advance(to available: Int64) { change { $0.available = available } }

@@ -54,7 +54,9 @@ package struct MissingBlob: Sendable {
         ) async throws -> Void
 
     package init(size: Int64, source: MissingSource, fetch: @escaping Fetch) {
-        (self.size, self.source, self.fetch) = (size, source, fetch)
+        self.size = size
+        self.source = source
+        self.fetch = fetch
     }
 }
 

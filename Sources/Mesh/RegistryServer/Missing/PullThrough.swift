@@ -25,7 +25,9 @@ struct PullThrough: Sendable {
     }
 
     init(contents: any RegistryContents, missing: (any MissingContents)?, counters: CounterBook) {
-        (self.contents, self.missing, self.counters) = (contents, missing, counters)
+        self.contents = contents
+        self.missing = missing
+        self.counters = counters
     }
 
     // MARK: Manifests

@@ -14,7 +14,8 @@ struct ContentRange: Hashable, Sendable {
         let parts = text.prefix { $0 != "/" }.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count == 2, let first = Self.number(parts[0]), let last = Self.number(parts[1]), first <= last
         else { return nil }
-        (self.first, self.last) = (first, last)
+        self.first = first
+        self.last = last
     }
 
     var count: Int64 { last - first + 1 }

@@ -19,8 +19,6 @@ struct Page: Hashable, Sendable {
         count = min(Int(text) ?? Self.countMax, Self.countMax)
     }
 
-    init(count: Int, last: String?) { (self.count, self.last) = (min(count, Self.countMax), last) }
-
     /// What any page after `last` can need of `names`, which are in order: the rest is not held while peers are asked.
     func window(of names: [String]) -> [String] {
         Array(ListPage.rest(of: names, after: last).prefix(Self.countMax + 1))

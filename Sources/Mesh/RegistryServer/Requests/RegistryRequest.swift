@@ -9,7 +9,9 @@ struct RegistryRequest: Sendable {
     let served: ServedRequest
 
     init(_ served: ServedRequest, route: RegistryRoute, query: RequestQuery) {
-        (self.served, self.route, self.query) = (served, route, query)
+        self.served = served
+        self.route = route
+        self.query = query
     }
 
     var method: HTTPRequest.Method { served.head.method }

@@ -35,7 +35,8 @@ enum RegistryRoute: Hashable, Sendable {
 
     private static func read(_ parts: [Substring]) throws(RegistryRefusal) -> RegistryRoute {
         guard parts.count >= 3 else { throw nothing }
-        let (word, last) = (parts[parts.count - 2], parts[parts.count - 1])
+        let word = parts[parts.count - 2]
+        let last = parts[parts.count - 1]
         switch word {
         case "tags" where last == "list": return .tags(try name(parts.dropLast(2)))
         case "manifests": return .manifest(try name(parts.dropLast(2)), try reference(last))

@@ -22,7 +22,9 @@ package struct RegistryAsker: Sendable {
     package let origin: String?
 
     package init(caller: Caller, authorization: String?, origin: String?) {
-        (self.caller, self.authorization, self.origin) = (caller, authorization, origin)
+        self.caller = caller
+        self.authorization = authorization
+        self.origin = origin
     }
 }
 
@@ -38,5 +40,8 @@ package struct RegistryToken: Hashable, Sendable {
     package let text: String
     package let seconds: Int
 
-    package init(text: String, seconds: Int) { (self.text, self.seconds) = (text, seconds) }
+    package init(text: String, seconds: Int) {
+        self.text = text
+        self.seconds = seconds
+    }
 }

@@ -18,7 +18,9 @@ package struct RightsSettings: Hashable, Sendable {
         package let repos: RepoPattern
 
         package init(who: Who, actions: Set<RegistryAction>, repos: RepoPattern) {
-            (self.who, self.actions, self.repos) = (who, actions, repos)
+            self.who = who
+            self.actions = actions
+            self.repos = repos
         }
     }
 

@@ -19,7 +19,8 @@ package final class SettingsRights: RegistryRights {
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
     ) {
         current = Mutex(settings)
-        (self.certificateNames, self.now) = (certificateNames, now)
+        self.certificateNames = certificateNames
+        self.now = now
     }
 
     /// Tokens that were given for credentials of before end with them.

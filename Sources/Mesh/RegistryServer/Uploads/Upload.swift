@@ -22,7 +22,9 @@ final class Upload: Sendable {
     private let state: Mutex<State>
 
     init(_ id: UploadID, repo: RepoName, host: String, writer: sending BlobWriter, now: ContinuousClock.Instant) {
-        (self.id, self.repo, self.host) = (id, repo, host)
+        self.id = id
+        self.repo = repo
+        self.host = host
         state = Mutex(State(writer: writer, lastUsed: now))
     }
 

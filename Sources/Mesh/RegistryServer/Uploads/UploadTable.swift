@@ -45,6 +45,4 @@ final class UploadTable: Sendable {
         }
         for upload in idle { remove(upload) }
     }
-
-    var count: Int { uploads.withLock { $0.count } }
 }

@@ -1,9 +1,10 @@
-// Decides what an export adds to a remote cache, given what that has.
+// Decides what an export adds to a remote cache, given what the cache already has.
 import Digests
 
-/// Readers are right whatever is written. The plan only keeps an export small, and keeps it from superseding better results.
+/// The plan keeps an export small, and keeps it from superseding better results. Readers are correct whatever is
+/// written, so they do not depend on it.
 struct ExportPlan: Sendable {
-    /// The entries of one segment, without their blobs.
+    /// A batch has the entries of one segment, without their blobs.
     struct Batch: Sendable {
         var new: [RemoteCacheEntry] = []
         /// The steps that the new ones depend on, the nearest first. With them the new steps stay usable when another writer
@@ -21,7 +22,8 @@ struct ExportPlan: Sendable {
     ///   - hasAllSteps: `mode=max`.
     ///   - isFresh: as in `RemoteCacheLookup.has`.
     init(
-        _ steps: [StageDigest: UsedSteps.Step], in order: [StageDigest], hasAllSteps: Bool, beside cache: RemoteCacheLookup,
+        _ steps: [StageDigest: UsedSteps.Step], in order: [StageDigest], hasAllSteps: Bool,
+        beside cache: RemoteCacheLookup,
         isFresh: (RemoteCacheEntry) -> Bool
     ) {
         self.steps = steps
@@ -30,13 +32,16 @@ struct ExportPlan: Sendable {
         var new: [StageDigest] = []
         for digest in order {
             guard let step = steps[digest] else { continue }
-            let bare = step.record.map { RemoteCacheEntry(keys: UsedSteps.keys(digest, $0), content: .step($0)).omitting }
+            let bare = step.record.map {
+                RemoteCacheEntry(keys: UsedSteps.keys(digest, $0), content: .step($0)).omitting
+            }
             let all = step.entries + [bare].compactMap(\.self)
             if all.contains(where: cache.outdates) || step.inputs.contains(where: outdated.contains) {
                 outdated.insert(digest)
             }
             var own = !outdated.contains(digest) && (hasAllSteps || step.isInImage) ? step.entries : []
-            // Two steps can share a content key, and must not take turns at it.
+            // Two steps can share a content key. Only the first is checked, or each export would replace one with the
+            // other.
             let isMissing = own.filter { checked.insert($0.keys[0]).inserted }.contains {
                 !cache.has($0, isFresh: isFresh)
             }
@@ -54,7 +59,8 @@ struct ExportPlan: Sendable {
         var batch = Batch(new: new.flatMap { entries[$0] ?? [] })
         var seen = Set(new)
         var open = new.flatMap { steps[$0]?.inputs ?? [] }[...]
-        var (layerCount, omittedCount) = (0, 0)
+        var layerCount = 0
+        var omittedCount = 0
         while let next = open.popFirst() {
             guard seen.insert(next).inserted, let own = entries[next] else { continue }
             open += steps[next]?.inputs ?? []

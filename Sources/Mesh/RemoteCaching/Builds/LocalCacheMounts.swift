@@ -4,6 +4,8 @@ package import Executor
 import Stages
 import Synchronization
 
+/// A mount is restored from the first `--cache-from` that has a usable entry. Uses are collected by copy, and exported
+/// only when the build has finished.
 package final class LocalCacheMounts: RemoteCacheMounts {
     private let imports: RemoteCacheImports
     package let mountAudience: BlobDigest?

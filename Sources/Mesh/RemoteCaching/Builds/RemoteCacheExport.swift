@@ -9,30 +9,35 @@ import Stages
 import Synchronization
 import Tasks
 
+/// An export uploads each layer at most once, and writes a step's entry only after its blob. A failure is a warning and
+/// never fails the build.
 package final class RemoteCacheExport: Sendable {
     private static let writesAtOnce = 8
     /// Milliseconds that other builds of the host may keep a mount busy.
     private static let mountPatience: Int64 = 2_000
-    /// The listing of the build's import serves the export too, unless it is older.
+    /// The export reuses the listing of the build's import unless it is older than this.
     private static let listingAgeMax = Duration.seconds(10)
 
     private let target: NamedRemoteCache
     private let imports: RemoteCacheImports
     private let images: ImageExport
     private let repo: RepositoryName?
-    /// By diff ID; the inner nil for a layer that is lost.
+    /// The uploaded blobs by diff ID. A nil value marks a layer that is lost.
     private let uploaded = Mutex<[BlobDigest: RemoteCacheBlob?]>([:])
     private let uploads = SingleFlight<BlobDigest>()
 
     /// - Parameter repo: a repository that may have the layers already.
     package init(to target: NamedRemoteCache, imports: RemoteCacheImports, images: ImageExport, repo: RepositoryName?) {
-        (self.target, self.imports, self.images, self.repo) = (target, imports, images.compressing(as: .standard), repo)
+        self.target = target
+        self.imports = imports
+        self.images = images.compressing(as: .standard)
+        self.repo = repo
     }
 
     private var cache: RemoteCacheEndpoint { target.endpoint }
     private var host: RemoteCacheHost { cache.host }
 
-    /// A failure is a warning, and what was written until then counts.
+    /// Runs the export. A failure is a warning, and what was written before it stays valid.
     package func run(_ used: UsedSteps, _ local: LocalCacheMounts?) async {
         let since = ContinuousClock.now - Self.listingAgeMax
         async let mountProblems = target.hasMounts ? exportMounts(used, local, since: since) : []
@@ -40,7 +45,7 @@ package final class RemoteCacheExport: Sendable {
         do { try await exportSteps(used, since: since) } catch { problems.append("\(error)") }
         problems += await mountProblems
         do { try await cache.commit(target.partition) } catch { problems.append("\(error)") }
-        // Later ones mostly have the same cause.
+        // Only the first problem is reported, because later ones mostly have the same cause.
         if let first = problems.first { warn(first) }
     }
 
@@ -111,7 +116,7 @@ package final class RemoteCacheExport: Sendable {
 
     // MARK: Cache mounts
 
-    /// Gives what went wrong.
+    /// Exports the cache mounts, and returns a message for each failure.
     private func exportMounts(_ used: UsedSteps, _ local: LocalCacheMounts?, since: ContinuousClock.Instant) async
         -> [String]
     {
@@ -134,9 +139,8 @@ package final class RemoteCacheExport: Sendable {
 
     /// Keeps the mount of a step that did not run from being pruned, or from being left behind in another cache.
     private func carryOver(_ mount: MountedCache) async throws {
-        let (own, latest) = (
-            MountSummary.key(of: mount.id, step: mount.use.step), MountSummary.key(of: mount.id, step: nil)
-        )
+        let own = MountSummary.key(of: mount.id, step: mount.use.step)
+        let latest = MountSummary.key(of: mount.id, step: nil)
         for source in [target] + imports.sources where source.hasMounts && source.partition == target.partition {
             let entries = await MountImport(cache: source.endpoint, partition: source.partition).entries(
                 of: mount.id, for: mount.use.step)

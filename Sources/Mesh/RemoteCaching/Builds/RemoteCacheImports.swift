@@ -1,4 +1,4 @@
-// The caches of a build's `--cache-from`: looks steps up in them, and fetches a layer when it is read.
+// Looks steps up in the caches of a build's `--cache-from`, and fetches their layers.
 package import Digests
 import Fetching
 package import Images
@@ -7,20 +7,24 @@ package import Stages
 import Synchronization
 import Tasks
 
-/// A cache that a flag names.
+/// This is one partition of a remote cache, with the options that its flag gives.
 package struct NamedRemoteCache: Sendable {
     let endpoint: RemoteCacheEndpoint
     let partition: String
-    /// `mode=max`.
+    /// The flag has `mode=max`.
     package var hasAllSteps = false
     package var hasMounts = false
 
     package init(_ endpoint: RemoteCacheEndpoint, partition: String) {
-        (self.endpoint, self.partition) = (endpoint, partition)
+        self.endpoint = endpoint
+        self.partition = partition
     }
 }
 
+/// The imports are a build's source of steps and layers from remote caches. A layer is fetched only when something
+/// reads it. After one fetch has failed, a lookup fetches each layer before it reports a cache hit.
 package final class RemoteCacheImports: StepSource, CachedLayers {
+    /// A location is a blob of one cache that holds a layer.
     struct Location: Sendable {
         let cache: RemoteCacheEndpoint
         let blob: RemoteCacheBlob
@@ -29,7 +33,7 @@ package final class RemoteCacheImports: StepSource, CachedLayers {
         var hasFailed = false
     }
 
-    /// What the lookups have found in one cache.
+    /// This is what the lookups have found in one cache.
     private struct Found {
         var entries: [StageDigest: [RemoteCacheEntry]] = [:]
         var segments: [RemoteCacheSegment] = []
@@ -91,7 +95,7 @@ package final class RemoteCacheImports: StepSource, CachedLayers {
         }
     }
 
-    /// Gives all that was found in the source so far.
+    /// Looks up the keys that are new, and returns all that was found in the source so far.
     private func ask(_ number: Int, for keys: [StageDigest]) async -> Found {
         let source = sources[number]
         let open = state.withLock { state in keys.filter { state.found[number]?.entries[$0] == nil } }
@@ -105,7 +109,7 @@ package final class RemoteCacheImports: StepSource, CachedLayers {
         }
     }
 
-    /// Beside the key's latest entry there are those that the entries of other keys were built with.
+    /// The candidates are the key's latest entries, and older ones that the entries of other keys were built with.
     private func candidates(for key: StageDigest, among found: Found, in source: NamedRemoteCache) -> [StepCandidate] {
         let latest = found.entries[key] ?? []
         var entries = latest
@@ -142,7 +146,7 @@ package final class RemoteCacheImports: StepSource, CachedLayers {
 
     // MARK: Layers
 
-    /// Of a blob that may be named without being read.
+    /// Returns a trusted location, whose blob may be referenced without being read.
     func location(of diffID: BlobDigest) -> Location? {
         state.withLock { $0.locations[diffID] }?.first {
             $0.isTrusted && !$0.hasFailed && !$0.cache.host.isDamaged($0.blob)

@@ -1,20 +1,21 @@
-// The results that a finished build used.
+// Collects the step results that a finished build used, for exporting them.
 package import Digests
 package import Executor
 package import Solver
 package import Stages
 
+/// The collection has each used step once, whether it was built or was a cache hit, and orders it after its inputs.
 package struct UsedSteps: Sendable {
     struct Step: Sendable {
         /// Nil for a result of a node of 0.3.0.
         let record: StepRecord?
-        /// The outer nil: the build used only steps that read this one, and had no access to its layer.
+        /// The outer optional is nil if the build used only steps that read this one, and had no access to its layer.
         let layer: LayerID??
         /// The nearest steps that it is built on or reads.
         let inputs: [StageDigest]
         /// Its layer is part of an image.
         var isInImage: Bool
-        /// What a cache can hold of it: one record with all keys, or on a mesh a signed one for each key.
+        /// The entries to export: one record with all keys, or on a mesh a signed record for each key.
         var entries: [RemoteCacheEntry] = []
     }
 
@@ -71,7 +72,7 @@ package struct UsedSteps: Sendable {
         where stage.collectsSteps || inImage.contains(number) {
             if let parent = stage.parent { inImage.insert(parent.number) }
         }
-        // By stage, the steps that stand for it.
+        // For each stage, the nearest steps: its own, or else those of its inputs.
         var tops: [[StageDigest]] = []
         for (number, stage) in image.stages.enumerated() {
             var seen: Set<StageDigest> = []

@@ -1,8 +1,10 @@
-// Reads the remote caches that 0.3.0 wrote: a manifest for each step or mount, with a tag for each of its keys.
+// Reads the remote caches that weft 0.3.0 wrote.
 import Digests
 package import Images
 import Stages
 
+/// Format 1 has one manifest for each step or mount, with a tag for each of its keys. It is only read, but seals still
+/// sign its checksum.
 package enum Format1 {
     static let version = "weft-cache 1"
     static let textKey = "weft.cache.entry"

@@ -1,24 +1,28 @@
-// What a remote cache holds under a key: a step's record or a cache mount, with its blobs.
+// Defines what a remote cache holds under a key: a step's record or a cache mount, with its blobs.
 import Digests
 import Images
 import Stages
 
-/// A gzip blob, and the digest of its uncompressed bytes.
+/// This is a gzip blob, with the digest of its uncompressed bytes.
 struct RemoteCacheBlob: Hashable, Sendable {
     let diffID: BlobDigest
     let descriptor: Descriptor
 
     init(_ diffID: BlobDigest, digest: BlobDigest, size: Int64) {
-        (self.diffID, descriptor) = (diffID, Descriptor(mediaType: .dockerLayerGzip, digest: digest, size: size))
+        self.diffID = diffID
+        descriptor = Descriptor(mediaType: .dockerLayerGzip, digest: digest, size: size)
     }
 }
 
+/// A remote cache cannot be read or written. The description is a part of a message for the user.
 package struct RemoteCacheError: Error, CustomStringConvertible {
     package let description: String
 
     package init(_ description: String) { self.description = description }
 }
 
+/// An entry is one step result or one cache mount under one or more keys. Under a key, it outdates all entries of a
+/// lower `generation`.
 struct RemoteCacheEntry: Equatable, Sendable {
     enum Content: Equatable, Sendable {
         case step(StepRecord)
@@ -50,16 +54,19 @@ struct RemoteCacheEntry: Equatable, Sendable {
     var mount: MountSummary? { if case .mount(let summary) = content { summary } else { nil } }
     var isOmitted: Bool { if case .omitted = content { true } else { false } }
 
-    /// Grows with each `--no-cache`. Under one key, an entry outdates all with a lower value.
+    /// The generation grows with each `--no-cache`. Under one key, an entry outdates all with a lower one.
     var generation: Int64 { record?.refreshedAt ?? mount?.epoch ?? 0 }
 
     /// The same step without its layer.
-    var omitting: RemoteCacheEntry { record.map { RemoteCacheEntry(keys: keys, content: .omitted($0.signed(nil))) } ?? self }
+    var omitting: RemoteCacheEntry {
+        record.map { RemoteCacheEntry(keys: keys, content: .omitted($0.signed(nil))) } ?? self
+    }
 
     /// The step with its layer's blob, which is missing if `blob` gives nil.
     func withBlob(_ blob: (_ diffID: BlobDigest) -> RemoteCacheBlob?) -> RemoteCacheEntry {
         let layer = isOmitted ? nil : record?.layer
-        return RemoteCacheEntry(keys: keys, content: content, blobs: layer.flatMap { blob($0.diffID) }.map { [$0] } ?? [])
+        return RemoteCacheEntry(
+            keys: keys, content: content, blobs: layer.flatMap { blob($0.diffID) }.map { [$0] } ?? [])
     }
 
     /// Whether a step has exactly the blob of its layer.

@@ -1,15 +1,17 @@
-// A segment or an index as an OCI image. Registries differ in the artifacts that they accept, but all accept an image.
+// Wraps a segment or an index as an OCI image. Registries differ in the artifacts that they accept, but all
+// accept an image.
 import Digests
 import Images
 import Layers
 import Publishing
 
-/// The first layer has the contents. The others are the blobs that those name, so that the registry keeps them.
+/// The image's first layer has the contents. Its other layers are the blobs that the contents name, so that the
+/// registry keeps them.
 struct RemoteCacheImage: Sendable {
     static let usedKey = "weft.cache.used"
 
     enum Kind {
-        /// With the time in its contents.
+        /// `usedAt` must be the time in the segment's contents.
         case segment(isRefresh: Bool, usedAt: Int64)
         case index
     }

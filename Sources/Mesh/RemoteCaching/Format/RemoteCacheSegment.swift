@@ -1,10 +1,10 @@
-// The entries that one writer added to a remote cache at once, and their text (RemoteCache.md#format).
+// Defines a segment of a remote cache, and its text (RemoteCache.md#format).
 import Digests
 import Images
 import Stages
 
-/// In the text, an entry is its `line` and then lines that begin with a space. A reader skips those whose first word it does
-/// not know.
+/// A segment holds the entries that one writer added at once, and never changes. In the text, an entry is its `line`
+/// and then lines that begin with a space. A reader skips those whose first word it does not know.
 ///
 ///     used SECONDS
 ///     step KEYS RECORD
@@ -36,7 +36,7 @@ package final class RemoteCacheSegment: Sendable {
         return entries.flatMap(\.blobs).filter { seen.insert($0).inserted }
     }
 
-    /// Only its refreshes, without their blobs: they outdate older results and give no hit.
+    /// The segment reduced to its refreshes, without their blobs. They outdate older results but give no cache hit.
     var withoutResults: RemoteCacheSegment {
         RemoteCacheSegment(entries.filter { $0.generation > 0 }.map { $0.omitting.withBlob { _ in nil } })
     }

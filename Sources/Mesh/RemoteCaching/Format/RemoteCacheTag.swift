@@ -1,7 +1,8 @@
-// The tags of a remote cache (RemoteCache.md#format).
+// Defines the tags of a remote cache (RemoteCache.md#format).
 import Digests
 import Images
 
+/// All tags of a cache begin with `prefix`, and `matches` tells them from the other tags of a repository.
 package enum RemoteCacheTag {
     static let prefix = "weft-cache-"
     static let version = "weft-cache 2"
@@ -32,7 +33,8 @@ package enum RemoteCacheTag {
     }
 }
 
-/// `weft-cache-LOG-KIND-SEQUENCE-BYTES-DIGEST`. It names the blob with its contents, so a reader needs no manifest.
+/// The tag of a segment or an index is `weft-cache-LOG-KIND-SEQUENCE-BYTES-DIGEST`. It names the blob with the
+/// contents, so a reader needs no manifest.
 struct LogTag: Hashable, Sendable, CustomStringConvertible {
     enum Kind: String, Sendable {
         case segment = "s"
@@ -40,11 +42,12 @@ struct LogTag: Hashable, Sendable, CustomStringConvertible {
         case refresh = "r"
         case index = "i"
 
-        /// Of the contents, compressed or not.
+        /// The size limit of the contents, both compressed and uncompressed.
         var bytesMax: Int { self == .index ? 128 << 20 : 32 << 20 }
     }
 
-    /// Orders a log. Writers that did not see each other can have one sequence number, and then the digest decides.
+    /// The ID orders a log. Writers that did not see each other can have one sequence number, and then the digest
+    /// decides.
     struct ID: Hashable, Comparable, Sendable {
         let sequence: Int64
         let hash: UInt64
@@ -82,9 +85,9 @@ struct LogTag: Hashable, Sendable, CustomStringConvertible {
     var blob: Descriptor { Descriptor(mediaType: .dockerLayerGzip, digest: digest, size: size) }
 }
 
-/// `weft-cache-0-SCOPE-NUMBER`, a second tag of a segment in which a node wrote a refresh. The numbers have no gaps, so one
-/// request tells whether there was a refresh since a listing. The `0` sorts it before all segments: a listing in pages
-/// that has a marker then has its segment too.
+/// A marker, `weft-cache-0-SCOPE-NUMBER`, is a second tag of a segment in which a node wrote a refresh. The numbers
+/// have no gaps, so one request tells whether there was a refresh since a listing. The `0` sorts it before all
+/// segments, so a paged listing that has a marker has its segment too.
 struct RefreshMarker: Sendable, CustomStringConvertible {
     let name: String
     private(set) var number: Int64 = 0

@@ -2,11 +2,11 @@
 import Digests
 import Wire
 
-/// A segment is needed for a key unless a later one has an entry for it that is as good: of no earlier generation, and
-/// with a layer if the earlier entry has one. So the last writer wins, but never over a refresh, and the order in which
-/// segments are added changes nothing.
+/// The index maps each key to the segments that are needed for it. A segment is needed for a key unless a later one has
+/// an entry for it that is as good: of no earlier generation, and with a layer if the earlier entry has one. So the
+/// last writer wins, but never over a refresh, and the order in which segments are added changes nothing.
 struct KeyIndex: Equatable, Sendable {
-    /// What the index needs of an entry under one of its keys.
+    /// This is what the index needs of an entry under one of its keys.
     struct Key: Sendable {
         let hash: UInt64
         let generation: Int64
@@ -72,7 +72,8 @@ struct KeyIndex: Equatable, Sendable {
         covered.insert(tag.id)
         guard tag.kind == .refresh, !predatesLostRefresh(tag.id) else { return }
         let earlier = pointers
-        (lostRefresh, pointers) = (tag.id, [:])
+        lostRefresh = tag.id
+        pointers = [:]
         for (key, all) in earlier { for pointer in all { add(pointer, for: key) } }
     }
 

@@ -2,15 +2,15 @@
 import Synchronization
 import Tasks
 
-/// A listing runs in a task of its own. So one of many pages ends although no lookup waits for so long, and a build can start
-/// it before it knows its keys.
+/// The lister runs at most one listing at a time, in a task of its own. So a long listing completes even when its
+/// lookups time out, and a build can start it before it knows its keys.
 final class RemoteCacheLister: Sendable {
-    /// Up to so many tags, a listing costs about as much as the request for a marker.
+    /// Up to this many tags, a listing costs about as much as the request for a marker.
     private static let smallCount = 500
-    /// A large listing is renewed after so long, or after `renewalFactor` times its duration.
+    /// A large listing is renewed after this time, or after `renewalFactor` times its duration if that is longer.
     private static let renewalTime = Duration.seconds(30)
     private static let renewalFactor = 10
-    /// A tag that this process wrote counts as listed for so long: some registries list it late.
+    /// A tag that this process wrote counts as listed for this long, because some registries list it late.
     private static let ownTagTime = Duration.seconds(60)
 
     private struct Flight: Sendable {
@@ -23,7 +23,7 @@ final class RemoteCacheLister: Sendable {
         var listing: RemoteCacheListing
         let begunAt: ContinuousClock.Instant
         let renewalTime: Duration
-        /// The listing has all refreshes that were written before.
+        /// The listing has all refreshes that were written before this time.
         var checkedAt: ContinuousClock.Instant
     }
 
@@ -49,8 +49,8 @@ final class RemoteCacheLister: Sendable {
 
     func begin() { _ = flight() }
 
-    /// It has all refreshes that were written before `time`, and unless it is large, all other entries too. With nil, any
-    /// listing will do.
+    /// Returns a listing with all refreshes that were written before `time`, and unless it is large, all other entries
+    /// too. With nil, any listing will do.
     func listing(since time: ContinuousClock.Instant?) async throws -> RemoteCacheListing {
         if let known = state.withLock({ $0.known }) {
             if time.map({ known.checkedAt >= $0 }) ?? true { return known.listing }
@@ -84,7 +84,8 @@ final class RemoteCacheLister: Sendable {
     }
 
     private func lacksNoRefresh(_ known: Known) async throws -> Bool {
-        let (now, age) = (ContinuousClock.now, known.begunAt.duration(to: .now))
+        let now = ContinuousClock.now
+        let age = known.begunAt.duration(to: .now)
         // A node that was idle waits for the new listing.
         guard usesMarkers, known.listing.count > Self.smallCount, age < known.renewalTime * 4 else { return false }
         if age > known.renewalTime { begin() }

@@ -1,11 +1,13 @@
-// The tags of a cache's repository or directory at one time, by what they name.
+// Sorts the tags of a cache's repository or directory by what they name.
 
+/// A listing is a snapshot of a cache's tags, plus those that this process has written since. Tags of other programs
+/// are only counted.
 struct RemoteCacheListing: Sendable {
     struct Log: Sendable {
         fileprivate(set) var segments: [LogTag.ID: LogTag] = [:]
-        /// The latest last.
+        /// The log's indexes, oldest first.
         fileprivate(set) var indexes: [LogTag] = []
-        /// The highest of its tags.
+        /// The highest sequence number of the log's tags.
         fileprivate(set) var sequence: Int64 = 0
     }
 
@@ -13,9 +15,9 @@ struct RemoteCacheListing: Sendable {
     var version = 0
     private(set) var logs: [String: Log] = [:]
     private(set) var format1Tags: Set<String> = []
-    /// The scope's latest.
+    /// The latest refresh marker of the scope.
     private(set) var marker: RefreshMarker
-    /// With the tags of other programs.
+    /// The number of listed tags, including those of other programs.
     let count: Int
 
     init(_ tags: [String], scope: String) {

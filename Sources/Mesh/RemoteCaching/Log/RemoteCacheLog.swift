@@ -1,21 +1,24 @@
-// Reads the log of one class in one cache: its latest index, the segments beyond that, and those that a key needs.
+// Reads the log of one class in one cache.
 import BlobStore
 import Digests
 import Synchronization
 import Tasks
 
+/// The log reads the latest stored index and the segments beyond it, and after that only the segments that a key needs.
+/// A lookup never sees an index that covers only a part of the listing, and a damaged segment is a cache miss.
 final class RemoteCacheLog: Sendable {
     /// Gives the blob that the tag names, or nil if that is missing or damaged.
     typealias Fetch = @Sendable (LogTag) async throws -> [UInt8]?
 
     static let readsAtOnce = 16
-    /// So many segments beyond the latest index call for a new one. A log of N segments waits for √N, as its indexes are large.
+    /// This many segments beyond the latest index call for a new one. A log of N segments waits for √N if that is more,
+    /// because its indexes are large.
     private static let unindexedMax = 8
 
     private struct State {
         var index = KeyIndex()
         var tags = RemoteCacheListing.Log()
-        /// That of the listing which `tags` is from.
+        /// The version of the listing that `tags` came from.
         var version = Int.min
         /// `index` covers all of `tags`, and points to no damaged segment.
         var isComplete = false
@@ -33,7 +36,7 @@ final class RemoteCacheLog: Sendable {
     private let fetch: Fetch
     private let noteDamage: @Sendable () -> Void
     private let state = Mutex(State())
-    /// By segment; nil for an update of the index.
+    /// The key is a segment that is being read, or nil for an update of the index.
     private let flights = SingleFlight<LogTag.ID?>()
 
     init(_ name: String, noteDamage: @escaping @Sendable () -> Void, fetch: @escaping Fetch) {
@@ -56,7 +59,7 @@ final class RemoteCacheLog: Sendable {
             }
             guard let (ids, tags) = found else { continue }
             let read = try await mapBounded(tags, atOnce: Self.readsAtOnce) { try await self.segment(at: $0) }
-            // The index must first drop a damaged one.
+            // A segment is damaged, so the index must drop it before the lookup is retried.
             if read.contains(where: { $0 == nil }) {
                 state.withLock { $0.isComplete = false }
                 continue
@@ -70,7 +73,7 @@ final class RemoteCacheLog: Sendable {
         }
     }
 
-    /// Saves the download of a segment that this process has written.
+    /// Caches a segment that this process has written, so that it need not be downloaded.
     func note(_ segment: RemoteCacheSegment, at tag: LogTag) { state.withLock { $0.segments[tag.id] = segment } }
 
     /// The index that a writer should add to the log, if any. A damaged segment is covered, so that no reader tries it again.
@@ -153,7 +156,7 @@ final class RemoteCacheLog: Sendable {
         } while state.withLock({ Self.removeMissing(from: &$0) })
     }
 
-    /// Whether that left listed segments uncovered.
+    /// Drops deleted and damaged segments from the index. Returns whether that left listed segments uncovered.
     private static func removeMissing(from state: inout State) -> Bool {
         let listed = state.tags.segments
         state.index.retain { listed[$0] != nil }
@@ -166,7 +169,7 @@ final class RemoteCacheLog: Sendable {
 
     // MARK: Blobs
 
-    /// Nil for a damaged one.
+    /// Returns nil for a damaged segment.
     private func segment(at tag: LogTag) async throws -> RemoteCacheSegment? {
         try await flights.share(tag.id) {
             let (known, isDamaged) = state.withLock { ($0.segments[tag.id], $0.damaged.contains(tag.id)) }

@@ -1,14 +1,17 @@
-// Bounds the time that reads of one cache's entries take, and pauses lookups after a failure (RemoteCache.md#limits).
+// Bounds the time that reads of one cache's entries take (RemoteCache.md#limits).
 import Registry
 import Synchronization
 import Tasks
 
+/// Each read has a timeout, and a failed or slow one draws on the build's retry budget. After a failure lookups are
+/// paused, so an unavailable cache does not delay every step.
 final class TimedReads: Sendable {
-    /// With `probeTimeout`, it is below the timeout of the RPC with which a client asks a node.
+    /// Together with `probeTimeout`, this stays below the timeout of the RPC with which a client asks a node.
     static let timeout = Duration.seconds(15)
     /// Applies from a failure until the cache answers again.
     private static let probeTimeout = Duration.seconds(3)
-    /// After a failed lookup all others are misses for so long: each step would otherwise wait for the timeout.
+    /// After a failed lookup, all others are cache misses for this long. Each step would otherwise wait for the
+    /// timeout.
     private static let pauseTime = Duration.seconds(60)
 
     /// A read that takes longer draws on the budget although it succeeds: a registry can throttle by answering late.
@@ -69,6 +72,7 @@ final class TimedReads: Sendable {
     }
 }
 
+/// A read of a remote cache, with its retries, exceeded its timeout.
 struct ReadTimeout: Error, CustomStringConvertible {
     let description: String
 }

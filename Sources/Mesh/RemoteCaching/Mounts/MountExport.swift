@@ -1,4 +1,4 @@
-// Writes a cache mount to a remote cache, and uploads only the contents that its last entry lacks.
+// Writes a cache mount to a remote cache.
 import BlobStore
 import Digests
 import Executor
@@ -10,8 +10,10 @@ import Stages
 
 // Safety: buffers are passed on for the length of a call only.
 
+/// An export reuses the packs of the mount's last entry, and uploads the remaining contents as one new pack. It never
+/// exports the files of a copy that is not cleared for the cache's audience.
 struct MountExport: Sendable {
-    /// With so many packs, all but the first are merged.
+    /// Once there are this many packs, all but the first are merged.
     private static let packsMax = 16
 
     let cache: RemoteCacheEndpoint
@@ -29,13 +31,15 @@ struct MountExport: Sendable {
     ///
     /// - Parameter since: as in `RemoteCacheLister.listing`.
     func export(_ use: MountUse, patience: Int64, since: ContinuousClock.Instant) async throws {
-        let (partition, mount) = (use.request.partition, use.request.need.cache)
+        let partition = use.request.partition
+        let mount = use.request.need.cache
         let isAllowed = caches.mayExport(use.request, to: audience)
         guard isAllowed || use.wasEmptied else { return }
         let steps: [BlobDigest?] = use.steps.sorted().prefix(StepRecord.keysMax - 1).map(Optional.some) + [nil]
         let keys = steps.map { MountSummary.key(of: mount, step: $0) }
         let known = try await cache.existing([keys[0], keys[keys.count - 1]], of: partition, since: since)
-        let (own, latest) = (known.current(keys[0]), known.current(keys[keys.count - 1]))
+        let own = known.current(keys[0])
+        let latest = known.current(keys[keys.count - 1])
         var summary = MountSummary(directory: use.request.directory)
         summary.epoch = max(latest?.generation ?? 0, own?.generation ?? 0) + (use.wasEmptied ? 1 : 0)
         func append(_ summary: MountSummary, _ blobs: [RemoteCacheBlob]) async throws {
@@ -72,7 +76,8 @@ struct MountExport: Sendable {
         _ use: MountUse, _ patience: Int64, _ summary: MountSummary, earlier: MountSummary?,
         _ packs: [(ContentPack, RemoteCacheBlob)]
     ) async throws -> (summary: MountSummary, blobs: [RemoteCacheBlob], added: [RemoteCacheBlob])? {
-        var (need, summary) = (use.request.need, summary)
+        var need = use.request.need
+        var summary = summary
         need.patience = patience
         let copy = try await caches.sender.freeze(
             CacheMountRequest(partition: use.request.partition, directory: use.request.directory, need: need))
@@ -98,7 +103,7 @@ struct MountExport: Sendable {
         return (summary, [index] + (kept + new).map(\.1), [index] + new.map(\.1))
     }
 
-    /// Makes a blob of the store.
+    /// Compresses the pieces into a blob of the store.
     private func compress(_ next: () throws -> [UInt8]?) throws -> RemoteCacheBlob {
         let writer = try host.store.blobs.begin()
         let chunks = unsafe ChunkStream(cores: CompressionSetting.standard.threads) { try unsafe writer.append($0) }

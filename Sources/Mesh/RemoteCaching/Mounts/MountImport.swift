@@ -8,6 +8,8 @@ import Mirroring
 import Stages
 import Tasks
 
+/// An import restores a mount only if that pays off or the step needs its writes, and downloads only the packs that the
+/// host lacks contents of. A failure is a warning and a cache miss.
 struct MountImport {
     let cache: RemoteCacheEndpoint
     let partition: String
@@ -15,11 +17,13 @@ struct MountImport {
     /// As in `RemoteCacheLister.listing`.
     var since: ContinuousClock.Instant?
 
-    /// The entry that the step exported last, then that of any step: unrelated projects often share a mount's ID.
+    /// Returns the entry that the step exported last, and then the latest of any step. Unrelated projects often share a
+    /// mount's ID.
     func entries(of mount: BlobDigest, for step: BlobDigest) async -> [RemoteCacheEntry] {
         let keys = [MountSummary.key(of: mount, step: step), MountSummary.key(of: mount, step: nil)]
         let lookup = await cache.lookUp(keys, of: partition, since: since)
-        let (own, latest) = (lookup.current(keys[0]), lookup.current(keys[1]))
+        let own = lookup.current(keys[0])
+        let latest = lookup.current(keys[1])
         let all = own == latest ? [latest] : [own, latest]
         return all.compactMap(\.self).filter { $0.mount?.epoch ?? -1 >= latest?.mount?.epoch ?? 0 }
     }
@@ -36,7 +40,7 @@ struct MountImport {
                 if let bytes = try await restore(entry, request, caches) { return (cache.name, bytes) }
             } catch {
                 guard !Task.isCancelled else { break }
-                // The next export must not build on any of them.
+                // The next export must not reuse any of the entry's blobs.
                 for blob in entry.blobs { cache.host.note(blob, isDamaged: true) }
                 cache.host.warn("cannot fetch a cache mount from the cache \(cache.name): \(error)")
             }
@@ -45,8 +49,11 @@ struct MountImport {
     }
 
     /// Nil when the entry lacks writes that the step needs.
-    private func restore(_ entry: RemoteCacheEntry, _ request: CacheMountRequest, _ caches: HostCacheMounts) async throws -> Int64? {
-        let (index, store) = (try await MountIndex.fetch(entry, from: cache), cache.host.store)
+    private func restore(_ entry: RemoteCacheEntry, _ request: CacheMountRequest, _ caches: HostCacheMounts)
+        async throws -> Int64?
+    {
+        let index = try await MountIndex.fetch(entry, from: cache)
+        let store = cache.host.store
         let receiver: CacheMountReceiver
         do {
             receiver = try CacheMountReceiver(

@@ -1,4 +1,4 @@
-// The first blob of a cache mount's entry, which lists its files and says which of the other blobs has each content.
+// Defines the first blob of a cache mount's entry.
 import BlobStore
 import Images
 import Layers
@@ -6,6 +6,8 @@ import Linux
 import Mirroring
 import Wire
 
+/// The index lists the mount's files, and says which of the entry's other blobs has each content. It has one pack for
+/// each of those blobs, in their order.
 struct MountIndex: Equatable, Sendable {
     private static let bytesMax = TreeListing.bytesMax
 

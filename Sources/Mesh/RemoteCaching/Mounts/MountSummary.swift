@@ -1,12 +1,13 @@
-// What an entry says about a cache mount, and whether restoring it pays off (RemoteCache.md#cache-mounts).
+// Estimates whether restoring a cache mount pays off (RemoteCache.md#cache-mounts).
 import BlobStore
 import Digests
 
-/// Durations are milliseconds, and times Unix seconds.
+/// The summary is what an entry says about a cache mount, so a reader can decide without downloading a blob. Durations
+/// are milliseconds, and times are Unix seconds.
 struct MountSummary: Equatable, Sendable {
     private static let bytesPerMillisecond: Int64 = 50_000
     private static let filesPerMillisecond: Int64 = 10
-    /// A cheaper restore is not weighed: the durations of steps vary by more.
+    /// A restore that takes less time is always done, because the durations of steps vary by more.
     private static let negligibleTime: Int64 = 250
     /// A mount that was found not to pay off is tried again after so many seconds.
     private static let trialInterval: Int64 = 86_400

@@ -1,4 +1,4 @@
-// A node's remote cache, which it reads for lookups and writes in the background.
+// Connects a node to its remote cache.
 import BlobStore
 package import Digests
 package import Executor
@@ -7,6 +7,8 @@ package import Stages
 import Synchronization
 import Tasks
 
+/// A node reads its remote cache during lookups, and writes it in the background. It fetches a step's layer before it
+/// uses the cache hit, because the client takes the node for that layer's holder.
 package final class NodeRemoteCache: RemoteCacheMounts {
     /// `RegistryStorage.scope` of what nodes write.
     package static let scope = "mesh"
@@ -31,7 +33,7 @@ package final class NodeRemoteCache: RemoteCacheMounts {
     package var hasFailed: Bool { cache.hasFailed }
     package var repository: RepositoryName? { cache.storage.repository }
 
-    /// The cache for one request to run a step. It has the refreshes that were written before the request came.
+    /// Returns the source for one build request. It sees the refreshes that were written before the request came.
     package func source() -> any StepSource { Source(cache: self, since: .now) }
 
     private struct Source: StepSource {
@@ -51,7 +53,8 @@ package final class NodeRemoteCache: RemoteCacheMounts {
     package func candidates(for keys: [StageDigest], by scope: StepScope, since time: ContinuousClock.Instant?) async
         -> [StepCandidate]
     {
-        var (open, hits) = (keys, [StepCandidate]())
+        var open = keys
+        var hits = [StepCandidate]()
         for partition in scope.partitions {
             let lookup = await cache.lookUp(open, of: partition, since: time)
             for key in open {

@@ -8,6 +8,7 @@ package import Stages
 import Synchronization
 import Tasks
 
+/// These counters are the metrics of a node's remote cache.
 package final class RemoteCacheCounts: Sendable {
     package enum Outcome: String, CaseIterable, Sendable { case hit, miss, written, error }
 
@@ -20,6 +21,8 @@ package final class RemoteCacheCounts: Sendable {
     package func add(_ outcome: Outcome, _ count: Int = 1) { values.withLock { $0[outcome, default: 0] += count } }
 }
 
+/// The writer works off a `WriteQueue`, so no build waits for an upload. It writes only signed records, and each only
+/// after its layer.
 package final class RemoteCacheWriter: Sendable {
     private static let writesAtOnce = 4
     private static let pollInterval = Duration.milliseconds(200)
@@ -43,7 +46,7 @@ package final class RemoteCacheWriter: Sendable {
     private var host: RemoteCacheHost { cache.host }
     private var now: Duration { start.duration(to: .now) }
 
-    /// Writes that wait or run.
+    /// The number of writes that are queued or running.
     package var pendingCount: Int { queue.withLock { $0.count } }
 
     package func add(_ step: StepRecord, as key: StageDigest, by scope: StepScope) {
@@ -66,7 +69,7 @@ package final class RemoteCacheWriter: Sendable {
         }
     }
 
-    /// Whether all was written in time.
+    /// Writes all pending work now, and returns whether all of it was written before the deadline.
     package func flush(until deadline: ContinuousClock.Instant) async -> Bool {
         queue.withLock { $0.flush() }
         while queue.withLock({ $0.count > 0 && !$0.hasFlushFailed }), .now < deadline,
@@ -135,7 +138,7 @@ package final class RemoteCacheWriter: Sendable {
         return outcomes
     }
 
-    /// Gives the keys whose layers could not be uploaded.
+    /// Writes the steps as one segment, and returns the keys whose layers could not be uploaded.
     private func write(_ steps: [Step], of partition: String, since: ContinuousClock.Instant) async throws
         -> Set<StageDigest>
     {
@@ -146,7 +149,8 @@ package final class RemoteCacheWriter: Sendable {
         let isRefresh = whole.contains(where: known.isRefresh)
         try await cache.append(whole, of: partition, isRefresh: isRefresh)
         counts.add(.written, whole.count)
-        // This fails if a blob is gone, and no retry would help.
+        // Entries without a local step only get a new time of use. That fails if a blob is gone, and no retry would
+        // help.
         let used = steps.filter { $0.entry == nil }.compactMap { known.current($0.key) }.filter { !host.isFresh($0) }
         try? await cache.append(used.filter { !$0.blobs.contains(where: host.isDamaged) }, of: partition)
         let count = await cache.segmentCount(of: partition)
@@ -154,7 +158,7 @@ package final class RemoteCacheWriter: Sendable {
         return Set(new.flatMap(\.keys)).subtracting(whole.flatMap(\.keys))
     }
 
-    /// By diff ID, without the layers that failed.
+    /// Returns the blobs by diff ID, without the layers whose upload failed.
     private func upload(_ layers: Set<LayerID>) async throws -> [BlobDigest: RemoteCacheBlob] {
         let blobs = try await mapBounded(Array(layers), atOnce: Self.writesAtOnce) { [self] layer -> RemoteCacheBlob? in
             do { return try await uploads.run(true) { try await upload(layer) } } catch {

@@ -4,7 +4,8 @@ import Digests
 import Executor
 import Stages
 
-/// Times are since any fixed moment.
+/// This pure state machine never runs two writes of one key at once. It bounds both its length and the attempts of a
+/// job, and drops the rest. Times are measured from any fixed origin.
 struct WriteQueue: Sendable {
     enum Key: Hashable, Sendable {
         case step(StageDigest, StepScope)
@@ -39,7 +40,7 @@ struct WriteQueue: Sendable {
     static let attemptsMax = 20
     /// After a failure nothing is written for so long.
     static let retryTime = Duration.seconds(10)
-    /// A step that is used again sooner is taken to be in the cache still.
+    /// A step that is used again within this time is assumed to be still in the cache.
     static let checkInterval = Duration.seconds(600)
     /// A step waits for others that can share its manifest. The wait grows with the cache, because each manifest makes the
     /// listing of its tags longer.
@@ -47,12 +48,12 @@ struct WriteQueue: Sendable {
     private static let delayPerSegment = Duration.milliseconds(10)
     /// The next step of the build often uses the mount, too.
     static let mountDelay = Duration.seconds(2)
-    /// After a mount's export the next one waits so many times as long, as each holds steps back.
+    /// The pause after a mount's export is this many times its duration, because each export holds steps back.
     static let mountPauses = 10
 
     private var waiting: [Key: Job] = [:]
     private var running: [Key: Duration] = [:]
-    /// Until when a key that was written rests, and the result that it had.
+    /// For each written key, the time until which it is not written again, and the result that was written.
     private var written = BoundedCache<Key, (until: Duration, step: StepRecord?)>(capacity: jobsMax / 4)
     private var stepDelay = stepDelays.lowerBound
     private var restsUntil = Duration.zero
@@ -93,7 +94,10 @@ struct WriteQueue: Sendable {
             guard due.isStep, jobs.count < RemoteCacheSegment.stepsMax else { break }
             if job.failures == 0 || job.dueAt <= now { jobs.append(job) }
         }
-        for job in jobs { (waiting[job.key], running[job.key]) = (nil, now) }
+        for job in jobs {
+            waiting[job.key] = nil
+            running[job.key] = now
+        }
         return jobs
     }
 
@@ -106,7 +110,8 @@ struct WriteQueue: Sendable {
         case (.touched, _): return
         case (.busy, _): job.dueAt = now + Self.mountDelay
         case (.failed, _):
-            (restsUntil, hasFlushFailed) = (now + Self.retryTime, isFlushing)
+            restsUntil = now + Self.retryTime
+            hasFlushFailed = isFlushing
             job.failures += 1
             // A job that always fails leaves more and more time to the others.
             job.dueAt = now + Self.retryTime * job.failures
@@ -117,7 +122,8 @@ struct WriteQueue: Sendable {
 
     /// Makes everything due.
     mutating func flush() {
-        (isFlushing, restsUntil) = (true, .zero)
+        isFlushing = true
+        restsUntil = .zero
         for key in waiting.keys { waiting[key]?.dueAt = .zero }
     }
 }

@@ -1,7 +1,8 @@
-// Decides which manifests of a remote cache are deleted: the least recently used first.
+// Decides which manifests of a remote cache are deleted.
 package import Digests
 import Images
 
+/// The limits say how old and how large a cache may be after pruning.
 package struct RemoteCacheLimits: Sendable {
     /// Unix seconds.
     let usedSince: Int64
@@ -9,10 +10,14 @@ package struct RemoteCacheLimits: Sendable {
     let bytes: Int64
 
     package init(usedSince: Int64?, bytes: Int64?, now: Int64) {
-        (self.usedSince, self.bytes, self.now) = (usedSince ?? .min, bytes ?? .max, now)
+        self.usedSince = usedSince ?? .min
+        self.bytes = bytes ?? .max
+        self.now = now
     }
 }
 
+/// The plan keeps the most recently used manifests that fit the limits. It never keeps an outdated result while
+/// deleting the refresh that outdates it.
 package struct PrunePlan: Sendable {
     struct Entry: Sendable {
         let manifest: BlobDigest
@@ -28,7 +33,7 @@ package struct PrunePlan: Sendable {
     /// Digests of manifests.
     package private(set) var kept: [BlobDigest] = []
     package private(set) var deleted: [BlobDigest] = []
-    /// A blob that entries share counts once, and as kept if one of them is.
+    /// A blob that several entries share counts once, and counts as kept if one of them is kept.
     package private(set) var keptBytes: Int64 = 0
     package private(set) var deletedBytes: Int64 = 0
 
@@ -41,7 +46,8 @@ package struct PrunePlan: Sendable {
         let newestFirst = entries.sorted {
             ($1.usedAt, $0.blobs.count, $0.manifest) < ($0.usedAt, $1.blobs.count, $1.manifest)
         }
-        var (wanted, usage) = (Set<BlobDigest>(), Usage())
+        var wanted = Set<BlobDigest>()
+        var usage = Usage()
         // An entry that does not fit leaves the rest of the budget to older ones.
         for entry in newestFirst where !entry.isObsolete {
             guard entry.usedAt >= limits.usedSince, entry.usedAt < limits.now + Self.clockSkewMax,
@@ -73,7 +79,7 @@ package struct PrunePlan: Sendable {
         deletedBytes = usage.bytes - keptBytes
     }
 
-    /// Counts each blob once.
+    /// This sums the sizes of entries, counting each blob once.
     private struct Usage {
         private(set) var bytes: Int64 = 0
         private var counted: Set<BlobDigest> = []

@@ -1,14 +1,14 @@
 // Says which manifests of a cache may be deleted, and in which order, without undoing a refresh.
 package import Digests
 
-/// A refresh leaves the old result in the cache, where only the new record keeps readers from it. So the old result must be
-/// deleted no later than that record.
+/// The guards keep pruning from bringing back an outdated result. A refresh leaves the old result in the cache, where
+/// only the new record keeps readers from it. So the old result must be deleted no later than that record.
 package struct RefreshGuards: Sendable {
-    /// Of one key, by the digests of manifests.
+    /// A guard has the digests of the manifests that hold one key's latest refresh, and of those that it outdates.
     struct Guard: Hashable, Sendable {
-        /// They have the latest refresh.
+        /// The manifests with the latest refresh.
         let latest: Set<BlobDigest>
-        /// They have a result from before it.
+        /// The manifests with a result from before it.
         let outdated: Set<BlobDigest>
 
         fileprivate func isBroken(keeping kept: Set<BlobDigest>) -> Bool {
@@ -23,7 +23,8 @@ package struct RefreshGuards: Sendable {
     /// The part of `wanted` that can stay if all other manifests are deleted.
     func safeToKeep(_ wanted: Set<BlobDigest>) -> Set<BlobDigest> { mended(wanted) { $0.subtract($1.outdated) } }
 
-    /// Those of `open` to delete next, in any order. Empty once all that are left guard a result in `kept`.
+    /// Returns the manifests of `open` to delete next, in any order. It is empty once all that are left guard a result
+    /// in `kept`.
     package func nextDeletions(among open: [BlobDigest], keeping kept: Set<BlobDigest>) -> [BlobDigest] {
         let kept = mended(kept) { $0.formUnion($1.latest) }
         let rest = open.filter { !kept.contains($0) }

@@ -1,14 +1,17 @@
-// All manifests of a repository's or a directory's caches: which are superseded, and which guard a refresh.
+// Finds which manifests of a repository's or a directory's caches are superseded, and which guard a refresh.
 package import Digests
 package import Images
 
+/// The inventory is the input of pruning. It marks a manifest as obsolete only if no reader needs it under any of its
+/// tags.
 package struct RemoteCacheInventory: Sendable {
-    /// What one tag names.
+    /// An item is the manifest that one tag names, with the keys of its entries.
     package struct Item: Sendable {
         fileprivate let entry: PrunePlan.Entry
         fileprivate let tag: String
         fileprivate let logTag: LogTag?
-        /// The tag of a directory's cache. Those caches have the same names for their logs.
+        /// In a directory, the tag of the cache that has this item. It tells apart caches whose logs have the same
+        /// names.
         fileprivate let root: String
         /// Nil for a damaged segment.
         fileprivate let keys: [KeyIndex.Key]?
@@ -22,7 +25,8 @@ package struct RemoteCacheInventory: Sendable {
         init?(at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, records: [UInt8]?, root: String = "")
         {
             var segment: RemoteCacheSegment?
-            let (logTag, entry) = (LogTag(tag), PrunePlan.Entry(digest, document))
+            let logTag = LogTag(tag)
+            let entry = PrunePlan.Entry(digest, document)
             if let logTag {
                 segment = records.flatMap { RemoteCacheImage.contents(of: $0, at: logTag) }.flatMap {
                     RemoteCacheSegment(encoded: $0)
@@ -38,7 +42,9 @@ package struct RemoteCacheInventory: Sendable {
             keys = segment.map { KeyIndex.keys(of: $0.entries) }
         }
 
-        package init?(at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, in storage: any RemoteCacheStorage)
+        package init?(
+            at tag: String, _ digest: BlobDigest, _ document: ManifestDocument?, in storage: any RemoteCacheStorage
+        )
             async throws
         {
             var records: [UInt8]?
@@ -48,7 +54,7 @@ package struct RemoteCacheInventory: Sendable {
     }
 
     package let guards: RefreshGuards
-    /// By manifest.
+    /// The tags of each manifest.
     package let tags: [BlobDigest: [String]]
     let entries: [PrunePlan.Entry]
 
@@ -98,14 +104,15 @@ package struct RemoteCacheInventory: Sendable {
         return (log.filter { !obsolete.contains($0.tag.description) }.map(\.item.entry.manifest), guards)
     }
 
-    /// One for each key that the segments have a refresh of.
+    /// Returns a guard for each key of which the segments have a refresh.
     private static func guards(of segments: [Item], over format1: [Item]) -> [RefreshGuards.Guard] {
         var generations: [UInt64: Int64] = [:]
         for key in segments.flatMap({ $0.keys ?? [] }) where key.generation > generations[key.hash, default: 0] {
             generations[key.hash] = key.generation
         }
         guard !generations.isEmpty else { return [] }
-        var (latest, outdated) = ([UInt64: Set<BlobDigest>](), [UInt64: Set<BlobDigest>]())
+        var latest = [UInt64: Set<BlobDigest>]()
+        var outdated = [UInt64: Set<BlobDigest>]()
         for item in segments + format1 {
             for key in item.keys ?? [] {
                 guard let generation = generations[key.hash] else { continue }

@@ -1,11 +1,11 @@
-// A remote cache in an OCI layout, where one index lists all manifests.
+// Keeps a remote cache in an OCI layout, where one index lists all manifests.
 package import Digests
 package import Images
 package import Registry
 import Synchronization
 import Tasks
 
-/// A directory of this host, or of a server's client.
+/// A layout is the directory of a cache, on this host or on a server's client.
 package protocol RemoteCacheLayout: Sendable {
     /// As `RemoteCacheStorage.readers`.
     var readers: String { get }
@@ -17,9 +17,12 @@ package protocol RemoteCacheLayout: Sendable {
     func beginExport() throws
     func write(_ blob: Descriptor, replacing: Bool, source: @escaping BlobSource) async throws
     /// Replaces the index with what `change` makes of the present one, or of `known` if the layout can't read that again.
-    func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex) async throws
+    func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex)
+        async throws
 }
 
+/// This is the OCI index that lists a cache's manifests with their tags. An annotation tells it from another program's
+/// index.
 package struct RemoteCacheIndex: Sendable {
     private static let tagKey = "weft.cache.tag"
     private static let marker = ["weft.cache.index": "1"]
@@ -66,6 +69,8 @@ extension RemoteCacheIndex {
     }
 }
 
+/// The storage emulates tags with a `RemoteCacheIndex`. Blobs are written at once, but new tags become visible only when
+/// `commit` replaces the index.
 package final class LayoutStorage: RemoteCacheStorage {
     package enum Use: Sendable {
         case reading
@@ -85,7 +90,7 @@ package final class LayoutStorage: RemoteCacheStorage {
     private let layout: any RemoteCacheLayout
     private let use: Use
     private let state = Mutex<(known: RemoteCacheIndex??, added: RemoteCacheIndex)>((nil, RemoteCacheIndex()))
-    /// By blob; nil for reading the index.
+    /// The key is a blob that is being written, or nil for reading the index.
     private let flights = SingleFlight<BlobDigest?>()
 
     package init(_ layout: any RemoteCacheLayout, name: String, for use: Use) {
@@ -164,13 +169,14 @@ package final class LayoutStorage: RemoteCacheStorage {
         let known = try await index()
         let evicted = try await evicted(from: known, toAdd: added.manifests.count)
         try await layout.update(known: known) { present, isOnlyExport in
-            // Another export may name the blobs of what is obsolete, so that is left to a later one.
+            // Another running export may refer to the blobs of obsolete tags, so those are then left to a later export.
             let rest = present.removing(isOnlyExport ? evicted.union(obsolete) : evicted)
             return added.followed(by: use == .replacing ? RemoteCacheIndex() : rest)
         }
     }
 
-    /// The oldest tags of an index that is full, and those with results that only these outdate.
+    /// Returns the tags to drop from a full index: the oldest, and those with results that only the dropped ones
+    /// outdate.
     private func evicted(from index: RemoteCacheIndex, toAdd count: Int) async throws -> Set<String> {
         let room = ManifestIndex.manifestsMax - count
         guard index.manifests.count > room else { return [] }

@@ -1,8 +1,9 @@
-// A remote cache in a repository.
+// Keeps a remote cache in a repository of a registry.
 package import Images
 import Publishing
 package import Registry
 
+/// Each tag is visible as soon as it is written. The storage deletes nothing, and leaves obsolete tags to pruning.
 package struct RegistryStorage: RemoteCacheStorage {
     private let client: RegistryClient
     private let place: RepositoryName
@@ -11,7 +12,9 @@ package struct RegistryStorage: RemoteCacheStorage {
     package var readers: String { repository?.description ?? name }
 
     package init(_ repository: RepositoryName, scope: String, client: RegistryClient) {
-        (place, self.scope, self.client) = (repository, scope, client)
+        place = repository
+        self.scope = scope
+        self.client = client
     }
 
     package var name: String { "\(place):\(scope)" }

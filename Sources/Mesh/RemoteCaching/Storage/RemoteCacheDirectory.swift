@@ -1,4 +1,4 @@
-// The OCI layout of a `type=local` cache on this host.
+// Keeps a `type=local` cache in an OCI layout on this host.
 package import Digests
 import FoundationEssentials
 package import Images
@@ -9,6 +9,8 @@ import Synchronization
 package import SystemPackage
 import Tasks
 
+/// Several processes may use the directory at once. Its index changes only under a lock, and no layer is deleted while
+/// another export runs or another program's image refers to it.
 package final class RemoteCacheDirectory: RemoteCacheLayout {
     /// Seconds. A younger blob that no index reaches may belong to a running export.
     private static let exportTimeMax: Int64 = 6 * 3_600
@@ -21,11 +23,12 @@ package final class RemoteCacheDirectory: RemoteCacheLayout {
     package let readers: String
 
     package init(_ path: FilePath, tag: String = "latest") {
-        (directory, self.tag) = (LayoutDirectory(path), tag)
+        directory = LayoutDirectory(path)
+        self.tag = tag
         readers = FilePath(FileManager.default.currentDirectoryPath).pushing(path).lexicallyNormalized().string
     }
 
-    /// The user's tag, where buildx looks, unless another program has that.
+    /// Returns the user's tag, where buildx looks, or a prefixed one if another program's image has that tag.
     private func name(among roots: [Descriptor]) -> String {
         guard let root = roots.first(where: { $0.layoutName == tag }),
             let document = try? directory.document(root.digest)
@@ -46,7 +49,7 @@ package final class RemoteCacheDirectory: RemoteCacheLayout {
 
     package func read(_ blob: BlobDigest, _ take: ([UInt8]) throws -> Void) throws { try directory.read(blob, take) }
 
-    /// Valid under `withLock`. False on a file system without locks.
+    /// The answer is valid only under `withLock`. It is false on a file system without locks.
     private var hasRunningExport: Bool { (try? Flock(directory: directory.path).take()) == false }
 
     package func beginExport() throws {
@@ -70,7 +73,9 @@ package final class RemoteCacheDirectory: RemoteCacheLayout {
         try file.commit()
     }
 
-    package func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex) throws {
+    package func update(known: RemoteCacheIndex, _ change: (RemoteCacheIndex, _ isOnlyExport: Bool) -> RemoteCacheIndex)
+        throws
+    {
         try create()
         try directory.withLock {
             exportLock.withLock { $0.take() }?.release()
@@ -94,7 +99,8 @@ package final class RemoteCacheDirectory: RemoteCacheLayout {
             let pruned = try roots.map { root in
                 guard let manifests = index(at: root)?.manifests else { return root }
                 return try write(
-                    RemoteCacheIndex(manifests: manifests.filter { kept.contains($0.digest) }), as: root.layoutName ?? tag)
+                    RemoteCacheIndex(manifests: manifests.filter { kept.contains($0.digest) }),
+                    as: root.layoutName ?? tag)
             }
             try replace(
                 roots, with: pruned, isAlone: !hasRunningExport,
@@ -145,7 +151,9 @@ package final class RemoteCacheDirectory: RemoteCacheLayout {
     }
 
     private func reachable(from roots: [Descriptor]) -> (blobs: Set<BlobDigest>, isComplete: Bool) {
-        var (open, blobs, isComplete) = (roots, Set<BlobDigest>(), true)
+        var open = roots
+        var blobs = Set<BlobDigest>()
+        var isComplete = true
         while let next = open.popLast() {
             guard blobs.insert(next.digest).inserted, next.mediaType.isIndex || next.mediaType.isManifest else {
                 continue

@@ -1,9 +1,11 @@
-// Where the manifests and blobs of a remote cache are kept.
+// Defines where the manifests and blobs of a remote cache are kept.
 package import Images
 package import Registry
 
+/// A storage holds tagged manifests and their blobs, in a registry or an OCI layout. It does not interpret the cache's
+/// entries.
 package protocol RemoteCacheStorage: Sendable {
-    /// For messages. Storages with equal names have the same entries.
+    /// The name for messages. Storages with equal names have the same entries.
     var name: String { get }
     /// Equal for storages that the same people can read.
     var readers: String { get }

@@ -1,4 +1,4 @@
-// A node's cache mounts for its peers: it sends copies, takes them over, and hands its own over when it drains.
+// Sends a node's cache mounts to its peers, takes theirs over, and hands its own over when it drains.
 import BlobStore
 import Digests
 import Executor
@@ -17,21 +17,24 @@ import Tasks
 import Transport
 
 package final class CacheMountExchange: Sendable {
-    /// Between two looks at whether the node drains, and at what its last steps have written.
+    /// The interval at which the node checks whether it drains, and what its last steps have written.
     private static let drainInterval = Duration.seconds(1)
-    /// Before a drained node offers again what no peer took.
+    /// The time after which a drained node offers again the copies that no peer took.
     private static let retryInterval = Duration.seconds(60)
 
     private let host: NodeHost
     private let links: PeerLinks
     private let nodes: @Sendable () -> [NodePlace]
-    /// Offers that a peer has taken during this drain. Each names its copy's last write, so a new write makes a new one.
+    /// The offers that a peer has taken during this drain. Each names its copy's last write, so a new write leads to a
+    /// new offer.
     private let handed = Mutex<Set<CacheMountRequest>>([])
     private let rounds = SingleFlight<Bool>()
 
-    /// - Parameter nodes: the peers that live, nearest first.
+    /// - Parameter nodes: returns the live peers, nearest first.
     package init(_ host: NodeHost, links: PeerLinks, nodes: @escaping @Sendable () -> [NodePlace]) {
-        (self.host, self.links, self.nodes) = (host, links, nodes)
+        self.host = host
+        self.links = links
+        self.nodes = nodes
     }
 
     private var caches: HostCacheMounts { host.runner.hostCaches }
@@ -40,7 +43,8 @@ package final class CacheMountExchange: Sendable {
 
     @Sendable package func answer(_ served: ServedRequest, from node: String) async -> ServedResponse {
         var incoming = FrameReader(served.body)
-        guard let transfer = try? CacheMountTransfer(encoded: await incoming.frame(atMost: CacheMountTransfer.bytesMax)) else {
+        guard let transfer = try? CacheMountTransfer(encoded: await incoming.frame(atMost: CacheMountTransfer.bytesMax))
+        else {
             return .text(.unprocessableContent, "the request names no cache mount")
         }
         return await withTaskExecutorPreference(host.threads) { [incoming] in
@@ -89,21 +93,23 @@ package final class CacheMountExchange: Sendable {
 
     /// Hands the copies over while an administrator has the node drained. Runs until it is cancelled.
     package func run() async {
-        var (running, retryAt) = (Int?.none, ContinuousClock.now)
+        var running = Int?.none
+        var retryAt = ContinuousClock.now
         while await Ticks.next(Self.drainInterval) {
-            guard host.isDraining.withLock({ $0 }) else {
-                (running, retryAt) = (nil, .now)
+            guard host.drainState.isDraining else {
+                running = nil
+                retryAt = .now
                 handed.withLock { $0 = [] }
                 continue
             }
-            guard !host.isEnding.withLock({ $0 }), host.card().running != running || retryAt <= .now else { continue }
+            guard !host.drainState.isEnding, host.card().running != running || retryAt <= .now else { continue }
             running = host.card().running
             await handOver(within: CacheMountFetcher.transferTimeMax)
             retryAt = .now + Self.retryInterval
         }
     }
 
-    /// The most recently used copies go first. One that a step is using stays.
+    /// Offers the copies to peers, the most recently used first. A copy that a step is using stays.
     package func handOver(within time: Duration) async {
         let timeout = CacheMountUnavailable("the time for it is over")
         do {
@@ -155,7 +161,7 @@ package final class CacheMountExchange: Sendable {
     }
 }
 
-/// Gives its copy away once.
+/// `Handoff` passes a frozen copy to exactly one taker, and does not retain it afterwards.
 private final class Handoff: Sendable {
     private let copy: Mutex<FrozenCopy?>
 

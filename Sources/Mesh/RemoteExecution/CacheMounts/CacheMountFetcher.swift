@@ -13,7 +13,8 @@ import Tasks
 import Transport
 
 package struct CacheMountFetcher: CacheMountPeers {
-    /// For one copy, on both sides. The sender may have to hash all of it before its first byte, so no pace applies.
+    /// The timeout for one copy, on both sides. There is no minimum rate, because the sender may have to hash the whole
+    /// copy before its first byte.
     static let transferTimeMax = Duration.seconds(30 * 60)
     static let timeout = CacheMountUnavailable("the transfer took more than 30 minutes")
 
@@ -22,10 +23,14 @@ package struct CacheMountFetcher: CacheMountPeers {
     private let nodes: @Sendable () -> [NodePlace]
 
     package init(links: PeerLinks, logger: Logger, nodes: @escaping @Sendable () -> [NodePlace]) {
-        (self.links, self.logger, self.nodes) = (links, logger, nodes)
+        self.links = links
+        self.logger = logger
+        self.nodes = nodes
     }
 
-    package func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64 {
+    package func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws
+        -> Int64
+    {
         let start = ContinuousClock.now
         do {
             let bytes = try await Deadline.within(Self.transferTimeMax, otherwise: Self.timeout) {
@@ -41,7 +46,9 @@ package struct CacheMountFetcher: CacheMountPeers {
         }
     }
 
-    private func transfer(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64 {
+    private func transfer(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws
+        -> Int64
+    {
         guard let address = nodes().first(where: { $0.name == node })?.address else {
             throw CacheMountUnavailable("it has left the mesh")
         }

@@ -1,4 +1,4 @@
-// Frames in a body: each is its length in four bytes, big-endian, and then so many bytes.
+// Reads the frames of a body, each of which is a length in four big-endian bytes and then that many bytes.
 import HTTPMessages
 
 struct FrameReader {
@@ -13,7 +13,7 @@ struct FrameReader {
         return try await bytes(count)
     }
 
-    /// What follows the last frame; nil at the end.
+    /// Returns the next unframed bytes, or nil at the end of the body.
     mutating func piece() async throws -> ArraySlice<UInt8>? {
         guard unread.isEmpty else { return exchange(&unread, with: []) }
         return try await body.next()?[...]

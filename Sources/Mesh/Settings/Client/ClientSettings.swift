@@ -43,7 +43,9 @@ package struct ClientSettings: Equatable, Sendable {
         let buildClass: String
 
         package init(files: TLSFiles, join: [Endpoint], buildClass: String) {
-            (self.files, self.join, self.buildClass) = (files, join, buildClass)
+            self.files = files
+            self.join = join
+            self.buildClass = buildClass
         }
     }
 

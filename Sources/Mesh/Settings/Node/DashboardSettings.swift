@@ -33,7 +33,8 @@ package struct DashboardSettings: Equatable, Sendable {
                 "listen", node, "is \(listen), which is reachable from other hosts, but no certificate is set.",
                 "Add `dashboard.tls` with a certificate that browsers trust, or listen on 127.0.0.1.")
         }
-        let (direct, given) = (listen.reachable(from: peers.advertise), try url(section))
+        let direct = listen.reachable(from: peers.advertise)
+        let given = try url(section)
         return Self(
             listen: listen, isRequired: named != nil || given != nil, tls: tls,
             url: given?.text ?? direct.map { (tls == nil ? "http://" : "https://") + $0.description },

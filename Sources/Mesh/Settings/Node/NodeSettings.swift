@@ -166,7 +166,10 @@ package struct LogSettings: Equatable, Sendable {
     package let level: Level
     package let format: Format
 
-    package init(level: Level, format: Format) { (self.level, self.format) = (level, format) }
+    package init(level: Level, format: Format) {
+        self.level = level
+        self.format = format
+    }
 }
 
 extension NodeSettings {

@@ -36,7 +36,8 @@ extension SectionReader {
                 "Write a number and a unit, as in `20GiB`; units are B, KiB, MiB, GiB, TiB.")
         }
         guard range.contains(size.bytes) else {
-            let (least, most) = (ByteSize(bytes: range.lowerBound), ByteSize(bytes: range.upperBound))
+            let least = ByteSize(bytes: range.lowerBound)
+            let most = ByteSize(bytes: range.upperBound)
             throw refuse(key, node, "is \(size).", "Choose a size from \(least) to \(most).")
         }
         return size.bytes
@@ -50,7 +51,8 @@ extension SectionReader {
                 "Write a number and a unit, as in `30s`; units are ms, s, m, h, d.")
         }
         guard range.contains(span.duration) else {
-            let (least, most) = (TimeSpan(range.lowerBound), TimeSpan(range.upperBound))
+            let least = TimeSpan(range.lowerBound)
+            let most = TimeSpan(range.upperBound)
             throw refuse(key, node, "is \(span).", "Choose a duration from \(least) to \(most).")
         }
         return span.duration

@@ -28,7 +28,8 @@ struct SettingsText {
     }
 
     private func convert(_ node: YAMLValue, depth: Int, _ budget: inout Int) throws(SettingsError) -> SettingsNode {
-        let (line, column) = (node.mark.line, node.mark.column)
+        let line = node.mark.line
+        let column = node.mark.column
         guard depth <= Self.depthMax else { throw tooDeep(line, column) }
         try charge(node, to: &budget)
         switch node.content {
@@ -51,7 +52,8 @@ struct SettingsText {
         var own: [SettingsPair] = []
         var merged: [SettingsPair] = []
         for (key, written) in mapping {
-            let (line, column) = (key.mark.line, key.mark.column)
+            let line = key.mark.line
+            let column = key.mark.column
             guard let name = key.scalar else {
                 throw error(line, column, "a key is a list or a mapping.", "Write it as `key: value`.")
             }

@@ -1,11 +1,11 @@
-// What the fields of a message mean: numbers, texts, bytes, messages and lists of them, each within its bound.
+// Decodes fields as numbers, texts, bytes, messages and lists of them, each within its size limit.
 import Wire
 
 extension FieldReader {
     // MARK: Numbers
 
     package mutating func number(_ tag: Int, _ name: String) throws(MessageError) -> UInt64 {
-        try number(at: tag, name) ?? 0
+        try cursor.number(at: tag, name) ?? 0
     }
 
     /// A number that `Value` can hold.
@@ -18,7 +18,7 @@ extension FieldReader {
     package mutating func optionalCount<Value: FixedWidthInteger>(
         _ tag: Int, _ name: String, as type: Value.Type = Value.self
     ) throws(MessageError) -> Value? {
-        guard let number = try number(at: tag, name) else { return nil }
+        guard let number = try cursor.number(at: tag, name) else { return nil }
         guard let value = Value(exactly: number) else { throw MessageError(name, .outOfRange) }
         return value
     }
@@ -37,7 +37,7 @@ extension FieldReader {
     package mutating func choice<Value: RawRepresentable<UInt8>>(
         _ tag: Int, _ name: String, as type: Value.Type = Value.self
     ) throws(MessageError) -> Value {
-        guard let number = try number(at: tag, name) else { throw MessageError(name, .missing) }
+        guard let number = try cursor.number(at: tag, name) else { throw MessageError(name, .missing) }
         guard let byte = UInt8(exactly: number), let value = Value(rawValue: byte) else {
             throw MessageError(name, .unknownCase(Int(clamping: number)))
         }
@@ -56,14 +56,9 @@ extension FieldReader {
 
     /// - Parameter max: bytes of each.
     package mutating func datas(_ tag: Int, _ name: String, max: Int) throws(MessageError) -> [[UInt8]] {
-        var values: [[UInt8]] = []
-        while let range = try element(at: tag, name, max: max) {
-            guard values.count < MessageLimits.elementsMax else {
-                throw MessageError(name, .tooMany(max: MessageLimits.elementsMax))
-            }
-            values.append(Array(self[range]))
+        try list(tag, name, bytesMax: max, countMax: MessageLimits.elementsMax) { fields, range, _ in
+            Array(fields[range])
         }
-        return values
     }
 
     package mutating func text(
@@ -82,12 +77,9 @@ extension FieldReader {
     package mutating func texts(
         _ tag: Int, _ name: String, max: Int = MessageLimits.elementsMax
     ) throws(MessageError) -> [String] {
-        var texts: [String] = []
-        while let range = try element(at: tag, name, max: MessageLimits.textBytesMax) {
-            guard texts.count < max else { throw MessageError(name, .tooMany(max: max)) }
-            texts.append(try string(range, name))
+        try list(tag, name, bytesMax: MessageLimits.textBytesMax, countMax: max) {
+            fields, range, _ throws(MessageError) in try fields.string(range, name)
         }
-        return texts
     }
 
     private func string(_ range: Range<Int>, _ name: String) throws(MessageError) -> String {
@@ -114,23 +106,27 @@ extension FieldReader {
     package mutating func messages<Value: Message>(
         _ tag: Int, _ name: String, as type: Value.Type = Value.self, max: Int = MessageLimits.elementsMax
     ) throws(MessageError) -> [Value] {
+        try list(tag, name, bytesMax: .max, countMax: max) { fields, range, index throws(MessageError) in
+            try fields.value(range, "\(name)[\(index)]")
+        }
+    }
+
+    /// Reads all occurrences of a repeated field. `read` gets the byte range and the index of each.
+    @inline(__always)
+    private mutating func list<Value>(
+        _ tag: Int, _ name: String, bytesMax: Int, countMax: Int,
+        _ read: (FieldReader, Range<Int>, Int) throws(MessageError) -> Value
+    ) throws(MessageError) -> [Value] {
         var values: [Value] = []
-        while let range = try element(at: tag, name, max: .max) {
-            guard values.count < max else { throw MessageError(name, .tooMany(max: max)) }
-            values.append(try value(range, "\(name)[\(values.count)]"))
+        while let range = try element(at: tag, name, max: bytesMax) {
+            guard values.count < countMax else { throw MessageError(name, .tooMany(max: countMax)) }
+            values.append(try read(self, range, values.count))
         }
         return values
     }
 
     private func value<Value: Message>(_ range: Range<Int>, _ name: String) throws(MessageError) -> Value {
-        var fields = try reader(of: range, name)
-        do throws(MessageError) {
-            let value = try Value(from: &fields)
-            try fields.finish()
-            return value
-        } catch {
-            throw error.inside(name)
-        }
+        try nested(range, name) { fields throws(MessageError) in try Value(from: &fields) }
     }
 
     /// A message that has no type of its own; it must be there.
@@ -138,7 +134,14 @@ extension FieldReader {
         _ tag: Int, _ name: String, _ read: (inout FieldReader) throws(MessageError) -> Value
     ) throws(MessageError) -> Value {
         guard let range = try range(at: tag, name, max: .max) else { throw MessageError(name, .missing) }
-        var fields = try reader(of: range, name)
+        return try nested(range, name, read)
+    }
+
+    @inline(__always)
+    private func nested<Value>(
+        _ range: Range<Int>, _ name: String, _ read: (inout FieldReader) throws(MessageError) -> Value
+    ) throws(MessageError) -> Value {
+        var fields = FieldReader(cursor: try cursor.cursor(inside: range, name))
         do throws(MessageError) {
             let value = try read(&fields)
             try fields.finish()

@@ -27,9 +27,15 @@ package struct MessageError: Error, Hashable, Sendable, CustomStringConvertible 
     package let path: [String]
     package let reason: Reason
 
-    package init(_ name: String, _ reason: Reason) { (path, self.reason) = (name.isEmpty ? [] : [name], reason) }
+    package init(_ name: String, _ reason: Reason) {
+        path = name.isEmpty ? [] : [name]
+        self.reason = reason
+    }
 
-    private init(path: [String], reason: Reason) { (self.path, self.reason) = (path, reason) }
+    private init(path: [String], reason: Reason) {
+        self.path = path
+        self.reason = reason
+    }
 
     /// The same error of a message that is the field `name` of another.
     func inside(_ name: String) -> MessageError { MessageError(path: [name] + path, reason: reason) }

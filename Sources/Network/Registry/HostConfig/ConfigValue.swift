@@ -63,7 +63,10 @@ package struct ConfigError: Error, Equatable {
     package let reason: String
     package let line: Int?
 
-    init(_ reason: String, line: Int? = nil) { (self.reason, self.line) = (reason, line) }
+    init(_ reason: String, line: Int? = nil) {
+        self.reason = reason
+        self.line = line
+    }
 
     /// `file` or `file:line`.
     func place(in file: String) -> String { line.map { "\(file):\($0)" } ?? file }

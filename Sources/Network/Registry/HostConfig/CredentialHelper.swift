@@ -21,7 +21,8 @@ struct CredentialHelper {
         do {
             let answer = try JSONConfig.parse(Array(output.utf8))
             guard let written = try answer.string("Secret") else { throw ConfigError("no secret") }
-            (user, secret) = (try answer.string("Username") ?? "", written)
+            user = try answer.string("Username") ?? ""
+            secret = written
         } catch {
             throw CredentialError.helper(name: name, reason: "its output isn't JSON with Username and Secret")
         }

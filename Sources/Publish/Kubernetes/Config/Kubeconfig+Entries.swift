@@ -79,7 +79,8 @@ extension Kubeconfig {
 
     func user(_ name: String) throws -> User? {
         guard let entry = users[name] else { return nil }
-        let (login, password) = try (entry["username"].text(), entry["password"].text())
+        let login = try entry["username"].text()
+        let password = try entry["password"].text()
         var user = try User(
             token: entry["token"].text(), tokenFile: entry["tokenFile"].text().map(resolved),
             basic: login.map { BasicHeader.value(user: $0, password: password ?? "") }, exec: command(entry["exec"]),

@@ -25,7 +25,8 @@ struct Kubeconfig {
     private static let locatingKeys: Set = ["clusters", "contexts", "cluster", "context", "server"]
 
     init(_ bytes: [UInt8], name: String, path: String?) throws {
-        (self.name, self.path) = (name, path)
+        self.name = name
+        self.path = path
         let (node, ignored) = try Self.parse(YAMLText.decode(bytes) ?? String(decoding: bytes, as: UTF8.self), name)
         let root = KubeconfigValue(node, key: "Config", file: name)
         let empty = KubernetesError("the kubeconfig \(name): it has no clusters, users and contexts")
@@ -49,7 +50,8 @@ struct Kubeconfig {
     private mutating func entries(_ list: KubeconfigValue, _ key: String) throws -> [String: KubeconfigValue] {
         var found: [String: KubeconfigValue] = [:]
         for item in try list.items() {
-            let (name, value) = try (item["name"].text() ?? "", item[key])
+            let name = try item["name"].text() ?? ""
+            let value = try item[key]
             if key == "context", name.isEmpty {
                 omissions.append(Omission(name: name, error: item.failure("has an entry without `name`")))
             } else if let first = found[name] {

@@ -68,7 +68,8 @@ struct KubeconfigList {
     }
 
     private func target(_ name: String, _ entry: KubeconfigValue, inFile index: Int) throws -> ScanTarget {
-        let (file, earlier) = (files[index], files[..<index])
+        let file = files[index]
+        let earlier = files[..<index]
         let own = try Self.cluster(of: entry, in: [file] + files)
         // Files without contexts at the head of the list override the first with contexts, as for kubectl, but
         // never with another server.

@@ -15,7 +15,10 @@ struct KubeconfigValue {
 
     init(_ node: YAMLValue?, key: String, file: String, line: Int = 1) {
         let isNull = node?.scalar.map { Self.isNull($0) } ?? false
-        (self.node, self.key, self.file, self.line) = (isNull ? nil : node, key, file, node?.mark.line ?? line)
+        self.node = isNull ? nil : node
+        self.key = key
+        self.file = file
+        self.line = node?.mark.line ?? line
     }
 
     private static func isNull(_ scalar: YAMLValue.Scalar) -> Bool {

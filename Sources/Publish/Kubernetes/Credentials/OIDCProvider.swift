@@ -51,7 +51,8 @@ struct OIDCProvider: Hashable, Sendable {
         guard let endpoint = try Self.json(discovery)["token_endpoint"]?.string,
             APIAddress(String(endpoint.prefix { $0 != "?" })) != nil
         else { throw KubernetesError("the issuer names no https token endpoint") }
-        let (id, secret) = (APIClient.strictlyEncoded(clientID), APIClient.strictlyEncoded(clientSecret))
+        let id = APIClient.strictlyEncoded(clientID)
+        let secret = APIClient.strictlyEncoded(clientSecret)
         var form = "grant_type=refresh_token&refresh_token=" + APIClient.strictlyEncoded(token)
         var headers: HTTPFields = [.contentType: "application/x-www-form-urlencoded", .accept: "application/json"]
         // Issuers differ in where they take the client's login: in the header, or else in the form.

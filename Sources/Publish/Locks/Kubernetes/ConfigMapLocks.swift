@@ -1,8 +1,10 @@
-// Locks in the annotations of a ConfigMap, as werf keeps them in Kubernetes (Publishing.md#kubernetes).
+// Implements publish locks in the annotations of a ConfigMap, as werf does (Publishing.md#kubernetes).
 package import Digests
 import FoundationEssentials
 package import Kubernetes
 
+/// The locks are leases in one ConfigMap per project. There is no server: each client applies the rules of
+/// `LeaseRecord` by its own clock, and writes the result with a compare-and-set.
 package struct ConfigMapLocks: PublishLock, LeasedLocks {
     private let maps: ConfigMaps
     private let now: @Sendable () -> Int64
@@ -10,7 +12,7 @@ package struct ConfigMapLocks: PublishLock, LeasedLocks {
     let times: LeaseTimes
     let report: @Sendable (LockNews) -> Void
 
-    /// Writes of one change that somebody else was faster than: all stages of a project share one ConfigMap.
+    /// The most attempts of one change. Conflicts are common, since all stages of a project share one ConfigMap.
     private static let triesMax = 12
     /// Before the second try; then twice as long each time, up to werf's second.
     private static let firstPause = Duration.milliseconds(20)
@@ -43,7 +45,7 @@ package struct ConfigMapLocks: PublishLock, LeasedLocks {
         let request = AcquireRequest(lockName: name, opts: .init(shared: false, acquirerId: ""))
         return try await change(name) { record in
             let (new, handle) = LeaseRecord.acquiring(request, record, uuid: uuid(), now: now())
-            // Who only waits changes nothing that he needs.
+            // A client that only waits writes nothing.
             return (handle == nil ? record : new, handle)
         }
     }

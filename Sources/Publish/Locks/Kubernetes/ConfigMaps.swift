@@ -1,9 +1,10 @@
-// ConfigMaps of one namespace: read whole, and written back only where nobody else did meanwhile.
+// Reads and writes the ConfigMaps of one namespace.
 import FoundationEssentials
 import HTTPClient
 import HTTPTypes
 import Kubernetes
 
+/// This client reads a ConfigMap whole, and writes it back only if nobody has changed it meanwhile.
 struct ConfigMaps: Sendable {
     private let namespace: String
     private let client: KubernetesClient
@@ -15,7 +16,7 @@ struct ConfigMaps: Sendable {
 
     var server: String { client.server }
 
-    /// The whole object; made where it is missing, with its namespace.
+    /// Returns the whole object. A missing one is created, and so is its namespace.
     func map(_ name: String) async throws -> AnyJSON {
         if let map = try await read(name) { return map }
         let own = Self.object("ConfigMap", name)
@@ -55,7 +56,7 @@ struct ConfigMaps: Sendable {
         .object(["apiVersion": .text("v1"), "kind": .text(kind), "metadata": .object(["name": .text(name)])])
     }
 
-    /// Made now, or by somebody else meanwhile.
+    /// Whether the object was created, by this request or by a concurrent one.
     private static func isMade(_ answer: APIResponse) -> Bool { [200, 201, 409].contains(answer.status) }
 
     private func trouble(_ answer: APIResponse, _ what: String) -> TransientLockError {

@@ -1,8 +1,9 @@
-// A file that a cleanup locks while it runs: the next one on this host then knows that a run was killed, and not paused.
+// Lets a cleanup tell that an earlier one on this host was killed, and is not just paused.
 import Linux
 package import SystemPackage
 
-/// Only an optimization: without the file, the tags of a killed run stay until they expire.
+/// A cleanup locks this file while it runs. It is only an optimization: without it, the tags of a killed run stay until
+/// they expire.
 package struct CleanupLockFile: Sendable {
     private let directory: FilePath
     private let lock: Flock?

@@ -1,9 +1,10 @@
-// A cleanup's side of the protocol with builds: it announces itself, marks stages, and reads the builds' pins.
+// A cleanup's side of the protocol with builds: it announces itself, marks stages and reads pins.
 import Registry
 import Synchronization
 
-/// Call `begin` before anything is read, `mark` and `spare` once before the first deletion, `checkDeadline` before each
-/// deletion, and `end` when no deletion is in flight (Publishing.md#builds-during-a-cleanup).
+/// These are the tags that one cleanup writes to keep builds off the stages that it deletes. Call `begin` before
+/// anything is read, `mark` and `spare` once before the first deletion, `checkDeadline` before each deletion, and `end`
+/// when no deletion is in flight (Publishing.md#builds-during-a-cleanup).
 package final class CleanupMarks: Sendable {
     package let id: CleanupID
     private let store: any CleanupTagStore
@@ -16,7 +17,10 @@ package final class CleanupMarks: Sendable {
         _ id: CleanupID, in store: any CleanupTagStore, now: @escaping @Sendable () -> Int64,
         clock: any Clock<Duration> = ContinuousClock()
     ) {
-        (self.id, self.store, self.now, self.clock) = (id, store, now, clock)
+        self.id = id
+        self.store = store
+        self.now = now
+        self.clock = clock
     }
 
     /// Once it returns, each build that ends pins its stages.

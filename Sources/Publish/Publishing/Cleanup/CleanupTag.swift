@@ -1,6 +1,6 @@
-// The tags through which builds and a running cleanup coordinate (Publishing.md#builds-during-a-cleanup).
+// Defines the tags through which builds and a running cleanup coordinate (Publishing.md#builds-during-a-cleanup).
 
-/// One run of `weft cleanup`.
+/// The ID identifies one run of `weft cleanup`. It holds the run's start, so anybody can tell when the run has expired.
 package struct CleanupID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// Unix milliseconds, by the clock of the cleanup's host.
     let start: Int64
@@ -24,6 +24,7 @@ package struct CleanupID: Hashable, Comparable, Sendable, CustomStringConvertibl
     package static func < (left: Self, right: Self) -> Bool { (left.start, left.nonce) < (right.start, right.nonce) }
 }
 
+/// This is one tag of the protocol. Each belongs to one run, and counts only until that run is done or has expired.
 package struct CleanupTag: Hashable, Sendable, CustomStringConvertible {
     enum Kind: Hashable {
         /// The run has begun, and builds must pin their stages.
@@ -47,7 +48,10 @@ package struct CleanupTag: Hashable, Sendable, CustomStringConvertible {
     let run: CleanupID
     let kind: Kind
 
-    init(_ run: CleanupID, _ kind: Kind) { (self.run, self.kind) = (run, kind) }
+    init(_ run: CleanupID, _ kind: Kind) {
+        self.run = run
+        self.kind = kind
+    }
 
     package init?(_ tag: String) {
         guard tag.utf8.starts(with: Self.prefix.utf8) else { return nil }

@@ -1,6 +1,7 @@
-// What builds and cleanups need of a repo to coordinate, and a registry as such a repo.
+// Defines what builds and cleanups need of a repo to coordinate, and implements it for a registry.
 package import Registry
 
+/// The store lists, writes and reads the tags of the cleanup protocol. Its listings may lag behind its writes.
 package protocol CleanupTagStore: Sendable {
     func listing() async throws -> TagPages
     func exists(_ tag: String) async throws -> Bool

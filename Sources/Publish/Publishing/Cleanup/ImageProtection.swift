@@ -1,18 +1,20 @@
-// Protects the images whose names a command hands out: service tags for later cleanups, and pins for those that run.
+// Protects the images whose names a command hands out from being deleted by a cleanup.
 import Registry
 import Solver
 import Synchronization
 import Tasks
 
-/// What is written for cleanup; nothing at all where the project switched it off.
+/// This says which service tags are written for cleanup. A project that has switched them off has no such value.
 package struct CleanupTags: Sendable {
-    /// For which the images were built: HEAD, and the branch of a virtual merge. None where cleanup does not look at git's
-    /// history, or the files are no commit's.
+    /// The commits for which the images were built: HEAD, and the branch of a virtual merge. It is empty if cleanup
+    /// ignores git's history, or the files are not those of a commit.
     package let commits: [String]
 
     package init(commits: [String]) { self.commits = commits }
 }
 
+/// The protection writes service tags for later cleanups, and pins for running ones. A registry that denies these
+/// writes causes a warning and no error.
 final class ImageProtection: Sendable {
     struct Image: Sendable {
         let name: String
@@ -35,7 +37,9 @@ final class ImageProtection: Sendable {
         _ meta: MetaRepo, cleanup: CleanupTags?, nonce: @escaping @Sendable () -> String,
         warn: @escaping @Sendable (String) -> Void
     ) {
-        (self.meta, self.cleanup, self.warn) = (meta, cleanup, warn)
+        self.meta = meta
+        self.cleanup = cleanup
+        self.warn = warn
         pins = StagePins(meta.primary, now: meta.primary.now, nonce: nonce, clock: ContinuousClock())
     }
 

@@ -1,5 +1,6 @@
 // Pauses between listings until a registry shows a tag that was written.
 
+/// The pauses grow exponentially, and their sum is bounded.
 struct ListingBackoff {
     private let clock: any Clock<Duration>
     private var waited = Duration.zero
@@ -9,14 +10,15 @@ struct ListingBackoff {
 
     init(_ clock: any Clock<Duration>) { self.clock = clock }
 
-    /// Throws after `PublishProtocol.tagLagMax`.
+    /// Throws after `TagWriter.tagLagMax`.
     mutating func wait(for subject: String) async throws {
-        guard waited < PublishProtocol.tagLagMax else {
+        guard waited < TagWriter.tagLagMax else {
             throw PublishingError(
-                "the registry does not show \(subject) after \(PublishProtocol.tagLagMax.components.seconds) s, so builds "
+                "the registry does not show \(subject) after \(TagWriter.tagLagMax.components.seconds) s, so builds "
                     + "and a cleanup can't see each other. Check the registry, and try again")
         }
         try await clock.sleep(for: delay)
-        (waited, delay) = (waited + delay, min(delay * 2, Self.delayMax))
+        waited = waited + delay
+        delay = min(delay * 2, Self.delayMax)
     }
 }

@@ -1,4 +1,4 @@
-// Where a project's service tags are kept, and werf 3's marker that says so (Cleanup.md#meta-repo).
+// Finds where a project's service tags are kept, and checks werf 3's marker for that (Cleanup.md#meta-repo).
 package import Images
 import Registry
 import Solver
@@ -6,7 +6,8 @@ import Stages
 import Synchronization
 import Tasks
 
-/// Holds `managed-image-`, `meta-`, `custom-tag-meta-` and `cleanup` tags: `--meta-repo`, or else the primary repo.
+/// The meta repo holds the `managed-image-`, `meta-`, `custom-tag-meta-` and `cleanup` tags. It is `--meta-repo`, or
+/// else the primary repo.
 package final class MetaRepo: Sendable {
     /// The primary repo has a marker, and no `--meta-repo` was given.
     package struct MissingFlag: Error, CustomStringConvertible {

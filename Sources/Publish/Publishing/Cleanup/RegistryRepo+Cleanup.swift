@@ -1,4 +1,4 @@
-// What a build does for cleanup: it avoids marked stages, protects its images, and starts over if one is lost.
+// Protects a build's images from cleanup, and makes the build start over if one of their stages is lost.
 import Digests
 import Fetching
 import Reports
@@ -22,13 +22,5 @@ extension RegistryRepo {
     package func rejectBroken() async throws -> Bool {
         let hasRejected = try await rejectNoted()
         return hasLostStages.exchange(false, ordering: .relaxed) || hasRejected
-    }
-
-    /// A listing in which the stages that a cleanup has marked are rejected. They are not rejected in the repo: the
-    /// cleanup may keep them for another build.
-    func withoutMarkedStages(_ names: [String]) async throws -> [String] {
-        let marked = try await protection.pins.marked(in: names)
-        markedDigests.withLock { $0.formUnion(marked.compactMap { StageID(tag: $0)?.digest }) }
-        return names + marked.sorted().map { $0 + TagListing.rejectedSuffix }
     }
 }

@@ -4,6 +4,7 @@ package import Images
 import Registry
 import Solver
 
+/// This is an image of a build report whose tag is that of a stage or an index.
 package struct ReportedImage: Sendable {
     let name: String
     let tag: String
@@ -14,10 +15,15 @@ package struct ReportedImage: Sendable {
     /// Nil unless `tag` is that of a stage or an index: no `meta-` tag can name another.
     package init?(name: String, tag: String, manifest: BlobDigest, repository: RepositoryName) {
         guard TagListing.isStageOrIndex(tag) else { return nil }
-        (self.name, self.tag, self.manifest, self.repository) = (name, tag, manifest, repository)
+        self.name = name
+        self.tag = tag
+        self.manifest = manifest
+        self.repository = repository
     }
 }
 
+/// The protection is best effort, because a report is usable without the registry. Only an image that a cleanup has
+/// taken is an error.
 package struct ReportProtection: Sendable {
     private let markers: MarkerImages
     private let protection: ImageProtection
@@ -27,7 +33,8 @@ package struct ReportProtection: Sendable {
         _ meta: MetaRepo, cleanup: CleanupTags, nonce: @escaping @Sendable () -> String,
         warn: @escaping @Sendable (String) -> Void
     ) {
-        (markers, self.warn) = (meta.primary, warn)
+        markers = meta.primary
+        self.warn = warn
         protection = ImageProtection(meta, cleanup: cleanup, nonce: nonce, warn: warn)
     }
 

@@ -1,13 +1,15 @@
-// A build's side of the protocol with cleanup: it avoids marked stages, and pins and checks those that it ends with.
+// A build's side of the protocol with cleanup: it avoids marked stages, and pins and checks those that it
+// ends with.
 import Digests
 import Registry
 import Synchronization
 import Tasks
 
-/// A cleanup writes its marks and then reads the pins; a build writes its pin and then reads the marks. So at least one
-/// sees the other, and neither waits for the other (Publishing.md#builds-during-a-cleanup).
+/// Pins keep a running cleanup from deleting a build's stages. A cleanup writes its marks and then reads the pins; a
+/// build writes its pin and then reads the marks. So at least one sees the other, and neither waits for the other
+/// (Publishing.md#builds-during-a-cleanup).
 final class StagePins: Sendable {
-    /// Tags of the repo.
+    /// This is an image to pin, given by its tags in the repo.
     struct Image: Sendable {
         /// Its last stage, or its index.
         let tag: String
@@ -40,7 +42,10 @@ final class StagePins: Sendable {
         _ store: any CleanupTagStore, now: @escaping @Sendable () -> Int64, nonce: @escaping @Sendable () -> String,
         clock: any Clock<Duration>
     ) {
-        (self.store, self.now, self.nonce, self.clock) = (store, now, nonce, clock)
+        self.store = store
+        self.now = now
+        self.nonce = nonce
+        self.clock = clock
     }
 
     /// The stages that a build must not choose, given a listing. No request without a cleanup.

@@ -1,9 +1,10 @@
-// Copies any manifest between two repositories byte for byte, after all that it names.
+// Copies any manifest between two repositories.
 import BlobStore
 import Digests
 import Images
 import Registry
 
+/// The copier keeps a manifest's bytes, and so its digest. It writes a manifest only after all that it refers to.
 struct ArtifactCopier: Sendable {
     let client: RegistryClient
     let store: Store

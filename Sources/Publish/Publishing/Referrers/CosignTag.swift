@@ -1,7 +1,8 @@
-// The tags at which cosign keeps what belongs to a manifest, and how those of two repos are merged.
+// Names the tags at which cosign keeps what belongs to a manifest, and merges those of two repos.
 import Digests
 import Images
 
+/// This is a kind of cosign tag. A merge never drops a layer that the target has.
 package enum CosignTag: String, CaseIterable, Sendable {
     case signatures = "sig"
     case attestations = "att"

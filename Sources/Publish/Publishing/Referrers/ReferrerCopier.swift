@@ -7,7 +7,7 @@ import Reports
 import Synchronization
 import Tasks
 
-/// It only adds, and compares the two repos each time: the next build completes a copy that was interrupted.
+/// The copier only adds, and compares the two repos each time, so the next build completes a copy that was interrupted.
 final class ReferrerCopier: Sendable {
     private let source: ReferrerLists
     private let target: ReferrerLists
@@ -24,8 +24,10 @@ final class ReferrerCopier: Sendable {
         from source: RegistryImages, tags sourceTags: Set<String>, to target: RegistryImages, store: Store,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) {
-        (self.source, self.target) = (ReferrerLists(source), ReferrerLists(target))
-        (self.sourceTags, self.report) = (sourceTags, report)
+        self.source = ReferrerLists(source)
+        self.target = ReferrerLists(target)
+        self.sourceTags = sourceTags
+        self.report = report
         artifacts = ArtifactCopier(
             client: source.client, store: store, source: source.repository, target: target.repository)
     }

@@ -1,4 +1,4 @@
-// The referrers of one repository: by its referrers API, and in the indexes at fallback tags.
+// Reads and extends the lists of referrers in one repository.
 import Digests
 import FoundationEssentials
 import Images
@@ -6,8 +6,10 @@ import Registry
 import Synchronization
 import Tasks
 
+/// Referrers are listed by the referrers API, or in the indexes at fallback tags. Whether the registry has the API is
+/// asked only once.
 final class ReferrerLists: Sendable {
-    /// distribution-spec, "Referrers Tag Schema".
+    /// This is the index at a fallback tag (distribution-spec, "Referrers Tag Schema").
     private struct FallbackIndex: Codable {
         var schemaVersion = 2
         var mediaType: String? = MediaType.ociIndex.name
@@ -20,7 +22,10 @@ final class ReferrerLists: Sendable {
     private let hasAPI = Mutex<Bool?>(nil)
     private let probes = SingleFlight<Int>()
 
-    init(_ images: RegistryImages) { (client, repository) = (images.client, images.repository) }
+    init(_ images: RegistryImages) {
+        client = images.client
+        repository = images.repository
+    }
 
     /// Nil without the API, which only the first call asks about.
     func listed(_ subject: BlobDigest) async throws -> [Referrer]? {

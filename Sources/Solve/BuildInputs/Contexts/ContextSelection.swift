@@ -78,7 +78,8 @@ package struct ContextSelection: PathMatcher {
         if source.wildcards.isEmpty { return [base] }
         needed.insert(base)
         let depth = LinkWalk.parts(of: base).count + source.wildcards.count
-        var (matches, targets) = ([PathBytes](), [PathBytes]())
+        var matches = [PathBytes]()
+        var targets = [PathBytes]()
         for path in try context.paths(below: base, matching: BasePath(base, LeadingGlobs(source.wildcards))) {
             if let last = matches.last, GoPath.isStrictlyInside(path, base: last) { continue }
             let parts = LinkWalk.parts(of: path)

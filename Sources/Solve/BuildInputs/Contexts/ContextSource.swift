@@ -11,7 +11,9 @@ package struct ContextSpec: Sendable {
     let addedPaths: [String]
 
     package init(directory: String, ignore: IgnorePatterns, addedPaths: [String] = []) {
-        (self.directory, self.ignore, self.addedPaths) = (directory, ignore, addedPaths)
+        self.directory = directory
+        self.ignore = ignore
+        self.addedPaths = addedPaths
     }
 }
 
@@ -21,7 +23,9 @@ package struct ContextSource: Sendable {
     private let hasher: TreeHasher
 
     package init(_ tree: ProjectTree, hashes: BlobHashes, hasher: TreeHasher) {
-        (self.tree, self.hashes, self.hasher) = (tree, hashes, hasher)
+        self.tree = tree
+        self.hashes = hashes
+        self.hasher = hasher
     }
 
     /// Throws when an added path is missing, whether an instruction takes it or not.

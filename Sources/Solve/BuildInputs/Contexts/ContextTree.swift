@@ -35,8 +35,11 @@ package final class ContextTree: ContextListing, Sendable {
     /// - Parameter spec: its directory is one of `tree`'s project.
     init(_ spec: ContextSpec, in tree: ProjectTree, hashes: BlobHashes, hasher: TreeHasher) {
         let ignore = spec.ignore
-        (self.tree, self.hashes, index) = (tree, hashes, hasher.index)
-        (scope, addedPaths) = (tree.contextPath(spec.directory), spec.addedPaths)
+        self.tree = tree
+        self.hashes = hashes
+        index = hasher.index
+        scope = tree.contextPath(spec.directory)
+        addedPaths = spec.addedPaths
         added =
             addedPaths.isEmpty
             ? nil

@@ -21,11 +21,13 @@ package struct DirectorySpec: Sendable {
     package var onChange: @Sendable (String) -> Void = { _ in }
 
     package init(_ root: FilePath, ignore: IgnorePatterns = IgnorePatterns()) {
-        (files, self.ignore) = (.disk(root), ignore)
+        files = .disk(root)
+        self.ignore = ignore
     }
 
     package init(_ listing: any DirectoryListing, ignore: IgnorePatterns) {
-        (files, self.ignore) = (.listed(listing), ignore)
+        files = .listed(listing)
+        self.ignore = ignore
     }
 }
 
@@ -75,7 +77,8 @@ final class DirectoryContext: ContextListing, Sendable {
     private func selected(_ patterns: [String]) throws -> (context: ShippedContext, name: String) {
         try selections.value(for: .sources(patterns)) {
             let selection = try ContextSelection(patterns, in: self)
-            var (entries, folders) = ([ContextEntry](), [ContextDirectory]())
+            var entries = [ContextEntry]()
+            var folders = [ContextDirectory]()
             // The mode of the context's own directory reaches no image, and differs from one user to the next.
             folders.append(ContextDirectory(path: [], modified: files.modified.clamped))
             // Directories that were only entered, and count if something in them does.

@@ -17,11 +17,13 @@ struct SelectedFiles {
     private let times: (files: [Int64], added: [Int64], directories: [PathBytes: Int64])
 
     init(_ patterns: [String], of context: ContextTree) throws {
-        let (files, scope) = (try context.selected(patterns), context.scope)
+        let files = try context.selected(patterns)
+        let scope = context.scope
         let checkout = CheckoutTimes(workTree: context.tree.workTree)
         paths = files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
         let directories = Array(GoPath.ancestors(of: paths))
-        (self.context, self.files) = (context, files)
+        self.context = context
+        self.files = files
         times = (
             checkout.times(of: files.committed.map(\.path)),
             checkout.times(of: files.added.map { context.fromTop($0.path) }),
@@ -30,7 +32,8 @@ struct SelectedFiles {
     }
 
     var snapshot: ContextSnapshot {
-        let (contents, added) = (context.tree.contents, (files.added, context.added))
+        let contents = context.tree.contents
+        let added = (files.added, context.added)
         let tree = WritableTree(
             files.committed, at: paths, from: contents, added: added,
             times: (times.files + times.added, times.directories))

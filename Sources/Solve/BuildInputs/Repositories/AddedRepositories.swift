@@ -23,7 +23,10 @@ package final class AddedRepositories: Sendable {
         _ remotes: CloneStore, threads: BlockingThreads, scratch: @escaping @Sendable () throws -> FilePath,
         warn: @escaping @Sendable (String) -> Void
     ) {
-        (self.remotes, self.threads, self.scratch, self.warn) = (remotes, threads, scratch, warn)
+        self.remotes = remotes
+        self.threads = threads
+        self.scratch = scratch
+        self.warn = warn
     }
 
     /// Fetches the repository. Its files are read from the commit where that is possible, or else checked out into a

@@ -21,7 +21,8 @@ struct AddedRepository {
         let auth = token.map { String(decoding: $0, as: UTF8.self) }.map {
             isHeader ? HTTPLogin(header: $0) : HTTPLogin(token: $0)
         }
-        (self.source, self.subject) = (source, subject)
+        self.source = source
+        self.subject = subject
         repository = try remotes.open(RemoteURL(source.url), at: revision, auth: auth)
         try verifyChecksum()
     }

@@ -56,7 +56,10 @@ package final class GitContext: Sendable {
         self.emptyDirectories = emptyDirectories.sorted { $0.lexicographicallyPrecedes($1) }
         self.time = time
         self.generated = generated
-        (self.files, self.paths, contents, self.workTree) = (try commit.checkedOut(files), paths, commit, workTree)
+        self.files = try commit.checkedOut(files)
+        self.paths = paths
+        contents = commit
+        self.workTree = workTree
     }
 
     /// The time of entries that have none of their own.

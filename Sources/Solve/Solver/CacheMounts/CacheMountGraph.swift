@@ -1,8 +1,9 @@
-// Which stages of one image write to each cache mount, and which stages depend on them.
+// Finds which stages of one image write to each cache mount, and which stages depend on them.
 import Digests
 import Stages
 
-/// Stages are known by their numbers. A linked image counts as one writer.
+/// The graph follows from an image's stages alone, whatever is cached. Stages are known by their numbers, and a linked
+/// image counts as one writer.
 struct CacheMountGraph: Sendable {
     /// By stage.
     private(set) var caches: [[MountedCache]] = []
@@ -72,7 +73,8 @@ struct CacheMountGraph: Sendable {
 
     /// Those of `writers` that no other depends on, ascending. Each ran on a copy with the writes of its ancestors.
     func latest(of writers: Set<Int>, _ cache: BlobDigest) -> [Int] {
-        var (open, latest) = (writers, [Int]())
+        var open = writers
+        var latest = [Int]()
         while let last = open.max() {
             latest.append(last)
             open.remove(last)

@@ -1,9 +1,9 @@
-// Which nodes have which writes to cache mounts, as far as the build has heard.
+// Tracks which nodes have which writes to cache mounts.
 import Digests
 import Scheduling
 import Stages
 
-/// A write as the solver looks for it.
+/// This is a write to a cache mount that a step needs, as the solver looks for it.
 struct NeededWrite: Sendable {
     let id: BlobDigest
     /// For a writer that may have recorded nothing: the one host whose copy is taken to have its files, and when it ran.
@@ -14,15 +14,17 @@ struct NeededWrite: Sendable {
     }
 }
 
+/// The table holds what nodes have reported, and what the build's own steps have written. It may be out of date, so the
+/// node that runs a step checks its copy again.
 struct CacheMountLocations: Sendable {
-    /// Why no copy has a step's writes, where the cause is another build and no loss.
+    /// A conflict explains why no copy has a step's writes when the cause is another build and not a loss.
     enum Conflict: Sendable {
         case overwritten
         /// Independent writers are cache hits from different builds, and copies are never merged.
         case split
     }
 
-    /// The best that any node has reported of a write.
+    /// A sighting is the best state in which any node has reported a write.
     enum Sighting: Comparable, Sendable {
         case none
         /// It was overwritten, or a stand-in has taken its place.
@@ -30,6 +32,7 @@ struct CacheMountLocations: Sendable {
         case intact
     }
 
+    /// These are the nodes that have one copy with all the writes that a step needs, or stand-ins for them.
     struct Holders: Sendable {
         /// Ascending. Empty when the data is lost.
         var nodes: [Scheduler.NodeID] = []
@@ -57,7 +60,9 @@ struct CacheMountLocations: Sendable {
     /// By cache and write, the newest generations in which a node ever reported it at all, and with intact files.
     private var reported: [BlobDigest: [BlobDigest: (any: Int64, intact: Int64)]] = [:]
 
-    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery, _ writers: CacheMountWriters) {
+    mutating func note(
+        _ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery, _ writers: CacheMountWriters
+    ) {
         for item in query.items {
             asked[item.cache, default: []].append(Set(item.writes))
             for (node, report) in reports.sorted(by: { $0.key.raw < $1.key.raw }) {
@@ -102,7 +107,8 @@ struct CacheMountLocations: Sendable {
     }
 
     /// A step ran on `node` with a copy that covers `need`.
-    mutating func noteRun(on node: Scheduler.NodeID, _ need: CacheMountNeed, wrote write: BlobDigest?, moveTime: Int64) {
+    mutating func noteRun(on node: Scheduler.NodeID, _ need: CacheMountNeed, wrote write: BlobDigest?, moveTime: Int64)
+    {
         let source = known[need.cache]?.first {
             $0.copy.covers(need.writes) && $0.copy.isComplete == (need.fallback == .none)
         }
@@ -117,7 +123,8 @@ struct CacheMountLocations: Sendable {
 
     /// Nil when the nodes must be asked: they never were, or those that had the data have left and may have handed it over.
     func holders(
-        of writes: [NeededWrite], in cache: BlobDigest, generation: Int64, for job: CacheMountJob, _ writers: CacheMountWriters
+        of writes: [NeededWrite], in cache: BlobDigest, generation: Int64, for job: CacheMountJob,
+        _ writers: CacheMountWriters
     ) -> Holders? {
         let current = (known[cache] ?? []).filter { $0.copy.generation >= generation }
         var covering = current.filter { known in known.copy.covers(writes.map { $0.write(for: known.node) }) }

@@ -1,8 +1,10 @@
-// Where a step should run for its cache mounts, and from which nodes it fetches them.
+// Decides where a step should run for its cache mounts, and from which nodes it fetches them.
 import Reports
 import Scheduling
 import Stages
 
+/// The placement prefers nodes that have the step's data. Each setback lengthens the wait for a holder, and after
+/// several the step must run on a holder, if one takes work.
 struct CacheMountPlacement {
     /// From so many setbacks on a step waits for a node that has its data.
     private static let setbacksBeforeWaiting = 6
@@ -33,7 +35,8 @@ struct CacheMountPlacement {
         guard writers.nodes.count > 1, !all.isEmpty else { return nil }
         let warm = warmCaches.benefit(of: all.filter(\.writes.isEmpty).map(\.cache.use))
         let workers = writers.workers
-        var (allowed, savings) = (workers, [Scheduler.NodeID: Int64]())
+        var allowed = workers
+        var savings = [Scheduler.NodeID: Int64]()
         for need in all where need.writes.isEmpty ? renewals.generation(of: need.cache.id) > 0 : true {
             var able = workers.filter(writers.tracksWrites)
             if !need.writes.isEmpty, let holders = need.holders, !holders.nodes.isEmpty {
@@ -52,7 +55,8 @@ struct CacheMountPlacement {
         guard allowed != workers || all.contains(where: { !$0.writes.isEmpty }) else { return warm }
         var benefit = Scheduler.CacheBenefit(
             savings: (savings.isEmpty ? warm?.savings ?? [:] : savings).filter { allowed.contains($0.key) })
-        (benefit.needsData, benefit.allowed) = (true, allowed == workers ? nil : allowed)
+        benefit.needsData = true
+        benefit.allowed = allowed == workers ? nil : allowed
         return benefit
     }
 

@@ -4,28 +4,16 @@ import Reports
 import Scheduling
 import Stages
 
-/// The part of a round that decides what each step needs, where it should run for that, and when the data counts as lost.
+/// The plan decides which writes each step needs, where it should run to get them, and when they count as lost. It
+/// lasts for one round of a build, and only `renewals` is carried over to the next.
 struct CacheMountPlan: Sendable {
-    private struct Reader: Sendable {
-        var vertex: Scheduler.StageIndex?
-        /// Grows each time that a node could not get its data.
-        var setbacks = 0
-        var hasRun = false
-    }
-
-    /// From so many setbacks on a step's data counts as lost.
-    private static let setbacksMax = 12
-    /// A setback that waiting does not cure.
-    private static let hardSetback = 4
     /// Milliseconds. A spare copy delays the holder's own steps by about this at most.
     private static let spareTimeMax: Int64 = 30_000
 
     private var table = CacheMountWriteTable()
     private var locations = CacheMountLocations()
-    private var readers: [StageIndex: Reader] = [:]
-    /// By the digest of a writer, the planned stages that need its write.
-    private var dependents: [StageDigest: Set<StageIndex>] = [:]
-    /// Of the jobs that run.
+    private var readers = CacheMountReaders()
+    /// The needs that were sent with each running job.
     private var sent: [BuildMachine.Job: [CacheMountNeed]] = [:]
     /// Jobs that must not reach their node.
     private var misplaced: Set<BuildMachine.Job> = []
@@ -41,7 +29,9 @@ struct CacheMountPlan: Sendable {
     func resolver(_ writers: CacheMountWriters) -> NeedResolver { NeedResolver(table, locations, renewals, writers) }
 
     /// Gives the query that tells the nodes of a reset, if there is one.
-    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery, _ writers: CacheMountWriters)
+    mutating func note(
+        _ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery, _ writers: CacheMountWriters
+    )
         -> CacheMountQuery?
     {
         table.note(reports, now: writers.now)
@@ -79,7 +69,7 @@ struct CacheMountPlan: Sendable {
     // MARK: Needs
 
     private func needs(of index: StageIndex, _ writers: CacheMountWriters) -> [MountNeed] {
-        resolver(writers).needs(of: index, isLost: readers[index]?.setbacks ?? 0 >= Self.setbacksMax)
+        resolver(writers).needs(of: index, isLost: readers.hasLostData(index))
     }
 
     /// Whether it must begin a shard of its own: its request names writes that are known only when it is ready.
@@ -92,12 +82,10 @@ struct CacheMountPlan: Sendable {
 
     mutating func add(_ index: StageIndex, vertex: Scheduler.StageIndex, _ writers: CacheMountWriters) {
         for cache in writers.caches(of: index) {
-            readers[index] = Reader(vertex: vertex)
             let partners = writers.images[index.image].cacheGraph.partners(of: index.number, cache.id)
             let below = writers.lineage(below: index, cache.id).latest
-            for writer in below + partners.map({ StageIndex(image: index.image, number: $0) }) {
-                if let digest = writers[writer].state.digest { dependents[digest, default: []].insert(index) }
-            }
+            let sources = below + partners.map { StageIndex(image: index.image, number: $0) }
+            readers.add(index, vertex: vertex, needing: writers.digests(of: sources))
         }
     }
 
@@ -108,7 +96,7 @@ struct CacheMountPlan: Sendable {
     }
 
     private func placement(of index: StageIndex, _ writers: CacheMountWriters) -> CacheMountPlacement {
-        CacheMountPlacement(of: index, setbacks: readers[index]?.setbacks ?? 0, renewals, writers)
+        CacheMountPlacement(of: index, setbacks: readers.setbacks(of: index), renewals, writers)
     }
 
     // MARK: Jobs
@@ -119,7 +107,8 @@ struct CacheMountPlan: Sendable {
         let placement = placement(of: order.stage, writers)
         for need in needs(of: order.stage, writers) {
             var stated = CacheMountNeed(
-                cache: need.cache.id, writes: need.writes.prefix(CacheMountNeed.countMax).map { $0.write(for: job.node) },
+                cache: need.cache.id,
+                writes: need.writes.prefix(CacheMountNeed.countMax).map { $0.write(for: job.node) },
                 generation: renewals.generation(of: need.cache.id))
             stated.job = self.job(of: order.stage, in: need.cache.id, writers)
             stated.onOverwrite = need.canRerun ? .stop : .fallBack
@@ -138,10 +127,10 @@ struct CacheMountPlan: Sendable {
 
     private func job(of index: StageIndex, in cache: BlobDigest, _ writers: CacheMountWriters) -> CacheMountJob {
         var job = writers.job(of: index.image)
-        let (image, digest) = (writers.images[index.image], writers[index].state.digest)
+        let image = writers.images[index.image]
         job.protection = renewals.protections[cache] ?? .none
         job.hasReaders =
-            digest.flatMap { dependents[$0] }?.isEmpty == false
+            writers.digests(of: [index]).contains(where: readers.hasDependents)
             || image.cacheGraph.caches.indices.contains { number in
                 number != index.number && image.states[number].result == nil
                     && image.cacheGraph.caches(of: number).contains { $0.id == cache }
@@ -158,8 +147,7 @@ struct CacheMountPlan: Sendable {
 
     /// More steps wait for the write than its only holder has slots.
     private func wantsSpare(_ need: MountNeed, on node: Scheduler.NodeID, _ writers: CacheMountWriters) -> Bool {
-        let waiting = need.lineage.latest.compactMap { writers[$0].state.digest }.flatMap { dependents[$0] ?? [] }
-        return Set(waiting).count { readers[$0]?.hasRun == false } > writers.nodes[node]?.capacity.run ?? 0
+        readers.waitingCount(for: writers.digests(of: need.lineage.latest)) > writers.nodes[node]?.capacity.run ?? 0
             && need.holders?.moveTime ?? 0 <= Self.spareTimeMax
             && writers.workers.contains { $0 != node && writers.movesCopies($0) }
     }
@@ -174,26 +162,22 @@ struct CacheMountPlan: Sendable {
         -> [(stage: StageIndex, vertex: Scheduler.StageIndex)]
     {
         guard let needs = sent.removeValue(forKey: job), let digest = writers[index].state.digest else { return [] }
-        readers[index]?.hasRun = true
+        readers.noteRun(of: index)
         if writers[index].stage.ignoresCache { renewals.noteRun(of: index, writers) }
-        var affected = dependents[digest] ?? []
+        var affected = readers.dependents(of: [digest])
         for need in needs where !result.isCached {
             let lineage = writers.lineage(below: index, need.cache)
             let before = locations.holders(
                 of: need.writes.map { NeededWrite(id: $0.id) }, in: need.cache, generation: need.generation,
                 for: need.job, writers)
             if before?.nodes.contains(job.node) != true {
-                for digest in lineage.latest.compactMap({ writers[$0].state.digest }) {
-                    affected.formUnion(dependents[digest] ?? [])
-                }
+                affected.formUnion(readers.dependents(of: writers.digests(of: lineage.latest)))
             }
             let isWriter = writers.images[index.image].cacheGraph.writes(index.number, to: need.cache)
             let write = isWriter ? result.cacheWrite ?? CacheMountWriteTable.placeholder(digest) : nil
             locations.noteRun(on: job.node, need, wrote: write, moveTime: result.cacheMoveTime)
         }
-        return affected.sorted().compactMap { stage in
-            readers[stage].flatMap { $0.hasRun ? nil : $0.vertex }.map { (stage, $0) }
-        }
+        return readers.waiting(among: affected)
     }
 
     /// The job's node could not get the data, and all nodes were asked again. False when the step can never start:
@@ -209,8 +193,7 @@ struct CacheMountPlan: Sendable {
         locations.note(reports, for: query, writers)
         let isHard =
             misplaced.remove(job) != nil ? wasKnown : stated.allSatisfy { $0.writes.isEmpty || $0.holders.isEmpty }
-        readers[index, default: Reader()].setbacks += isHard ? Self.hardSetback : 1
-        return readers[index]?.setbacks ?? 0 <= Self.setbacksMax + Self.hardSetback
+        return readers.noteSetback(of: index, isHard: isHard)
     }
 
     /// The writers whose data the job lacked.
@@ -223,7 +206,9 @@ struct CacheMountPlan: Sendable {
     }
 
     /// Nil unless the stage's writers must run again before it can start.
-    func conflict(for index: StageIndex, _ writers: CacheMountWriters) -> (CacheMountLocations.Conflict, CacheMountWriters.Rerun)? {
+    func conflict(for index: StageIndex, _ writers: CacheMountWriters) -> (
+        CacheMountLocations.Conflict, CacheMountWriters.Rerun
+    )? {
         let affected = needs(of: index, writers).filter(\.mustRerun)
         var rerun = CacheMountWriters.Rerun()
         for need in affected { rerun.add(need.lineage, of: need.cache.id) }
@@ -239,6 +224,11 @@ struct CacheMountPlan: Sendable {
         renewals.protect(forLinks: caches)
         return rerun
     }
+}
+
+extension CacheMountWriters {
+    /// Leaves out the stages whose digests are not known yet.
+    fileprivate func digests(of stages: [StageIndex]) -> [StageDigest] { stages.compactMap { self[$0].state.digest } }
 }
 
 extension CacheMountQuery {

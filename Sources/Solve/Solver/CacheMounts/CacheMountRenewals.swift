@@ -1,9 +1,11 @@
-// The caches that a build empties, and the writers that it runs again. Both outlive its rounds.
+// Tracks the cache mounts that a build empties, and the writers that it runs again.
 import Digests
 import Reports
 import Scheduling
 import Stages
 
+/// This state outlives the rounds of a build. So a cache is emptied at most once per build, and the reruns for each
+/// reader are bounded.
 struct CacheMountRenewals: Sendable {
     private struct Step: Hashable, Sendable {
         let image: Int
@@ -11,7 +13,8 @@ struct CacheMountRenewals: Sendable {
 
         /// The solver adds the platform to titles only after `prepare`.
         init(_ title: StageTitle, of image: ImageState) {
-            (self.image, self.title) = (image.number, "\(image.target.name(of: title.image))/\(title.name)")
+            self.image = image.number
+            self.title = "\(image.target.name(of: title.image))/\(title.name)"
         }
     }
 
@@ -83,7 +86,8 @@ struct CacheMountRenewals: Sendable {
             generations[cache] = newest
             guard resets[cache] == false else { continue }
             generations[cache] = reset?.commonGeneration.flatMap { $0 >= newest ? $0 : nil } ?? newest + 1
-            (resets[cache], isRenewed) = (true, true)
+            resets[cache] = true
+            isRenewed = true
         }
         return isRenewed
     }
@@ -108,7 +112,9 @@ struct CacheMountRenewals: Sendable {
     }
 
     /// Whether the reader's writers have already run again because of a conflict.
-    func hadConflict(_ reader: StageIndex, _ writers: CacheMountWriters) -> Bool { overwrites[step(reader, writers)] != nil }
+    func hadConflict(_ reader: StageIndex, _ writers: CacheMountWriters) -> Bool {
+        overwrites[step(reader, writers)] != nil
+    }
 
     mutating func protect(forLinks caches: Set<BlobDigest>) {
         awaitedByLinks.formUnion(caches)

@@ -1,9 +1,11 @@
-// The write that stands for each writer of a cache mount: that of its run in this build, of its cache hit, or of its tag.
+// Finds the write ID that stands for each writer of a cache mount.
 import Digests
 import Reports
 import Scheduling
 import Stages
 
+/// A writer's ID is that of its run in this build, that in the record of its cache hit, or the image ID of its tag. A
+/// placeholder stands for a run that recorded no write.
 struct CacheMountWriteTable: Sendable {
     /// Milliseconds from the end of a step to the publication of its stage. After a slower one its writes count as lost.
     private static let publishTimeMax: Int64 = 300_000
@@ -61,7 +63,8 @@ struct CacheMountWriteTable: Sendable {
         }
         guard stage.publicity == .step else {
             guard let published = state.published else { return nil }
-            let (id, time) = (published.facts.imageID, published.id.timestamp)
+            let id = published.facts.imageID
+            let time = published.id.timestamp
             guard sighting(id) == .none else { return NeededWrite(id: id) }
             return untracked(id, use, at: time, writers) { _, usedAt in usedAt >= time - Self.publishTimeMax }
         }

@@ -5,7 +5,7 @@ import Reports
 import Scheduling
 import Stages
 
-/// A view of the build's images at one moment.
+/// This is a read-only snapshot of the build's images and nodes. It must be created anew after they change.
 struct CacheMountWriters {
     let images: [ImageState]
     let makers: [StageKey: StageIndex]
@@ -16,9 +16,9 @@ struct CacheMountWriters {
     let build: BlobDigest
     let round: Int
 
-    /// The writers of one cache below one stage.
+    /// A lineage has the writers of one cache below one stage.
     struct Lineage {
-        /// Those that no other depends on.
+        /// The writers that no other writer depends on.
         var latest: [StageIndex] = []
         var all: [StageIndex] = []
         /// Images between the stage and those writers whose steps are not known, the nearest first. The first that is known to be
@@ -26,19 +26,20 @@ struct CacheMountWriters {
         var bases: [Base] = []
     }
 
+    /// This is an image below a stage whose steps are not known, and which may have written to the cache.
     struct Base {
         let id: BlobDigest
         /// Nil for an image that this build does not make.
         var image: Int?
-        /// Its label says so.
+        /// The image's label names the cache as written.
         var isWriter = false
     }
 
-    /// Writers that must run again.
+    /// These are the writers that must run again, with the caches that they write.
     struct Rerun {
         private(set) var caches: Set<BlobDigest> = []
         private(set) var stages: [StageIndex] = []
-        /// Those whose steps are not known.
+        /// The images whose steps are not known.
         private(set) var images: Set<Int> = []
 
         var isEmpty: Bool { caches.isEmpty }
@@ -97,7 +98,9 @@ struct CacheMountWriters {
 
     /// An unstaged image that was a cache hit has no steps, and may be built on any image that it needs.
     private func lineage(of image: Int, _ cache: BlobDigest) -> Lineage {
-        var (open, seen, bases) = ([image][...], Set([image]), [Base]())
+        var open = [image][...]
+        var seen = Set([image])
+        var bases = [Base]()
         while let next = open.popFirst() {
             guard let last = images[next].last, let published = images[next].published else { continue }
             if self[last].stage.isDeferred, self[last].stage.parent == nil {
@@ -176,7 +179,8 @@ struct CacheMountWriters {
     }
 
     private func hasWriters(below image: Int) -> Bool {
-        var (open, seen) = (images[image].target.needs, Set<Int>())
+        var open = images[image].target.needs
+        var seen = Set<Int>()
         while let need = open.popLast() {
             guard images[need].cacheGraph.isEmpty else { return true }
             open += images[need].target.needs.filter { seen.insert($0).inserted }

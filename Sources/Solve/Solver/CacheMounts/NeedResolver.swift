@@ -4,7 +4,7 @@ import Reports
 import Scheduling
 import Stages
 
-/// One cache of one stage, as things stand.
+/// This is what one stage needs in one cache mount, and which nodes have it, as far as the build knows at the moment.
 struct MountNeed {
     let cache: MountedCache
     let lineage: CacheMountWriters.Lineage
@@ -19,14 +19,18 @@ struct MountNeed {
     var mustRerun: Bool { canRerun && holders?.conflict != nil }
 }
 
-/// A view of what the build knows at one moment.
+/// The resolver is a read-only snapshot of what the build knows about cache mounts. It must be created anew after that
+/// changes.
 struct NeedResolver {
     private let table: CacheMountWriteTable
     private let locations: CacheMountLocations
     private let renewals: CacheMountRenewals
     private let writers: CacheMountWriters
 
-    init(_ table: CacheMountWriteTable, _ locations: CacheMountLocations, _ renewals: CacheMountRenewals, _ writers: CacheMountWriters) {
+    init(
+        _ table: CacheMountWriteTable, _ locations: CacheMountLocations, _ renewals: CacheMountRenewals,
+        _ writers: CacheMountWriters
+    ) {
         self.table = table
         self.locations = locations
         self.renewals = renewals
@@ -73,7 +77,8 @@ struct NeedResolver {
 
     /// For `uses` of the image's steps, and all writes that these may need.
     func query(_ uses: [CacheMountUse], of image: Int) -> CacheMountQuery {
-        var (uses, ids) = (Set(uses), [BlobDigest: Set<BlobDigest>]())
+        var uses = Set(uses)
+        var ids = [BlobDigest: Set<BlobDigest>]()
         for number in writers.images[image].cacheGraph.caches.indices {
             let index = StageIndex(image: image, number: number)
             for cache in writers.caches(of: index) {

@@ -2,9 +2,10 @@
 import Scheduling
 import Stages
 
-/// What the nodes said of the cache mounts of one image.
+/// This holds what the nodes reported about the cache mounts of one image. The estimates are hints for placing steps
+/// and fetching warm copies, and reported times are clamped.
 struct WarmCacheMounts: Sendable {
-    /// Of the stages that came since the last query.
+    /// The uses of the stages that were added since the last query.
     var unasked: [CacheMountUse] = []
     private var found: [CacheMountUse: [Scheduler.NodeID: CacheMountWarmth]] = [:]
     /// The node that saves most. It is the home of the image's other stages, so that their layers need not move.

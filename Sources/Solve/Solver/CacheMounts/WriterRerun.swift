@@ -1,13 +1,14 @@
-// Decides that the writers of a cache mount run again, and says why.
+// Decides that the writers of a cache mount run again, and words the reason.
 import Digests
 import Reports
 import Scheduling
 import Stages
 
-/// Each initializer marks the writers in the carryover. The build must then start another round.
+/// This is a decision to run writers again. Each initializer marks them in the carryover, and the build must then start
+/// another round, unless `isHopeless`.
 struct WriterRerun {
     let reason: String
-    /// They ask the builds of linked images.
+    /// The effects that ask the builds of linked images to run their writers again.
     private(set) var effects: [BuildMachine.Effect] = []
     /// No writer was marked: the reason is the build's failure.
     private(set) var isHopeless = false
@@ -53,7 +54,9 @@ struct WriterRerun {
         mark(lost, &carryover, writers)
     }
 
-    private mutating func mark(_ lost: CacheMountWriters.Rerun, _ carryover: inout Carryover, _ writers: CacheMountWriters) {
+    private mutating func mark(
+        _ lost: CacheMountWriters.Rerun, _ carryover: inout Carryover, _ writers: CacheMountWriters
+    ) {
         carryover.caches.renewals.runAgain(lost, writers)
         // What an earlier round has published is no cache hit either.
         for image in Set(lost.stages.map(\.image)).union(lost.images) {

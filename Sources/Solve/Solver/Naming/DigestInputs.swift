@@ -1,8 +1,8 @@
-// What went into one digest, with every reference filled in: explained to people, kept after a build, compared later.
+// Records what went into a digest, so that it can be explained and compared with a later build.
 package import Digests
 package import Stages
 
-/// One named input of a digest.
+/// This is one labelled input of a digest, with every reference to another stage filled in.
 package struct DigestInput: Hashable, Sendable {
     package let label: String
     /// The words that were hashed; a first word that only repeats the label is left out.
@@ -14,7 +14,7 @@ package struct DigestInput: Hashable, Sendable {
     }
 }
 
-/// A digest with its inputs, in the order in which they are hashed.
+/// This is a digest with its inputs, in the order in which they are hashed.
 package struct DigestInputs: Hashable, Sendable {
     package let digest: StageDigest
     package let inputs: [DigestInput]

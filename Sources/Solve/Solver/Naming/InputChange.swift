@@ -1,6 +1,6 @@
-// What differs between the inputs of two digests: why a stage is not the one of the last build.
+// Compares the inputs of two digests, to explain why a stage differs from that of the last build.
 
-/// A difference between then and now.
+/// This is one difference between the inputs of an earlier digest and those of the current one.
 package enum InputChange: Hashable, Sendable {
     case added(DigestInput)
     case removed(DigestInput)
@@ -8,14 +8,6 @@ package enum InputChange: Hashable, Sendable {
     case changed(label: String, old: [String], new: [String])
     /// The same inputs, hashed in another order.
     case reordered
-
-    package var label: String {
-        switch self {
-        case .added(let input), .removed(let input): input.label
-        case .changed(let label, _, _): label
-        case .reordered: "the order of inputs"
-        }
-    }
 }
 
 extension DigestInputs {
@@ -83,7 +75,7 @@ extension DigestInputs {
     private static func plain(_ label: String) -> String { label.filter { !$0.isNumber } }
 }
 
-/// Two texts cut down to where they differ.
+/// An excerpt cuts long texts down to where they differ, and escapes control characters.
 package enum WordExcerpt {
     /// Characters of a short form.
     package static let lengthMax = 100
@@ -98,7 +90,8 @@ package enum WordExcerpt {
 
     /// Both words from shortly before their first difference.
     package static func pair(_ old: String, _ new: String) -> (old: String, new: String) {
-        let (old, new) = (Array(visible(old)), Array(visible(new)))
+        let old = Array(visible(old))
+        let new = Array(visible(new))
         guard max(old.count, new.count) > lengthMax else { return (String(old), String(new)) }
         let common = zip(old, new).prefix { $0 == $1 }.count
         let start = max(0, common - contextLength)

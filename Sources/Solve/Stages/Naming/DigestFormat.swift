@@ -1,6 +1,7 @@
-// The constants of werf's digests, and the content digest of a newly built stage.
+// The constants of werf's digests, and computes the content digest of a newly built stage.
 package import Digests
 
+/// These values must equal werf's, or weft and werf would not reuse each other's stages.
 package enum DigestFormat {
     /// werf's BuildCacheVersion: a part of every stage digest.
     package static let version = "1.2"

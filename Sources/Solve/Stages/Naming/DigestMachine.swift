@@ -1,7 +1,8 @@
-// Names stages: a digest is given as soon as everything that goes into it is known.
+// Computes each stage's digest as soon as all its inputs are known.
 package import Digests
 
-/// A machine: told of stages and of what was chosen for them, it answers with digests.
+/// This pure state machine is told of stages and of the tags chosen for them, and answers with each stage's digest
+/// once.
 ///
 /// Naming can't be one pass, because a digest may contain the image name of another stage, which is known only when
 /// that stage was found or published (Digests.md#staged-images). A stage *waits* while its name needs another's.
@@ -19,7 +20,7 @@ package struct DigestMachine: Sendable {
         case named(StageIndex, StageDigest)
     }
 
-    /// What a stage is called in the names of others.
+    /// This is what stands for a stage in the digests of other stages.
     private enum Name: Sendable {
         case stage(StageDigest)
         case base(manifest: BlobDigest)
@@ -28,7 +29,7 @@ package struct DigestMachine: Sendable {
     private var rules: [StageIndex: DigestRule] = [:]
     private var names: [StageIndex: Name] = [:]
     private var imageNames: [StageIndex: String] = [:]
-    /// Who must be looked at again when this stage gets a digest or an image name.
+    /// By stage, the stages to check again when it gets a digest or an image name.
     private var waiters: [StageIndex: [StageIndex]] = [:]
 
     package init() {}
@@ -72,7 +73,7 @@ package struct DigestMachine: Sendable {
         }
     }
 
-    /// Who must be looked at after `event`.
+    /// Returns the stages to check after `event`.
     private mutating func note(_ event: Event) -> [StageIndex] {
         switch event {
         case .added(let stage, let rule):

@@ -1,7 +1,8 @@
-// Names stages that do not wait for each other: their texts lie side by side and are hashed together.
+// Computes the digests of stages that do not depend on each other, in one batch.
 import Digests
 
-/// Room for texts, used again by one wave after the other.
+/// A wave lays the stages' texts side by side and hashes them together. Its buffers are reused from one batch to the
+/// next.
 struct DigestWave {
     private var inputs = JoinedTexts()
     private var texts = JoinedTexts()

@@ -33,8 +33,10 @@ struct CacheRuleStory {
     private init(_ seed: UInt64, _ clock: SimulatedClock, ignoresNeeds: Bool) {
         var random = SeededGenerator(seed: seed)
         world = SimulatedWorld(seed: seed, clock: clock, faults: .none)
-        (nodeCount, isLossless) = (2 + random.below(3), random.chance(40))
-        (hasOlderNode, hasWorkingClient) = (random.chance(25), !isLossless && random.chance(25))
+        nodeCount = 2 + random.below(3)
+        isLossless = random.chance(40)
+        hasOlderNode = random.chance(25)
+        hasWorkingClient = !isLossless && random.chance(25)
         let older = ignoresNeeds ? (0...nodeCount).map { $0 == 0 ? "" : "n\($0)" } : hasOlderNode ? ["n1"] : []
         caches = SimulatedCaches(world, older: Set(older))
         capacity = Scheduler.NodeCapacity(run: 1 + random.below(2), transfer: 2)
@@ -140,8 +142,10 @@ private struct MountProject {
 
     init(_ name: String, mayBeStaged: Bool, overwrites: Bool, _ random: inout SeededGenerator) {
         self.overwrites = overwrites
-        (self.name, isStaged) = (name, random.chance(40) && mayBeStaged)
-        (cache, verb) = (random.chance(70) ? "shared" : name, random.chance(80) ? "read" : "try")
+        self.name = name
+        isStaged = random.chance(40) && mayBeStaged
+        cache = random.chance(70) ? "shared" : name
+        verb = random.chance(80) ? "read" : "try"
         // Branches, which COPYs then join, and a last RUN.
         for number in 1...2 + random.below(4) {
             shape.append((random.chance(60) ? number - 1 : random.below(number), nil))

@@ -18,7 +18,8 @@ enum ChainScenarios {
             if let before { run.node.inherit(from: before.node, losing: 30) }
             wrong += Stories.unexplained(await run.run(), world)
             world.decay(percent: 30)
-            (project, before) = (project.edited(&random), run)
+            project = project.edited(&random)
+            before = run
         }
         return world.noting(wrong)
     }

@@ -35,7 +35,8 @@ final class PlatformRules: Sendable {
     private let disturbed = Mutex<Set<Scheduler.NodeID>>([])
 
     init(_ world: SimulatedWorld, _ project: DrawnProject, nodes: Int, _ random: inout SeededGenerator) {
-        (self.world, self.project) = (world, project)
+        self.world = world
+        self.project = project
         let client = PlatformSupport(host: .amd64, emulated: random.chance(60) ? [.arm64, .armV7] : [])
         hosts = [client] + (0..<nodes).map { _ in .drawn(&random) }
         let drawn = project.images.map { _ in random.pick(Learned.allCases + [.fastEmulation]) }

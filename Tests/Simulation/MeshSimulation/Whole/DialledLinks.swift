@@ -33,7 +33,8 @@ package final class DialledLinks: NodeLinks {
     ) {
         // As the sockets below the real ones: who says nothing for so long is gone.
         var limits = CallLimits()
-        (limits.aliveInterval, limits.silenceMax) = (.seconds(2), .seconds(6))
+        limits.aliveInterval = .seconds(2)
+        limits.silenceMax = .seconds(6)
         system = MeshSystem(name: identity.name, program: "1", clock: clock, limits: limits, protocols: protocols)
         self.identity = identity
         self.network = network
@@ -76,13 +77,13 @@ package final class DialledLinks: NodeLinks {
         listener?(EndedLink(name: name, reason: "\(end)"))
     }
 
-    package func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
+    package func node(at address: PeerAddress) async throws -> (name: String, desk: NodeService) {
         let name = address.host
         while !takeTurn(name) { await waitForTurn(name) }
         defer { giveTurn(name) }
         try Task.checkCancellation()
         if !state.withLock({ $0.linked.contains(name) }) { try await dial(name) }
-        return (name, try NodeDesk.at(name, from: system))
+        return (name, try NodeService.at(name, from: system))
     }
 
     private func dial(_ name: String) async throws {

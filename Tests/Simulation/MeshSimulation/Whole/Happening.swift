@@ -29,8 +29,14 @@ package struct Happening: Sendable, CustomStringConvertible {
     package let moment: Moment
     package let what: What
 
-    package init(at seconds: Double, _ what: What) { (moment, self.what) = (.seconds(seconds), what) }
-    package init(atLine line: Int, _ what: What) { (moment, self.what) = (.line(line), what) }
+    package init(at seconds: Double, _ what: What) {
+        moment = .seconds(seconds)
+        self.what = what
+    }
+    package init(atLine line: Int, _ what: What) {
+        moment = .line(line)
+        self.what = what
+    }
 
     package var description: String {
         let words =

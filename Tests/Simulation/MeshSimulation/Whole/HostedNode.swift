@@ -23,7 +23,9 @@ package final class HostedNode: Sendable {
     private let state = Mutex(State())
 
     init(_ name: NodeName, slots: Int, in mesh: WholeMesh) {
-        (self.name, self.slots, self.mesh) = (name, slots, mesh)
+        self.name = name
+        self.slots = slots
+        self.mesh = mesh
         disk = SimulatedDisk(mesh.world.clock)
         clock = JumpingClock(source: mesh.world.clock)
         mesh.network.attach(disk, at: name.text)

@@ -32,8 +32,12 @@ final class LayerFetcher: Sendable {
         world: SimulatedWorld, disk: SimulatedDisk, links: DialledLinks, nodes: @escaping @Sendable () -> [NodePlace],
         beliefs: @escaping @Sendable (HeldDigest) async -> [String], published: PublishedPlaces? = nil
     ) {
-        (self.world, self.disk, self.links, self.nodes) = (world, disk, links, nodes)
-        (self.beliefs, self.published) = (beliefs, published)
+        self.world = world
+        self.disk = disk
+        self.links = links
+        self.nodes = nodes
+        self.beliefs = beliefs
+        self.published = published
     }
 
     private var host: String { links.identity.name }

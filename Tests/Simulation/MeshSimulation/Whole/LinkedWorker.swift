@@ -65,7 +65,7 @@ struct LinkedWorker: WorkerLink {
     }
 
     /// Sends what neither the node nor its peers have.
-    private func provide(_ layers: [ShippedLayer], _ node: String, _ desk: NodeDesk) async throws {
+    private func provide(_ layers: [ShippedLayer], _ node: String, _ desk: NodeService) async throws {
         guard !layers.isEmpty else { return }
         for layer in try await desk.lacking(NeedsQuery(objects: [], layers: layers)).layers {
             let holders = layers.first { $0.diffID == layer }?.holders ?? []
@@ -79,7 +79,7 @@ struct LinkedWorker: WorkerLink {
     }
 
     private func hand(
-        _ orders: [ExecRequest], _ layers: [ShippedLayer], _ progress: ShardProgress, _ desk: NodeDesk,
+        _ orders: [ExecRequest], _ layers: [ShippedLayer], _ progress: ShardProgress, _ desk: NodeService,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         let name = client.newName()
@@ -88,7 +88,7 @@ struct LinkedWorker: WorkerLink {
         let shipped = orders.map { order in
             var rooted = order.rooted
             rooted.isFinal = order.isFinal && offersSlots
-            return ShippedOrder(
+            return ShippedRequest(
                 build: build, order: rooted, contexts: order.contexts, layers: layers, secrets: [],
                 watcher: name, partition: SimulatedClient.buildClass)
         }

@@ -23,7 +23,7 @@ final class NodeLife: NodeServices {
     private let lasting: LastingStages
     let health: NodeHealth
     private let maker: StageMaker
-    private let desk = Mutex<NodeDesk?>(nil)
+    private let desk = Mutex<NodeService?>(nil)
     private let killed: AsyncStream<Void>
     private let killer: AsyncStream<Void>.Continuation
     private let isKilled = Mutex(false)
@@ -69,7 +69,7 @@ final class NodeLife: NodeServices {
                 world: world, disk: node.disk, links: links, nodes: { view.nearest },
                 beliefs: { await availability.holders(of: $0).map(\.text) }))
         (killed, killer) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
-        desk.withLock { $0 = NodeDesk.open(self, on: links.system) }
+        desk.withLock { $0 = NodeService.open(self, on: links.system) }
     }
 
     private static func member(
@@ -149,9 +149,9 @@ final class NodeLife: NodeServices {
 
     // MARK: Calls
 
-    func card() -> NodeCard {
+    func card() -> NodeInfo {
         let counts = admission.counts
-        var card = NodeCard(
+        var card = NodeInfo(
             name: node.name.text, version: "1", zone: "", peerAddress: DialledLinks.address(node.name.text).description,
             registryAddress: "", slots: node.slots, transfers: 1, memoryBytes: nil,
             isDraining: isEnding.withLock { $0 }, isFull: node.disk.isFull, running: counts.running,
@@ -187,8 +187,8 @@ final class NodeLife: NodeServices {
 
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { await availability.answer(query) }
 
-    func remembered(_ query: StepQuery) async -> RememberedSteps {
-        RememberedSteps(steps: node.disk.remembered(query.steps))
+    func remembered(_ query: StepQuery) async -> CachedSteps {
+        CachedSteps(steps: node.disk.remembered(query.steps))
     }
 
     func lacking(_ query: NeedsQuery) async -> Lacking {
@@ -230,7 +230,7 @@ final class NodeLife: NodeServices {
 // MARK: Stages
 
 extension NodeLife {
-    @concurrent func perform(_ shard: ShippedOrder, events: EventQueue) async -> ShardOutcome {
+    @concurrent func perform(_ shard: ShippedRequest, events: EventQueue) async -> ShardOutcome {
         var layers: [StageIndex: LayerID?] = [:]
         var outcomes: [StageOutcome] = []
         for order in [shard] + shard.following {
@@ -243,7 +243,7 @@ extension NodeLife {
         return ShardOutcome(outcomes)
     }
 
-    private func perform(alone order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
+    private func perform(alone order: ShippedRequest, _ events: EventQueue) async -> StageOutcome {
         let name = "\(order.order.title)"
         node.mesh.world.require(order.nameProblem == nil, "\(name) came to \(node.name) under a wrong name")
         node.mesh.platforms?.check(order.order, on: node.name.text, node.mesh.world)
@@ -251,7 +251,7 @@ extension NodeLife {
         return await lasting.perform(order, for: call, events) { await self.perform(order, $0) }
     }
 
-    private func perform(_ order: ShippedOrder, _ voice: StageLogBroadcaster) async -> StageOutcome {
+    private func perform(_ order: ShippedRequest, _ voice: StageLogBroadcaster) async -> StageOutcome {
         let (title, world) = (order.order.title, node.mesh.world)
         guard !node.disk.isFull else { return .refused(reason: "\(node.name) has no room") }
         guard !isEnding.withLock({ $0 }) else { return .refused(reason: "\(node.name) takes no more work") }
@@ -269,7 +269,9 @@ extension NodeLife {
     }
 
     /// What another build had made at a node.
-    private func result(of holder: String, _ shipped: ShippedOrder, _ voice: StageLogBroadcaster) async throws -> StageResult? {
+    private func result(of holder: String, _ shipped: ShippedRequest, _ voice: StageLogBroadcaster) async throws
+        -> StageResult?
+    {
         let order = shipped.order
         guard let digest = order.digest else { return nil }
         let step =
@@ -284,7 +286,7 @@ extension NodeLife {
         return StageResult(layer: step.layer, pulledFrom: nil, duration: .zero)
     }
 
-    private func make(_ order: ShippedOrder, _ voice: StageLogBroadcaster) async -> StageOutcome {
+    private func make(_ order: ShippedRequest, _ voice: StageLogBroadcaster) async -> StageOutcome {
         let trials = health.history
         do {
             node.mesh.slotRules?.enqueue(order.order, at: node)

@@ -27,7 +27,8 @@ extension SeededStory {
     package static let branchedMesh = SeededStory { seed in
         var random = SeededGenerator(seed: seed)
         var story = WholeStory.drawn(&random, isWild: random.chance(70))
-        (story.hasBranches, story.hasRecords) = (true, random.chance(60))
+        story.hasBranches = true
+        story.hasRecords = random.chance(60)
         return try story.told(seed: seed)
     }
 
@@ -62,7 +63,8 @@ extension SeededStory {
     /// All links of a client end together: each stage is handed from node to node until the last one is known to be lost.
     package static let awayClient = SeededStory { seed in
         var story = WholeStory()
-        (story.nodes, story.clients) = (6, 1)
+        story.nodes = 6
+        story.clients = 1
         story.happenings = (0..<story.nodes).map { Happening(at: 3, .stall(from: "c0", to: "n\($0)", seconds: 10)) }
         let world = try story.told(seed: seed)
         let end = world.lines.first { $0.contains("c0 ended") && $0.contains(": node n") }

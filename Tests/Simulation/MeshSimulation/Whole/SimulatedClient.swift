@@ -32,7 +32,10 @@ package final class SimulatedClient: Sendable {
     ) {
         self.slotRules = slotRules
         self.platforms = platforms
-        (self.name, self.world, self.network, self.publisher) = (name, world, network, publisher)
+        self.name = name
+        self.world = world
+        self.network = network
+        self.publisher = publisher
         self.join = join.map { DialledLinks.address($0) }
         disk = SimulatedDisk(world.clock)
         links = DialledLinks(

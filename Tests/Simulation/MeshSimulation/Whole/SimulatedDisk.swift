@@ -84,7 +84,10 @@ package final class SimulatedDisk: Sendable {
     /// What came and went since the last look.
     func takeNews() -> (held: [HeldDigest], dropped: [HeldDigest]) {
         state.withLock { state in
-            defer { (state.held, state.dropped) = ([], []) }
+            defer {
+                state.held = []
+                state.dropped = []
+            }
             return (state.held, state.dropped)
         }
     }

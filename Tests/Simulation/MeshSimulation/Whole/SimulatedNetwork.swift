@@ -16,7 +16,7 @@ package final class SimulatedNetwork: Sendable {
         let to: String
     }
 
-    private struct Made {
+    private struct Built {
         let from: String
         let to: String
         let ends: (left: SimulatedLink, right: SimulatedLink)
@@ -29,7 +29,7 @@ package final class SimulatedNetwork: Sendable {
         /// Hosts that are off: nothing there says that nobody listens.
         var dark: Set<String> = []
         /// In the order of their making.
-        var links: [Made] = []
+        var links: [Built] = []
         var stalledUntil: [Way: Duration] = [:]
     }
 
@@ -74,7 +74,7 @@ package final class SimulatedNetwork: Sendable {
             }
             let ends = SimulatedLink.pair(
                 from, listener.identity, clock: clock, seed: state.random.next(), longestDelay: Self.delayMax)
-            state.links.append(Made(from: from.name, to: to, ends: ends))
+            state.links.append(Built(from: from.name, to: to, ends: ends))
             listener.accept.yield(ends.right)
             return ends.left
         }

@@ -34,7 +34,7 @@ final class StartRules: Sendable {
     var runningCount: Int { state.withLock { $0.running.count { $0.life.isUp } } }
 
     /// Nil for what no other build could use.
-    func begin(_ order: ShippedOrder, at life: NodeLife) -> Running? {
+    func begin(_ order: ShippedRequest, at life: NodeLife) -> Running? {
         guard life.isUp, let want = order.want else { return nil }
         let (running, made) = state.withLock { state in
             state.last += 1

@@ -34,7 +34,9 @@ package final class WholeMesh: Sendable {
         starts = StartRules(world)
         slotRules = checksSlots ? SlotRules(world) : nil
         self.protocols = protocols
-        (self.claimLimits, self.publisher, self.platforms) = (claimLimits, publisher, platforms)
+        self.claimLimits = claimLimits
+        self.publisher = publisher
+        self.platforms = platforms
         let names = (0..<nodes).compactMap { NodeName("n\($0)") }
         nodeNames = names.map(\.text)
         let hosts = names.map { HostedNode($0, slots: 1 + world.below(3), in: self) }

@@ -33,7 +33,8 @@ package struct WholeStory: Sendable {
         story.nodes = 3 + random.below(3)
         story.clients = 2 + random.below(2)
         if isWild {
-            (story.faults.doubledPackets, story.faults.lostPackets) = (random.below(20), random.below(20))
+            story.faults.doubledPackets = random.below(20)
+            story.faults.lostPackets = random.below(20)
             story.happenings = (0...random.below(4)).map { _ in
                 .drawn(&random, nodes: story.nodes, clients: story.clients)
             }

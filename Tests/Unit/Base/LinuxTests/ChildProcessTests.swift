@@ -79,7 +79,7 @@ private func exists(_ process: pid_t) -> Bool { kill(process, 0) == 0 }
     }
 
     @Test func `loses no output at the drain limit, though its stream stays open`() throws {
-        let pipe = try Kernel.pipe()
+        let pipe = try ChildIO.pipe()
         // The grandchild holds the output until this test closes the pipe.
         let script = "exec 3<&0; cat <&3 & head -c 60000 /dev/zero"
         let child = try ChildProcess(shell(script), input: pipe.read, output: .pipe, errors: .null)

@@ -34,7 +34,7 @@ struct `A relay to an SSH agent` {
         try agent.withSocket(for: nil) { path in
             let stop = try StopSignal()
             let first = try AgentSocket(connectingTo: try SSHAgent.open(path))
-            try Kernel.send([0, 4, 0, 1], to: first.handle)
+            try ChildIO.send([0, 4, 0, 1], to: first.handle)
             #expect(throws: SSHAgentError("it closed the connection")) { try first.receive(stop: stop) }
             let second = try AgentSocket(connectingTo: try SSHAgent.open(path))
             try second.send([11])

@@ -4,9 +4,11 @@ import DockerFlags
 import Images
 import MeshProtocol
 import RPC
+import Sandbox
 import Testing
 
-@testable import BuildDriver
+@testable import ProjectLoading
+@testable import RebuildCauses
 
 @Suite struct `Causes of a rebuild` {
     /// A chain of steps. COPY reads the files, and RUN gets the arguments.
@@ -105,11 +107,11 @@ import Testing
         )
             -> [BlobDigest]
         {
-            ImageIdentity(
+            ImageLineage(
                 DockerBuildRequest(context: .caller("context")), options: options, repository: tag, dockerfile: [text],
                 caller: caller, commit: ""
             )
-            .keys(for: BuildHost.platform, client: client)
+            .keys(for: HostPlatforms.host, client: client)
         }
         let shop = ["vcs:source": "https://job:token@git.test/shop.git"]
         #expect(

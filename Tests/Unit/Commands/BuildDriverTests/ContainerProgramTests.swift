@@ -2,8 +2,8 @@
 import Images
 import Testing
 
-@testable import BuildDriver
 @testable import CommandSupport
+@testable import ImageCommands
 
 @Suite struct `The program of a container` {
     private func config(_ entrypoint: [String]?, _ command: [String]?) -> ContainerConfig {

@@ -1,7 +1,7 @@
 // Where the store is for root and for other users.
 import Testing
 
-@testable import BuildDriver
+@testable import CommandOptions
 
 @Suite struct `The default store` {
     @Test func `of root ignores the home`() {

@@ -1,7 +1,8 @@
 // `--docker-options` in docker's spellings: what is applied, ignored with a warning, and refused.
-import BuildDriver
 import CommandSupport
 import Testing
+
+@testable import ImageCommands
 
 @Suite struct `Docker options` {
     @Test(arguments: [

@@ -5,7 +5,7 @@ import Solver
 import SystemPackage
 import Testing
 
-@testable import BuildDriver
+@testable import RebuildCauses
 
 @Suite struct `Memory of builds` {
     private func stage(_ name: String, _ text: String, _ word: String = "x") -> ImageInputs.Stage {

@@ -8,7 +8,7 @@ import Testing
     /// - Parameter locks: where each voter that answers serves them, by its address.
     private func servers(_ addresses: [String], locks: [String: String]) async throws -> [String] {
         let voters = addresses.enumerated().map { LedgerVoter(name: "v\($0)", address: $1) }
-        return try await MeshBuild.lockServers(voters) { place in locks["\(place)"].map(NodeCard.init(locksAddress:)) }
+        return try await MeshBuild.lockServers(voters) { place in locks["\(place)"].map(NodeInfo.init(locksAddress:)) }
     }
 
     @Test func `are named as far as they answer`() async throws {
@@ -27,7 +27,7 @@ import Testing
     }
 }
 
-extension NodeCard {
+extension NodeInfo {
     fileprivate init(locksAddress: String) {
         self.init(
             name: "a", version: "", zone: "", peerAddress: "", registryAddress: "", slots: 1, transfers: 1,

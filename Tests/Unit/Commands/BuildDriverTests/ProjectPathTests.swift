@@ -4,6 +4,7 @@ import Testing
 
 @testable import BuildDriver
 @testable import CommandSupport
+@testable import ProjectLoading
 
 @Suite struct `Paths of flags` {
     @Test(arguments: [

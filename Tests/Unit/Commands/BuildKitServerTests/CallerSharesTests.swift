@@ -51,7 +51,11 @@ import Testing
         #expect(try pruned { $0.usedMax = 30 } == "12")
         #expect(try pruned { $0.freeMin = 105 } == "1")
         #expect(try pruned { $0.freeMin = 100 } == "")
-        #expect(try pruned { ($0.freeMin, $0.reserved) = (.max, 20) } == "123")
+        #expect(
+            try pruned {
+                $0.freeMin = .max
+                $0.reserved = 20
+            } == "123")
     }
 
     @Test func `prune takes only what its filters match`() throws {

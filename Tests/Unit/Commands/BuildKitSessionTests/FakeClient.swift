@@ -13,8 +13,11 @@ struct FakeEntry {
 
     init(_ path: String, _ text: String = "", type: GoFileMode = [], link: String = "", modified: Int64 = 1_500) {
         bytes = Array(text.utf8)
-        (stat.path, stat.link, stat.mode) = (Array(path.utf8), Array(link.utf8), type.with(permissions: 0o644))
-        (stat.byteCount, stat.modifiedNanoseconds) = (Int64(bytes.count), modified)
+        stat.path = Array(path.utf8)
+        stat.link = Array(link.utf8)
+        stat.mode = type.with(permissions: 0o644)
+        stat.byteCount = Int64(bytes.count)
+        stat.modifiedNanoseconds = modified
     }
 
     static func directory(_ path: String) -> Self { Self(path, type: .directory) }

@@ -7,7 +7,9 @@ import Testing
 @Suite struct `The cache flags` {
     @Test func `name each cache once, with or without attributes`() throws {
         let repository = try RepositoryName("r.test/cache")
-        let options = RemoteCacheOptions(from: ["r.test/cache:a,r.test/cache", "type=registry,ref=r.test/cache:a,other=1"])
+        let options = RemoteCacheOptions(from: [
+            "r.test/cache:a,r.test/cache", "type=registry,ref=r.test/cache:a,other=1",
+        ])
         let places: [RemoteCacheAddress.Place] = options.imports.map(\.place)
         #expect(places == [.registry(repository, tag: "a"), .registry(repository, tag: "latest")])
         #expect(options.warnings == [])

@@ -167,6 +167,10 @@ import Testing
 
     @Test func `reads the stages that skip the cache`() throws {
         #expect(try request { $0.noCacheFilter = ["a,b", "c"] }.noCacheFilter == ["a", "b", "c"])
-        #expect(failure { ($0.noCache, $0.noCacheFilter) = (true, ["a"]) }.contains("remove one"))
+        #expect(
+            failure {
+                $0.noCache = true
+                $0.noCacheFilter = ["a"]
+            }.contains("remove one"))
     }
 }

@@ -55,7 +55,8 @@ import Testing
     @Test func `for Docker has every name, and the digests of the metadata`() async throws {
         let written = try await images.write(images.stage([[.file("a")]]), to: "type=docker,dest=@/sub/image.tar") {
             $0.tags = ["app", "example.com/team/app:1"]
-            ($0.imageIDFile, $0.metadataFile) = (images.root + "/id", images.root + "/meta")
+            $0.imageIDFile = images.root + "/id"
+            $0.metadataFile = images.root + "/meta"
         }
         let layout = try Layout(images.bytes("sub/image.tar"))
         let (entries, manifest) = (try layout.index().manifests, try layout.image().manifest)

@@ -88,7 +88,11 @@ import Testing
     }
 
     @Test func `add an output for push and load only where there is none`() throws {
-        let change: (inout OutputFlags) -> Void = { ($0.push, $0.load, $0.tags) = (true, true, ["a", "a:latest"]) }
+        let change: (inout OutputFlags) -> Void = {
+            $0.push = true
+            $0.load = true
+            $0.tags = ["a", "a:latest"]
+        }
         #expect(
             try request("out", change: change).outputs.map(\.destination) == [.directory("out"), .registry, .daemon])
         let merged = try request("type=docker", "type=image,name=b,compression=zstd", change: change)

@@ -55,7 +55,8 @@ final class RecordingClient: OutputClient {
 
 func exporter(_ type: String, _ attributes: [String: String] = [:]) -> ClientExporter {
     var exporter = ClientExporter()
-    (exporter.type, exporter.attributes) = (type, attributes)
+    exporter.type = type
+    exporter.attributes = attributes
     return exporter
 }
 
@@ -66,8 +67,10 @@ let explicitProvenance = ["attest:provenance": "type=provenance,mode=min"]
 
 func buildFacts(_ options: [String: String] = [:]) -> BuildFacts {
     var facts = BuildFacts(builderPlatform: amd64)
-    (facts.ref, facts.options) = ("ref1", options)
-    (facts.startedAt, facts.finishedAt) = (1_700_000_000_000, 1_700_000_001_500)
+    facts.ref = "ref1"
+    facts.options = options
+    facts.startedAt = 1_700_000_000_000
+    facts.finishedAt = 1_700_000_001_500
     return facts
 }
 

@@ -20,7 +20,8 @@ struct SampleRepo {
     private var references: [GitHistory.Reference] = []
 
     init() throws {
-        (primary, final) = (try RepositoryName("r.example.com/shop"), try RepositoryName("r.example.com/final"))
+        primary = try RepositoryName("r.example.com/shop")
+        final = try RepositoryName("r.example.com/final")
         inventory = Inventory(CleanupRepos(primary: primary, final: final))
         policy.imageNames = ["app"]
     }

@@ -36,7 +36,8 @@ import Testing
 
     @Test func `do not get a token that is for another API`() {
         var options = VendorOptions(flag: "--repo")
-        (options.containerRegistry, options.githubToken) = ("github", "token")
+        options.containerRegistry = "github"
+        options.githubToken = "token"
         #expect(options.forOtherHosts.githubToken == "token" && options.forOtherHosts.containerRegistry == nil)
         options.apiURL = "https://api.invalid"
         #expect(options.forOtherHosts.isEmpty)

@@ -19,7 +19,9 @@ import Testing
     @Test func `replace and remove a key of either generation`() {
         var cache = BoundedCache<Int, String>(capacity: 4)
         for key in 0..<3 { cache[key] = "old" }
-        (cache[0], cache[1], cache[2]) = ("new", nil, nil)
+        cache[0] = "new"
+        cache[1] = nil
+        cache[2] = nil
         #expect([cache[0], cache[1], cache[2]] == ["new", nil, nil] && cache.count == 1)
     }
 

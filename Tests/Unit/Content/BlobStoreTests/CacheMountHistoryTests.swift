@@ -21,7 +21,8 @@ import Testing
             history.record(Self.name(number), at: 1, duration: 1)
         }
         #expect(
-            history.steps.map(\.name) == (Array(2..<CacheMountHistory.stepsMax) + [0, CacheMountHistory.stepsMax]).map(Self.name))
+            history.steps.map(\.name)
+                == (Array(2..<CacheMountHistory.stepsMax) + [0, CacheMountHistory.stepsMax]).map(Self.name))
     }
 
     @Test func `are read as they were written`() {

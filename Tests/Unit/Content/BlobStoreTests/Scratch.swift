@@ -30,7 +30,8 @@ final class Scratch: Sendable {
     init() throws {
         let (path, log) = (FilePath(TemporaryPath.unique()), Log())
         try FileManager.default.createDirectory(atPath: path.string, withIntermediateDirectories: false)
-        (self.path, self.log) = (path, log)
+        self.path = path
+        self.log = log
         store = try Store(root: path.appending("store")) { line in log.lines.withLock { $0.append(line) } }
     }
 

@@ -13,7 +13,8 @@ import Testing
     let files: DirectoryFiles
 
     init() throws {
-        (sample, cache) = (try SampleTree(), try SampleTree())
+        sample = try SampleTree()
+        cache = try SampleTree()
         // The index believes that all files were written an hour ago, so it keeps their hashes.
         let index = FileIndex(cacheDirectory: cache.folder, clock: { FileIdentity.clock() + 3_600_000_000_000 })
         files = DirectoryFiles(sample.folder, hasher: TreeHasher(threadCount: 2, index: index))

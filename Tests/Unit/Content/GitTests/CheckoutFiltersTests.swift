@@ -15,7 +15,10 @@ import Testing
         var files: [Int: String] = [:]
         private var current = 0
 
-        mutating func begin(_ index: Int, byteCount: Int) { (current, files[index]) = (index, "") }
+        mutating func begin(_ index: Int, byteCount: Int) {
+            current = index
+            files[index] = ""
+        }
         mutating func take(_ bytes: RawSpan) {
             let text = unsafe bytes.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) }
             files[current, default: ""] += text

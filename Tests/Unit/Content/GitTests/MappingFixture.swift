@@ -42,7 +42,8 @@ extension GitFixture {
 
 func mapping(_ add: String = "/", to: String = "/app", include: [String] = [], exclude: [String] = []) -> GitMapping {
     var files = FileMapping(add: add, to: to)
-    (files.includePaths, files.excludePaths) = (include, exclude)
+    files.includePaths = include
+    files.excludePaths = exclude
     return GitMapping(files: files, location: ConfigLocation(file: "werf.yaml", line: 7, rendered: false))
 }
 

@@ -29,7 +29,8 @@ import Testing
             seen.note(tree, shown: shown.times, to: step, beside: company)
             seen = try SeenInputs(encoded: seen.encoded)
             let new = zip(tree.entries, shown.times).filter { !$0.file.isDirectory && $1 > newest ?? $1 }
-            (newest, wait) = (FileTime(seconds: max(shown.times.max()?.seconds ?? 0, 999) + 1), shown.wait)
+            newest = FileTime(seconds: max(shown.times.max()?.seconds ?? 0, 999) + 1)
+            wait = shown.wait
             return new.map { String(decoding: $0.0.file.path, as: UTF8.self) }.sorted().joined(separator: " ")
         }
 

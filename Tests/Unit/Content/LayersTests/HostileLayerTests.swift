@@ -13,7 +13,9 @@ import Testing
         let bytes: [UInt8]
 
         init(_ name: String, _ reason: String, _ build: (inout TarBytes) -> Void) {
-            (testDescription, self.reason, bytes) = (name, reason, TarBytes.of(build))
+            testDescription = name
+            self.reason = reason
+            bytes = TarBytes.of(build)
         }
     }
 
@@ -273,6 +275,8 @@ extension `Hostile layers`.Attack {
     func with(bytes: [UInt8]) -> Self { Self(testDescription: testDescription, reason: reason, bytes: bytes) }
 
     private init(testDescription: String, reason: String, bytes: [UInt8]) {
-        (self.testDescription, self.reason, self.bytes) = (testDescription, reason, bytes)
+        self.testDescription = testDescription
+        self.reason = reason
+        self.bytes = bytes
     }
 }

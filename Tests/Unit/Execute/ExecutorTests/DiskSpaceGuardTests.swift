@@ -68,7 +68,8 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func `is made by the end of who wrote most`() async throws {
         let sizes = [100_000, 300_000, 200_000]
         #expect(try await outcomes(sizes, rooms: [Self.floor], ended: 0) == ["done", "done", "done"])
-        #expect(try await outcomes(sizes, rooms: [Self.floor, 900], ended: 1) == ["done", "DiskSpaceExceeded", "done"])
+        #expect(
+            try await outcomes(sizes, rooms: [Self.floor, 900], ended: 1) == ["done", "DiskSpaceExceeded", "done"])
         // While it grows again the others stay.
         #expect(try await outcomes(sizes, rooms: [900, 901], ended: 1) == ["done", "DiskSpaceExceeded", "done"])
     }

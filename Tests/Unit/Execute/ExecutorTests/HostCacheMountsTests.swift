@@ -17,9 +17,11 @@ import Testing
     private struct Peer: CacheMountPeers {
         let source: HostCacheMounts
 
-        func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64 {
+        func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64
+        {
             let copy = try await source.sender.freeze(request)
-            let receiver = try CacheMountReceiver(request, header: copy.header, listing: copy.listing.encoded, into: caches)
+            let receiver = try CacheMountReceiver(
+                request, header: copy.header, listing: copy.listing.encoded, into: caches)
             let (bytes, contents) = (receiver.wantedBytes, try copy.contents(receiver.request))
             while let piece = try contents.next() { try receiver.take(piece[...]) }
             try receiver.commit()
@@ -44,8 +46,10 @@ import Testing
         _ writes: [String] = [], _ fallback: CacheMountNeed.Fallback = .none, generation: Int64 = 0,
         change: (inout CacheMountNeed) -> Void = { _ in }
     ) -> CacheMountRequest {
-        var need = CacheMountNeed(cache: cache, writes: writes.map { CacheMountWrite(id: id($0)) }, generation: generation)
-        (need.fallback, need.holders) = (fallback, ["a"])
+        var need = CacheMountNeed(
+            cache: cache, writes: writes.map { CacheMountWrite(id: id($0)) }, generation: generation)
+        need.fallback = fallback
+        need.holders = ["a"]
         change(&need)
         return CacheMountRequest(partition: "", directory: cache, need: need)
     }
@@ -118,7 +122,8 @@ import Testing
 
     @Test func `a new generation starts empty, and leaves a running build its copy`() async throws {
         try await start("broken", on: a)
-        _ = a.answer(CacheMountQuery(items: [CacheMountQuery.Item(cache: Self.cache, writes: [], generation: 1)]), for: "")
+        _ = a.answer(
+            CacheMountQuery(items: [CacheMountQuery.Item(cache: Self.cache, writes: [], generation: 1)]), for: "")
         #expect(try await names(start("fresh", on: a)) == ["fresh"])
         #expect(try await names(start("running", on: a, Self.request(["broken"]))) == ["broken", "running"])
         await #expect(throws: CacheMountUnavailable.self) {
@@ -179,7 +184,8 @@ import Testing
     /// A step of its own build that must not take overwritten files.
     private static func request(of build: String, _ writes: [String] = []) -> CacheMountRequest {
         request(writes) { need in
-            (need.job, need.onOverwrite) = (CacheMountJob(build: id(build), image: id(build), platform: ""), .stop)
+            need.job = CacheMountJob(build: id(build), image: id(build), platform: "")
+            need.onOverwrite = .stop
         }
     }
 
@@ -209,7 +215,8 @@ import Testing
 
     @Test func `a reader of another build leaves a reserved copy alone`() async throws {
         var need = Self.request(of: "1").need
-        (need.job.protection, need.job.hasReaders) = (.build, true)
+        need.job.protection = .build
+        need.job.hasReaders = true
         try await start("program", on: a, CacheMountRequest(partition: "", directory: Self.cache, need: need))
         #expect(try await names(start("foreign", on: a, Self.request(of: "2", ["program"]))) == ["foreign", "program"])
         #expect(try await names(start("own", on: a, Self.request(of: "1", ["program"]))).contains("foreign") == false)
@@ -220,18 +227,28 @@ import Testing
             place: CacheMountCopies.Place(directory: Self.cache, number: 3),
             copy: CacheMountCopy(writes: [Self.id("a")], missing: [Self.id("b")], generation: -1), head: Self.id("c"),
             usedAt: 4)
-        (entry.copy.untrackedUntil, entry.copy.moveTime, entry.measureAt, entry.isUpdating) = (5, 6, 7, true)
-        (entry.steps, entry.origin) = ([Self.id("d"): 8], CacheMountCopies.Origin(head: Self.id("e"), files: Self.id("f")))
+        entry.copy.untrackedUntil = 5
+        entry.copy.moveTime = 6
+        entry.measureAt = 7
+        entry.isUpdating = true
+        entry.steps = [Self.id("d"): 8]
+        entry.origin = CacheMountCopies.Origin(head: Self.id("e"), files: Self.id("f"))
         var record = CacheMountRecord(key: CacheMountKey(cache: Self.cache, partition: "ci"))
-        (record.copies.generation, record.copies.entries) = (2, [entry])
+        record.copies.generation = 2
+        record.copies.entries = [entry]
         let released = record
         var job = CacheMountJob(build: Self.id("g"), image: Self.id("h"), platform: "linux/arm64")
-        (job.hasReaders, job.protection) = (true, .build)
+        job.hasReaders = true
+        job.protection = .build
         var work = CopyUser.Work()
-        (work.command, work.recipe, work.sources) = (.max, 9, 10)
+        work.command = .max
+        work.recipe = 9
+        work.sources = 10
         let user = CopyUser(id: Self.id("i"), job: job, work: work, flags: [.writes, .hasEnded], startedAt: 11)
         entry.log.begin(user, needing: [Self.id("j")])
-        (entry.log.checkpoint, entry.log.newest, entry.log.ends) = (13, -14, [Self.id("a"): 15])
+        entry.log.checkpoint = 13
+        entry.log.newest = -14
+        entry.log.ends = [Self.id("a"): 15]
         entry.log.commands = [CopyLog.Command(hash: 16, version: 17, score: -1)]
         entry.copy.noteOverwritten(Self.id("a"), by: job.image)
         record.copies.entries = [entry]

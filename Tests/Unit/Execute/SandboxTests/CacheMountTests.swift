@@ -88,7 +88,8 @@ import Testing
         var request = CacheMounts.Request(id: "x", sharing: .locked)
         let first = try caches.take(request)
         try Kernel.makeDirectory("sub", at: first.directory, mode: 0o755)
-        (request.sharing, request.source) = (sharing, "sub")
+        request.sharing = sharing
+        request.source = "sub"
         let second = try caches.take(request, from: first)
         try write("inner", in: second)
         #expect(try world.tree("caches").count { $0.hasSuffix("sub/inner") } == 1)

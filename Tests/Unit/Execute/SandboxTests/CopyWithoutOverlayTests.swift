@@ -164,7 +164,11 @@ private struct Stack {
         for destination in ["/usr/lib/file", "/gone", "/hidden/file", "/usr/new/file"] {
             #expect(try stack.compare(["file"], to: destination))
         }
-        #expect(try stack.compare(["dir"], to: "/usr/new") { ($0.owner, $0.mode) = ("app:app", "640") })
+        #expect(
+            try stack.compare(["dir"], to: "/usr/new") {
+                $0.owner = "app:app"
+                $0.mode = "640"
+            })
         #expect(try stack.compare(["dir/sub/x"], to: "/usr/") { $0.keepsParents = true })
         #expect(try stack.compare(["dir"], to: "/usr/dir") { $0.excludes = try IgnorePatterns(flags: ["sub"]) })
         #expect(

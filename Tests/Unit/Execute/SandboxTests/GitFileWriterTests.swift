@@ -38,11 +38,17 @@ import Testing
         try world.write("dst/etc/passwd", "shop:x:12:13::/:\n")
         try world.write("src/bin/run", mode: 0o755)
         try world.link("src/link", to: "bin/run")
-        try apply(to: "/srv/app") { ($0.owner, $0.group) = ("shop", "50") }
+        try apply(to: "/srv/app") {
+            $0.owner = "shop"
+            $0.group = "50"
+        }
         #expect(
             try facts("srv", "srv/app", "srv/app/bin", "srv/app/bin/run", "srv/app/link")
                 == ["755 0:0", "755 12:50", "775 12:50", "755 12:50", "777 12:50"])
-        try apply { ($0.owner, $0.isSingleFile) = ("shop", true) }
+        try apply {
+            $0.owner = "shop"
+            $0.isSingleFile = true
+        }
         #expect(try facts("app", "app/link") == ["755 0:0", "777 12:0"])
         #expect(failure { try apply { $0.owner = "nobody" } }.contains("no user \"nobody\""))
         #expect(failure { try apply { $0.group = "none" } }.contains("no group \"none\""))
@@ -51,7 +57,10 @@ import Testing
     @Test func `of a patch leave existing directories to their owners`() throws {
         try world.folder("dst/app/logs", mode: 0o1777)
         try world.write("src/logs/new/file")
-        try apply { ($0.owner, $0.isPatch) = ("7", true) }
+        try apply {
+            $0.owner = "7"
+            $0.isPatch = true
+        }
         #expect(try facts("app", "app/logs", "app/logs/new") == ["755 0:0", "1777 0:0", "775 7:0"])
         try apply { $0.owner = "7" }
         #expect(try facts("app", "app/logs") == ["755 7:0", "1777 7:0"])
@@ -109,7 +118,10 @@ import Testing
         try world.write("dst/app/uploads/old")
         try world.folder("dst/app/uploads", mode: 0o1777)
         try world.write("src/uploads/new")
-        try apply(removing: ["uploads/old"]) { ($0.owner, $0.isPatch) = ("7", true) }
+        try apply(removing: ["uploads/old"]) {
+            $0.owner = "7"
+            $0.isPatch = true
+        }
         #expect(try world.tree("dst/app") == ["uploads/", "uploads/new"] && facts("app/uploads") == ["1777 0:0"])
     }
 

@@ -11,7 +11,10 @@ import Testing
     /// The header of a 64-bit program with one program header of that type.
     private static func program(segment type: UInt8) -> [UInt8] {
         var bytes = Architecture.all[0].header + [UInt8](repeating: 0, count: 100)
-        (bytes[32], bytes[54], bytes[56], bytes[64]) = (64, 56, 1, type)
+        bytes[32] = 64
+        bytes[54] = 56
+        bytes[56] = 1
+        bytes[64] = type
         return bytes
     }
 

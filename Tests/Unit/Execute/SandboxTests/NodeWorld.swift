@@ -80,7 +80,7 @@ final class NodeWorld: Sendable {
     }
 
     private static func holder() throws -> (process: ChildProcess, input: Handle) {
-        let input = try Kernel.pipe()
+        let input = try ChildIO.pipe()
         try Kernel.writeAll([0], to: input.write)
         let unshare = try #require(Runtime.find("unshare", searchPath: nil))
         let process = try ChildProcess(system: [unshare, "--net", "/bin/cat"], input: input.read, errors: .lossyPipe)

@@ -131,10 +131,10 @@ import Testing
         if step.users != nil { try Overlay.unmount(step.world.path + "/seen") }
         let state = "state/\(runtime)/\(id)"
         #expect(try step.world.status(state) != nil)
-        #expect(try Runtime.reap(stateRoot: step.stateRoot) == [id])
+        #expect(try ContainerReaper.reap(stateRoot: step.stateRoot) == [id])
         #expect(try step.world.status("state") == nil)
         #expect(!Cgroup(id: id).exists)
-        #expect(try Runtime.reap(stateRoot: step.stateRoot) == [])
+        #expect(try ContainerReaper.reap(stateRoot: step.stateRoot) == [])
     }
 
     @Test(.timeLimit(.minutes(5)), arguments: Ground.runtimes)
@@ -223,7 +223,7 @@ import Testing
         let step = try StepWorld(name)
         let id = step.request.id
         try #require(try ChildProcess.run(["/bin/sh", "-c", Self.leftovers(of: id, in: step)]).code == 0)
-        #expect(try Runtime.reap(stateRoot: step.stateRoot) == [id])
+        #expect(try ContainerReaper.reap(stateRoot: step.stateRoot) == [id])
         #expect(try step.world.status("state") == nil)
         #expect(try step.world.read("shown/file") == "kept")
     }

@@ -80,7 +80,7 @@ private let controllers = Set(Cgroup.controllers()).union(LegacyGroups.controlle
         request.limits.within = group
         _ = try StepControl(request, runtime: .crun) { Issue.record("\($0)") }
         #expect(StepsGroup.members(of: group.name, below: .own) == ["ended"])
-        #expect(try Runtime.reap(stateRoot: stateRoot) == [])
+        #expect(try ContainerReaper.reap(stateRoot: stateRoot) == [])
         #expect(!Cgroup(id: group.name).exists)
         #expect(LegacyGroups.remaining(id: group.name) == [])
     }

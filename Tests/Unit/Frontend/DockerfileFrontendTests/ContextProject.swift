@@ -67,7 +67,8 @@ final class ContextProject {
 
     /// - Parameter directory: of the context, in the work tree.
     init(context directory: String = "app") throws {
-        (scratch, self.directory) = (try Scratch(), directory)
+        scratch = try Scratch()
+        self.directory = directory
         for path in [workTree, cache.string] { try Kernel.ensureDirectory(path, mode: 0o755) }
         try git("init", "-q", "--template=")
         try git("commit", "-q", "--allow-empty", "-m", "first")

@@ -81,7 +81,9 @@ struct BuildPair: Sendable, CustomTestStringConvertible {
     let after: HashedBuild
 
     init(_ name: String, _ before: HashedBuild, _ after: HashedBuild) {
-        (testDescription, self.before, self.after) = (name, before, after)
+        testDescription = name
+        self.before = before
+        self.after = after
     }
 
     init(_ name: String, _ before: HashedBuild, edit: (inout HashedBuild) -> Void) {
@@ -204,7 +206,10 @@ private let equal: [BuildPair] = [
 
     /// A change here needs a new `InputRecord.version`.
     @Test func `has the values of version 1`() throws {
-        let pinned = build("ARG V\nCOPY a /a\nRUN make") { ($0.args["V"], $0.files["a"]) = ("1", "one") }
+        let pinned = build("ARG V\nCOPY a /a\nRUN make") {
+            $0.args["V"] = "1"
+            $0.files["a"] = "one"
+        }
         #expect(try pinned.first().hex == "06c945cdd39db472068d9bf07f90c069fb4ce3526955d2c59dc89e3aa2c36154")
         #expect(
             try pinned.stages(staged: true).compactMap(\.selection.inputs?.hex) == [

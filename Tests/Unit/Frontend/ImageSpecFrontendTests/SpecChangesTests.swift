@@ -41,8 +41,11 @@ import Testing
 
     @Test func `sets and clears single values`() throws {
         var expected = Self.below
-        (expected.author, expected.history) = ("me", [])
-        (expected.config.user, expected.config.workingDirectory, expected.config.stopSignal) = ("u:g", "/w", "SIGINT")
+        expected.author = "me"
+        expected.history = []
+        expected.config.user = "u:g"
+        expected.config.workingDirectory = "/w"
+        expected.config.stopSignal = "SIGINT"
         let values = "user: 'u:g', workingDir: /w, stopSignal: SIGINT, clearUser: true, clearWorkingDir: true"
         #expect(try applied("{author: me, clearHistory: true, config: {\(values)}}") == expected)
         #expect(try config("clearUser: true").user == "")
@@ -123,8 +126,10 @@ import Testing
     ])
     func `replaces the health check`(test: String, words: [String]) throws {
         var expected = Healthcheck(test: words)
-        (expected.interval, expected.timeout) = (1_000_000_000, 2_000_000_000)
-        (expected.startPeriod, expected.retries) = (3_000_000_000, 4)
+        expected.interval = 1_000_000_000
+        expected.timeout = 2_000_000_000
+        expected.startPeriod = 3_000_000_000
+        expected.retries = 4
         let keys = "healthcheck: {test: \(test), interval: 1, timeout: 2, startPeriod: 3, retries: 4}"
         #expect(try config(keys).healthcheck == expected)
     }

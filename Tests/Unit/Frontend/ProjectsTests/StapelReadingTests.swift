@@ -76,7 +76,9 @@ func readStapel(_ lines: String) throws -> StapelImage {
               stageDependencies: {install: ./go.*, setup: []}
             """)
         var files = FileMapping(add: "/src/b", to: "/app")
-        (files.includePaths, files.excludePaths, files.owner) = (["x"], ["x/z", "."], "1000")
+        files.includePaths = ["x"]
+        files.excludePaths = ["x/z", "."]
+        files.owner = "1000"
         #expect(image.git.map(\.files) == [files, FileMapping(add: "/", to: "/lib")])
         #expect(image.git.map(\.stageDependencies) == [[.install: ["./go.*"]], [:]])
         #expect(

@@ -9,7 +9,9 @@ struct DockerChangesTests {
     private func config(_ write: (inout DockerDirectives) -> Void) throws -> ContainerConfig {
         var base = ImageConfig(platform: Platform(os: "linux", architecture: "amd64"))
         base.config.environment = ["PATH=/bin"]
-        (base.config.entrypoint, base.config.command, base.config.workingDirectory) = (["init"], ["sh"], "/srv")
+        base.config.entrypoint = ["init"]
+        base.config.command = ["sh"]
+        base.config.workingDirectory = "/srv"
         var docker = DockerDirectives(location: somewhere)
         write(&docker)
         return base.applying(try docker.changes(of: base.config), created: nil).config
@@ -21,9 +23,15 @@ struct DockerChangesTests {
         (#"\$PATH"#, "$PATH"), ("", ""),
     ])
     func values(written: String, expected: String) throws {
-        let plain = try config { ($0.environment, $0.labels) = (["V": written], ["l": written]) }
+        let plain = try config {
+            $0.environment = ["V": written]
+            $0.labels = ["l": written]
+        }
         #expect(plain.environment["V"] == expected && plain.labels["l"] == expected)
-        let exact = try config { ($0.environment, $0.hasExactValues) = (["V": written], true) }
+        let exact = try config {
+            $0.environment = ["V": written]
+            $0.hasExactValues = true
+        }
         #expect(exact.environment["V"] == written)
     }
 
@@ -44,8 +52,12 @@ struct DockerChangesTests {
 
     @Test func theOtherDirectives() throws {
         let found = try config {
-            ($0.entrypoint.text, $0.command) = ("run", DockerDirectives.Command(text: "[]", items: []))
-            ($0.workingDirectory, $0.user, $0.volumes, $0.expose) = ("app", "7", ["/data"], ["80", "53/udp 443"])
+            $0.entrypoint.text = "run"
+            $0.command = DockerDirectives.Command(text: "[]", items: [])
+            $0.workingDirectory = "app"
+            $0.user = "7"
+            $0.volumes = ["/data"]
+            $0.expose = ["80", "53/udp 443"]
             $0.healthcheck = "--retries=2 CMD true"
         }
         #expect(found.entrypoint == ["/bin/sh", "-c", "run"] && (found.command ?? []).isEmpty)

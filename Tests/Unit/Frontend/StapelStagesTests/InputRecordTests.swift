@@ -56,7 +56,8 @@ struct InputRecordTests {
 
     @Test func aVariableThatBecomesALabel() {
         var (variable, label) = (DockerDirectives(location: somewhere), DockerDirectives(location: somewhere))
-        (variable.environment, label.labels) = (["a": "b"], ["a": "b"])
+        variable.environment = ["a": "b"]
+        label.labels = ["a": "b"]
         expectSameDigestAndOtherRecord([.dockerInstructions(variable), .dockerInstructions(label)])
     }
 }

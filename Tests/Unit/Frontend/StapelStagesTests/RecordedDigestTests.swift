@@ -14,23 +14,31 @@ struct RecordedDigestTests {
 
     private static var image: StapelImage {
         var image = StapelImage(name: "", base: .external("alpine"), location: somewhere)
-        (image.fromCacheVersion, image.builderCacheVersion) = ("test", "test")
+        image.fromCacheVersion = "test"
+        image.builderCacheVersion = "test"
         image.mounts = [
             StapelMount(source: .buildDirectory, to: "/build"), StapelMount(source: .temporaryDirectory, to: "/tmp"),
             StapelMount(source: .path("/tmp/test"), to: "/from"),
         ]
         var files = FileMapping(add: "/", to: "/app")
-        (files.owner, files.group) = ("user", "group")
-        (files.includePaths, files.excludePaths) = (["a", "b", "c"], ["a/a", "a/b", "a/c"])
+        files.owner = "user"
+        files.group = "group"
+        files.includePaths = ["a", "b", "c"]
+        files.excludePaths = ["a/a", "a/b", "a/c"]
         image.git = [GitMapping(files: files, location: somewhere)]
         for (stage, command) in zip(UserStage.allCases, ["date", "true", "date", "true"]) {
             image.scripts[stage] = StageScript(commands: [command], cacheVersion: "test", location: somewhere)
         }
         var docker = DockerDirectives(location: somewhere)
-        (docker.volumes, docker.expose) = (["volume"], ["80"])
-        (docker.environment, docker.labels) = (["test": "test"], ["test": "test"])
-        (docker.command.text, docker.entrypoint.text) = ("cmd", "cmd")
-        (docker.workingDirectory, docker.user, docker.healthcheck) = ("/root", "test", "CMD true")
+        docker.volumes = ["volume"]
+        docker.expose = ["80"]
+        docker.environment = ["test": "test"]
+        docker.labels = ["test": "test"]
+        docker.command.text = "cmd"
+        docker.entrypoint.text = "cmd"
+        docker.workingDirectory = "/root"
+        docker.user = "test"
+        docker.healthcheck = "CMD true"
         image.docker = docker
         return image
     }

@@ -45,7 +45,8 @@ func shell(_ script: String, files: [String: String] = [:]) throws -> String {
     let (process, pipe) = (Process(), Pipe())
     process.executableURL = URL(filePath: "/bin/sh")
     process.arguments = ["-ec", "cd \"$0\"; " + script, directory.path]
-    (process.standardOutput, process.standardError) = (pipe, pipe)
+    process.standardOutput = pipe
+    process.standardError = pipe
     try process.run()
     let output = pipe.fileHandleForReading.readDataToEndOfFile()
     process.waitUntilExit()

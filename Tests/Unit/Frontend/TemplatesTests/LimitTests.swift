@@ -73,7 +73,8 @@ import Testing
     ])
     func `bound the elements of lists and maps, and say how to raise that`(action: String) throws {
         var limits = TemplateLimits()
-        (limits.elements, limits.hint) = (1000, "Raise it.")
+        limits.elements = 1000
+        limits.hint = "Raise it."
         let text = "{{ \(action) }}"
         #expect(problem(of: text, limits: limits).hasSuffix("more than 1000 elements of lists and maps. Raise it."))
         limits.multiply(by: 10)

@@ -10,11 +10,16 @@ import Testing
         _ number: Int, _ outcome: BuildSummary.Outcome = .running, name: String = "app", tag: String? = nil
     ) -> BuildSummary {
         var (summary, origin) = (build(number, outcome), BuildOrigin())
-        (origin.caller, origin.command, origin.commandStartedAt) = ("ann", "bake", 10)
-        (origin.target, origin.tags) = (name, tag.map { [$0] } ?? [])
+        origin.caller = "ann"
+        origin.command = "bake"
+        origin.commandStartedAt = 10
+        origin.target = name
+        origin.tags = tag.map { [$0] } ?? []
         origin.ref = "\(number % 1000)"
         summary.setOrigin(origin)
-        (summary.milliseconds, summary.counts.built, summary.error) = (100, 2, outcome.isFinal ? "\(outcome)" : "")
+        summary.milliseconds = 100
+        summary.counts.built = 2
+        summary.error = outcome.isFinal ? "\(outcome)" : ""
         return summary
     }
 

@@ -42,7 +42,8 @@ func build(_ number: Int = 0, _ outcome: BuildSummary.Outcome = .running, of bui
     -> BuildSummary
 {
     var summary = BuildSummary(owner: "ci", buildClass: buildClass, nonce: "\(number)")
-    (summary.outcome, summary.startedAt) = (outcome, Int64(number))
+    summary.outcome = outcome
+    summary.startedAt = Int64(number)
     return summary
 }
 

@@ -103,7 +103,8 @@ import Testing
         var (set, summary) = (try fixture.open(), build())
         summary.counts.repoHits = 5
         try set.put(summary, isPrimary: false)
-        (summary.counts.repoHits, summary.outcome) = (7, .succeeded)
+        summary.counts.repoHits = 7
+        summary.outcome = .succeeded
         for _ in 1...2 { try set.put(summary) }
         #expect(set.metrics.hits["repo"] == 2 && set.metrics.builds == [.succeeded: 1])
     }

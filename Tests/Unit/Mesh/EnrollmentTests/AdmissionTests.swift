@@ -36,7 +36,8 @@ import Testing
     @Test(arguments: [("b", "b"), ("admin", "w-3"), ("a", "w-3")])
     func `with a pool token gets no name that has rights or is revoked`(proven: String, given: String) throws {
         var rule = rule
-        (rule.returning, rule.revoked) = (proven, ["w", "w-2"])
+        rule.returning = proven
+        rule.revoked = ["w", "w-2"]
         #expect(try rule.subject(.pool(buildClass: "ci"), name: "w", isFixed: false, host: nil).name == given)
     }
 

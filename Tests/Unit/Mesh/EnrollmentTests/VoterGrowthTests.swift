@@ -8,7 +8,9 @@ import Testing
 @Suite struct `Voter growth` {
     private static func status(_ name: String, _ word: String = "", hasFiles: Bool = true) -> VoterStatus {
         var status = VoterStatus()
-        (status.word, status.url, status.hasFiles) = (word, "https://\(name)", hasFiles)
+        status.word = word
+        status.url = "https://\(name)"
+        status.hasFiles = hasFiles
         return status
     }
 

@@ -12,7 +12,9 @@ import Testing
     func `keeps its voters, and fills up to an odd number`(nodes: String, expected: String) {
         let rows = nodes.enumerated().map { index, kind in
             var status = VoterStatus()
-            (status.word, status.hasFiles, status.isCandidate) = (kind == "l" ? "lost" : "", true, kind == "c")
+            status.word = kind == "l" ? "lost" : ""
+            status.hasFiles = true
+            status.isCandidate = kind == "c"
             return VoterRoll.Row(name: "\(index)", member: nil, status: status)
         }
         #expect(VoterRoll(rows).successors.map(\.name).joined() == expected)

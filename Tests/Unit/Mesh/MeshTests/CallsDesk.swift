@@ -27,12 +27,12 @@ final class DeskServices: NodeServices {
     let lines: Int
     /// Nil for a node whose stages end with their calls.
     private let lasting: LastingStages?
-    private let ownCard: NodeCard
+    private let ownCard: NodeInfo
     let state = Mutex(State())
 
     init(
         _ clock: SimulatedClock, time: Duration = .seconds(1), lines: Int = 0, lasting: LastingStages? = nil,
-        card: NodeCard = Drawn.card
+        card: NodeInfo = Drawn.card
     ) {
         ownCard = card
         self.lasting = lasting
@@ -55,7 +55,7 @@ final class DeskServices: NodeServices {
         }
     }
 
-    func card() async -> NodeCard {
+    func card() async -> NodeInfo {
         await pass()
         return ownCard
     }
@@ -73,7 +73,7 @@ final class DeskServices: NodeServices {
     }
 
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
-    @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
+    @concurrent func remembered(_ query: StepQuery) async -> CachedSteps { CachedSteps(steps: [:]) }
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: query.objects, layers: []) }
     @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: []) }
     @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .invalid(message: query.build) }
@@ -98,14 +98,14 @@ final class DeskServices: NodeServices {
         state.withLock { $0.claims += releases.releases.map { "\(peer.name) releases \($0.number)" } }
     }
 
-    @concurrent func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome {
+    @concurrent func perform(_ order: ShippedRequest, events: EventQueue) async -> ShardOutcome {
         let outcome = await outcome(of: order, events)
         guard case .made(let result) = outcome else { return ShardOutcome([outcome]) }
         for _ in order.following { events.add(result) }
         return ShardOutcome([outcome] + order.following.map { _ in outcome })
     }
 
-    private func outcome(of order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
+    private func outcome(of order: ShippedRequest, _ events: EventQueue) async -> StageOutcome {
         guard let lasting, let call = IncomingCall.current else { return await make(order) { events.add($0) } }
         return await lasting.perform(order, for: call, events) { voice in
             voice.begin()
@@ -113,7 +113,7 @@ final class DeskServices: NodeServices {
         }
     }
 
-    private func make(_ order: ShippedOrder, _ report: @Sendable (BuildEvent) -> Void) async -> StageOutcome {
+    private func make(_ order: ShippedRequest, _ report: @Sendable (BuildEvent) -> Void) async -> StageOutcome {
         for line in 0..<lines {
             report(.stageOutput(order.order.title, line: "\(line)", isError: false))
             if line % 100 == 99 { try? await clock.sleep(for: .milliseconds(10)) }
@@ -133,13 +133,13 @@ struct DeskPair: Sendable {
     let rightLink: SimulatedLink
     let leftServices: DeskServices
     let rightServices: DeskServices
-    let leftDesk: NodeDesk
-    let rightDesk: NodeDesk
+    let leftDesk: NodeService
+    let rightDesk: NodeService
 
     init(
         _ clock: SimulatedClock, seed: UInt64, leftRole: PeerIdentity.Role = .node, limits: CallLimits = CallLimits(),
         time: Duration = .seconds(1), lines: Int = 0, rightProtocols: ClosedRange<UInt32>? = nil,
-        rightCard: NodeCard = Drawn.card
+        rightCard: NodeInfo = Drawn.card
     ) {
         left = MeshSystem(name: "left", program: "1.0", clock: MeshClock(clock), limits: limits)
         right = MeshSystem(
@@ -149,8 +149,8 @@ struct DeskPair: Sendable {
             PeerIdentity(name: "right", role: .node, classes: []), clock: clock, seed: seed)
         leftServices = DeskServices(clock, time: time, lines: lines)
         rightServices = DeskServices(clock, time: time, lines: lines, card: rightCard)
-        leftDesk = NodeDesk.open(leftServices, on: left)
-        rightDesk = NodeDesk.open(rightServices, on: right)
+        leftDesk = NodeService.open(leftServices, on: left)
+        rightDesk = NodeService.open(rightServices, on: right)
     }
 
     /// Runs `story` while the link lives, then leaves; how the link ended for each.

@@ -49,7 +49,7 @@ import Testing
                 PeerIdentity(name: name, role: .node, classes: ["default"]), clock: clock, seed: 1)
             let build = MeshSystem(name: PeerIdentity.guest(of: name), program: "1", clock: MeshClock(clock))
             let node = MeshSystem(name: name, program: "1", clock: MeshClock(clock))
-            let desk = NodeDesk.open(DeskServices(clock, lines: 2), on: node)
+            let desk = NodeService.open(DeskServices(clock, lines: 2), on: node)
             let (diary, ready) = (Diary(), Ready())
             async let buildEnd = build.serve(ownLink) { _ in ready.set() }
             async let nodeEnd = node.serve(nodeLink)
@@ -71,7 +71,7 @@ import Testing
             if case .stageOutput(_, let line, _) = event { diary.write(line) }
         }
         do {
-            let desk = try NodeDesk.at(node, from: build)
+            let desk = try NodeService.at(node, from: build)
             if case .made = try await desk.perform(Drawn.order()).outcomes[0] { diary.write("made") }
             do { _ = try await desk.gossip(GossipPacket(bytes: [1])) } catch { diary.write("\(error)") }
             diary.write("\(try await desk.ledger(LedgerQuery(.repos)))")

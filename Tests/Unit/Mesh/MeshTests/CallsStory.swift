@@ -132,7 +132,7 @@ extension CallsStory {
 
     private func call(_ name: String, _ system: MeshSystem, to node: String) async -> String {
         do {
-            let desk = try NodeDesk.at(node, from: system)
+            let desk = try NodeService.at(node, from: system)
             switch below(3) {
             case 0: return "card: \(try await desk.card().name)"
             case 1: return "gossip: \(try await desk.gossip(GossipPacket(bytes: self.bytes())).bytes.count)"
@@ -155,7 +155,7 @@ extension CallsStory {
     /// Now and then more than a frame.
     private func bytes() -> [UInt8] { Array(repeating: 7, count: below(150) == 0 ? 3_000_000 : 10) }
 
-    private func perform(_ name: String, _ desk: NodeDesk, _ system: MeshSystem) async throws -> String {
+    private func perform(_ name: String, _ desk: NodeService, _ system: MeshSystem) async throws -> String {
         let watcher = BuildWatcher.open("ear-\(name)", on: system) { event in
             guard case .stageOutput(_, let line, _) = event else { return }
             let expected = self.state.withLock { state in

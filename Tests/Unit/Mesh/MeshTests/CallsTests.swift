@@ -12,7 +12,7 @@ import Testing
     static func tell(
         seed: UInt64 = 1, leftRole: PeerIdentity.Role = .node, limits: CallLimits = CallLimits(),
         time: Duration = .seconds(1), lines: Int = 0, rightProtocols: ClosedRange<UInt32>? = nil,
-        rightCard: NodeCard = Drawn.card,
+        rightCard: NodeInfo = Drawn.card,
         _ story: @escaping @Sendable (DeskPair, SimulatedClock, Diary) async throws -> Void
     ) throws -> (lines: [String], ends: (left: LinkEnd, right: LinkEnd), pair: DeskPair) {
         try Simulation.run(seed: seed) { clock in
@@ -35,7 +35,7 @@ import Testing
 
     @Test func `reach every function of a desk`() throws {
         let told = try Self.tell { pair, _, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             diary.write(try await desk.card().name)
             diary.write("\(try await desk.members().rows.count)")
             diary.write("\(try await desk.gossip(GossipPacket(bytes: [1, 2, 3])).bytes)")
@@ -83,7 +83,7 @@ import Testing
 
     @Test func `of this node's own desk are no calls over a link`() throws {
         let told = try Self.tell { pair, _, diary in
-            let desk = try NodeDesk.at("left", from: pair.left)
+            let desk = try NodeService.at("left", from: pair.left)
             diary.write(try await desk.card().name)
         }
         #expect(told.lines == ["n1.example"])
@@ -92,7 +92,7 @@ import Testing
 
     @Test func `that take too long end with their deadline, at both ends`() throws {
         let told = try Self.tell(time: .seconds(60)) { pair, clock, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             do {
                 _ = try await CallTimeout.$current.withValue(.seconds(3)) { try await desk.card() }
             } catch { diary.write("\(error) after \(clock.now.elapsed < .seconds(4) ? "3 s" : "longer")") }
@@ -107,7 +107,7 @@ import Testing
         seed: UInt64
     ) throws {
         let told = try Self.tell(seed: seed, time: .seconds(600)) { pair, clock, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             // The second round finds a link whose timer has nothing to wait for.
             for _ in 0..<2 {
                 await withDiscardingTaskGroup { group in
@@ -130,7 +130,7 @@ import Testing
 
     @Test func `that are cancelled end at once, and stop at the other end`() throws {
         let told = try Self.tell(time: .seconds(60)) { pair, clock, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             await withDiscardingTaskGroup { group in
                 group.addTask {
                     do { _ = try await desk.card() } catch { diary.write("\(error) at \(clock.now.elapsed)") }
@@ -149,7 +149,7 @@ import Testing
 
     @Test func `fail when the link is cut, and nothing goes on`() throws {
         let told = try Self.tell(time: .seconds(60)) { pair, clock, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             await withDiscardingTaskGroup { group in
                 for _ in 0..<5 {
                     group.addTask { do { _ = try await desk.card() } catch { diary.write("\(error)") } }
@@ -172,7 +172,7 @@ import Testing
     @Test func `over a link that is dead in one direction fail when nothing was heard for long`() throws {
         for fromLeft in [true, false] {
             let told = try Self.tell(time: .seconds(6_000)) { pair, clock, diary in
-                let desk = try NodeDesk.at("right", from: pair.left)
+                let desk = try NodeService.at("right", from: pair.left)
                 await withDiscardingTaskGroup { group in
                     let watcher = BuildWatcher.open("ear", on: pair.left) { _ in }
                     group.addTask {
@@ -197,7 +197,7 @@ import Testing
             try await clock.sleep(for: .seconds(1))
             pair.leftLink.stall(for: .seconds(20))
             pair.rightLink.stall(for: .seconds(25))
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             diary.write(try await CallTimeout.$current.withValue(.seconds(60)) { try await desk.card().name })
         }
         #expect(told.lines == ["n1.example"])
@@ -208,7 +208,7 @@ import Testing
         limits.incomingCallsMax = 3
         limits.busyRetryPause = .milliseconds(200)
         let told = try Self.tell(limits: limits) { pair, _, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             try await withThrowingDiscardingTaskGroup { group in
                 for _ in 0..<10 { group.addTask { diary.write(try await desk.card().name) } }
             }
@@ -221,7 +221,7 @@ import Testing
         var limits = CallLimits()
         limits.incomingCallsMax = 3
         let told = try Self.tell(limits: limits) { pair, _, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             await withDiscardingTaskGroup { group in
                 for _ in 0..<10 {
                     group.addTask {
@@ -239,7 +239,7 @@ import Testing
 
     @Test func `that only nodes may make are refused to clients, and counted`() throws {
         let told = try Self.tell(leftRole: .client) { pair, _, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             do { _ = try await desk.gossip(GossipPacket(bytes: [1])) } catch { diary.write("\(error)") }
             diary.write(try await desk.card().name)
         }
@@ -251,7 +251,7 @@ import Testing
     /// A client's certificate may bear any name that its authority signs.
     @Test func `never go to a client that has the name of a node`() throws {
         let told = try Self.tell(leftRole: .client) { pair, _, diary in
-            let desk = try NodeDesk.at("left", from: pair.right)
+            let desk = try NodeService.at("left", from: pair.right)
             do { _ = try await desk.card() } catch { diary.write("\(error)") }
         }
         #expect(told.lines == ["no connection to left: not connected"])
@@ -259,7 +259,7 @@ import Testing
 
     @Test func `to actors that aren't there are refused`() throws {
         let told = try Self.tell { pair, _, diary in
-            for id in ["nobody", "ear", NodeDesk.name] {
+            for id in ["nobody", "ear", NodeService.name] {
                 let heard = try BuildWatcher.resolve(id: MeshAddress(node: "right", actor: id), using: pair.left)
                 do { try await heard.heard(StageEvents([])) } catch { diary.write("\(error)") }
             }
@@ -272,7 +272,7 @@ import Testing
 
     @Test(.tags(.slow)) func `carry messages of many frames beside small ones`() throws {
         let told = try Self.tell { pair, clock, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             let big = GossipPacket(bytes: (0..<5_000_000).map { UInt8(truncatingIfNeeded: $0) })
             await withDiscardingTaskGroup { group in
                 for _ in 0..<3 {
@@ -294,7 +294,7 @@ import Testing
 
     @Test func `too large for a message fail where they are made`() throws {
         let told = try Self.tell { pair, _, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             let packet = GossipPacket(bytes: Array(repeating: 0, count: MessageLimits.payloadBytesMax))
             do { _ = try await desk.gossip(packet) } catch {
                 diary.write("\(error)".contains("the limit is") ? "too large" : "\(error)")

@@ -36,7 +36,7 @@ import Testing
     private struct Echo: NodeServices {
         var places: Diary?
 
-        func card() async -> NodeCard { Drawn.card }
+        func card() async -> NodeInfo { Drawn.card }
         func members() async -> MemberRows { MemberRows(rows: []) }
 
         func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket {
@@ -46,9 +46,9 @@ import Testing
         }
 
         func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
-        @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps {
+        @concurrent func remembered(_ query: StepQuery) async -> CachedSteps {
             places?.write("remembered \(LinkThread.isPreferred)")
-            return RememberedSteps(steps: [:])
+            return CachedSteps(steps: [:])
         }
         @concurrent func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: [], layers: []) }
         @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .unavailable(reason: "") }
@@ -65,7 +65,7 @@ import Testing
             ClaimAnswers(answers: [])
         }
 
-        @concurrent func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome {
+        @concurrent func perform(_ order: ShippedRequest, events: EventQueue) async -> ShardOutcome {
             ShardOutcome([.stopped])
         }
     }
@@ -86,12 +86,12 @@ import Testing
     @Test func `run on the link's thread only when they are inline and small`() async throws {
         let (systems, links) = Self.pair()
         let (places, ready) = (Diary(), Ready())
-        let served = NodeDesk.open(Echo(places: places), on: systems[1])
+        let served = NodeService.open(Echo(places: places), on: systems[1])
         try await withThrowingDiscardingTaskGroup { group in
             group.addTask { _ = await systems[0].serve(links.left) { _ in ready.set() } }
             group.addTask { _ = await systems[1].serve(ThreadedLink(link: links.right)) }
             await ready.wait()
-            let desk = try NodeDesk.at("right", from: systems[0])
+            let desk = try NodeService.at("right", from: systems[0])
             _ = try await desk.gossip(GossipPacket(bytes: [1]))
             _ = try await desk.gossip(GossipPacket(bytes: Array(repeating: 1, count: 64 << 10)))
             _ = try await desk.remembered(StepQuery(steps: [], partition: ""))
@@ -121,7 +121,7 @@ import Testing
     @Test(arguments: [false, true], [false, true])
     func `all end, and answers go to those who asked`(isCut: Bool, hasThread: Bool) async {
         let (systems, links) = Self.pair()
-        let desks = systems.map { NodeDesk.open(Echo(), on: $0) }
+        let desks = systems.map { NodeService.open(Echo(), on: $0) }
         let (wrong, lost) = (Diary(), Diary())
         await withDiscardingTaskGroup { group in
             let ready = (Ready(), Ready())
@@ -151,7 +151,7 @@ import Testing
         _ system: MeshSystem, _ node: String, _ caller: Int, _ link: SimulatedLink, _ isCut: Bool,
         _ wrong: Diary, _ lost: Diary
     ) async {
-        guard let desk = try? NodeDesk.at(node, from: system) else { return }
+        guard let desk = try? NodeService.at(node, from: system) else { return }
         for call in 0..<callsEach {
             let bytes = Array(repeating: UInt8(caller), count: call + 1)
             if isCut, caller == 7, call == callsEach / 2 { link.cut() }

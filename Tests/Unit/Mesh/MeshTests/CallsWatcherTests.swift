@@ -20,7 +20,7 @@ import Testing
                 let watcher = BuildWatcher.open("ear", on: pair.left) { event in
                     if case .stageOutput(_, let line, _) = event { diary.write(line) }
                 }
-                let desk = try NodeDesk.at("right", from: pair.left)
+                let desk = try NodeService.at("right", from: pair.left)
                 if case .made = try await desk.perform(Drawn.order()).outcomes[0] { diary.write("made") }
                 withExtendedLifetime(watcher) {}
             }
@@ -30,7 +30,7 @@ import Testing
 
     @Test func `that nobody opened costs the stage nothing`() throws {
         let told = try `Calls between nodes`.tell(lines: 300) { pair, _, diary in
-            let desk = try NodeDesk.at("right", from: pair.left)
+            let desk = try NodeService.at("right", from: pair.left)
             if case .made = try await desk.perform(Drawn.order()).outcomes[0] { diary.write("made") }
         }
         #expect(told.lines == ["made"])

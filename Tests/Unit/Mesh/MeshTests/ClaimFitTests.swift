@@ -8,11 +8,11 @@ import Testing
 @Suite struct `The result of another build` {
     private static let layers = (1...3).map { LayerID(diffID: BlobDigest(of: [UInt8($0)]), byteCount: 1) }
 
-    private static func order(on parent: StageContent, isRemembered: Bool = true) -> ShippedOrder {
+    private static func order(on parent: StageContent, isRemembered: Bool = true) -> ShippedRequest {
         let order = ExecRequest(
             stage: StageIndex(image: 0, number: 1), title: Drawn.title, digest: StageDigest(of: ["a"]), work: .collect,
             parent: parent, sources: [:], isRemembered: isRemembered, origins: nil)
-        return ShippedOrder(
+        return ShippedRequest(
             build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "ear", partition: "ci")
     }
 

@@ -35,7 +35,7 @@ final class ClaimNode: NodeServices {
     let keeper: ClaimKeeper
     let seen: Seen
     private let state = Mutex(State())
-    private let desk = Mutex<NodeDesk?>(nil)
+    private let desk = Mutex<NodeService?>(nil)
 
     var name: String { "n\(number)" }
     var identity: PeerIdentity { PeerIdentity(name: name, role: .node, classes: []) }
@@ -51,8 +51,8 @@ final class ClaimNode: NodeServices {
         keeper = ClaimKeeper(
             own: ClaimNames.node(number), firstNumber: 1,
             world: ClaimKeeper.World(
-                view: { seen.view }, desk: { try NodeDesk.at($0, from: system) }, clock: MeshClock(jumping)))
-        desk.withLock { $0 = NodeDesk.open(self, on: system) }
+                view: { seen.view }, desk: { try NodeService.at($0, from: system) }, clock: MeshClock(jumping)))
+        desk.withLock { $0 = NodeService.open(self, on: system) }
     }
 
     func remember(_ digest: StageDigest) { state.withLock { _ = $0.made.insert(digest) } }
@@ -77,10 +77,10 @@ final class ClaimNode: NodeServices {
 
     // MARK: Calls
 
-    func remembered(_ query: StepQuery) async -> RememberedSteps {
+    func remembered(_ query: StepQuery) async -> CachedSteps {
         let stated = StepRecord(layer: nil, on: .anything)
         let steps = query.steps.filter { has($0) }.map { ($0, stated) }
-        return RememberedSteps(steps: Dictionary(uniqueKeysWithValues: steps))
+        return CachedSteps(steps: Dictionary(uniqueKeysWithValues: steps))
     }
 
     func claim(_ query: ClaimQuery, from peer: PeerIdentity) async -> ClaimAnswers {
@@ -89,7 +89,7 @@ final class ClaimNode: NodeServices {
 
     func refresh(_ claims: ClaimRefresh, from peer: PeerIdentity) async { keeper.refresh(claims, from: peer.name) }
     func release(_ releases: ClaimReleases, from peer: PeerIdentity) async { keeper.release(releases, from: peer.name) }
-    func card() async -> NodeCard { Drawn.card }
+    func card() async -> NodeInfo { Drawn.card }
     func members() async -> MemberRows { MemberRows(rows: []) }
     func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket { packet }
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
@@ -101,5 +101,5 @@ final class ClaimNode: NodeServices {
     func resume(_ reason: String, for peer: PeerIdentity) async {}
     func certificate(_ query: CertificateQuery, from peer: PeerIdentity) async -> CertificateAnswer { .keyless }
     func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer { .repos([peer.name]) }
-    func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome { ShardOutcome([.stopped]) }
+    func perform(_ order: ShippedRequest, events: EventQueue) async -> ShardOutcome { ShardOutcome([.stopped]) }
 }

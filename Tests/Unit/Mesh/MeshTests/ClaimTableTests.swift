@@ -203,7 +203,10 @@ import Testing
 
     @Test func `keeps within its bounds`() {
         var limits = ClaimLimits()
-        (limits.claimsMax, limits.waitersMax, limits.holdersMax, limits.resultsMax) = (3, 2, 2, 2)
+        limits.claimsMax = 3
+        limits.waitersMax = 2
+        limits.holdersMax = 2
+        limits.resultsMax = 2
         var told = Told(limits: limits)
         _ = told.ask("x")
         _ = told.ask("y")

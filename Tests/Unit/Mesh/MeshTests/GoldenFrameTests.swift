@@ -56,7 +56,7 @@ import Testing
             try await clock.sleep(for: .seconds(1))
             await withDiscardingTaskGroup { group in
                 group.addTask {
-                    let desk = try? NodeDesk.at("left", from: system)
+                    let desk = try? NodeService.at("left", from: system)
                     answer.write("\((try? await desk?.gossip(GossipPacket(bytes: [9])))?.bytes ?? [])")
                 }
                 try? await clock.sleep(for: .seconds(1))
@@ -91,7 +91,7 @@ import Testing
     private static func cancelled(_ system: MeshSystem, _ clock: SimulatedClock) async throws -> String {
         await withTaskGroup(of: String.self) { group in
             group.addTask {
-                do { return try await NodeDesk.at("left", from: system).card().name } catch { return "\(error)" }
+                do { return try await NodeService.at("left", from: system).card().name } catch { return "\(error)" }
             }
             try? await clock.sleep(for: .milliseconds(500))
             group.cancelAll()

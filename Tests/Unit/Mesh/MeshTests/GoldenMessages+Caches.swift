@@ -9,30 +9,38 @@ extension GoldenMessages {
     static var caches: [(String, any Message)] {
         let other = BlobDigest(of: [2])
         var need = CacheMountNeed(cache: blob, writes: [CacheMountWrite(id: other, untrackedAt: 0)], generation: 1)
-        (need.fallback, need.holders, need.patience, need.keepsSpare) = (.empty, ["a"], 3, true)
+        need.fallback = .empty
+        need.holders = ["a"]
+        need.patience = 3
+        need.keepsSpare = true
         var order = ExecRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "a", name: "", text: "", place: ""),
             digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
             origins: nil)
-        (order.cacheNeeds, order.cacheSalt) = ([need], other)
+        order.cacheNeeds = [need]
+        order.cacheSalt = other
         var copy = CacheMountCopy(writes: [blob], missing: [other], generation: 1)
-        (copy.untrackedUntil, copy.moveTime) = (2, 3)
+        copy.untrackedUntil = 2
+        copy.moveTime = 3
         var step = StepRecord(layer: nil, on: .anything)
         step.cacheWrite = blob
         var result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)
-        (result.cacheWrite, result.cacheMoveTime) = (blob, 4)
-        let query = CacheMountQuery(items: [CacheMountQuery.Item(cache: blob, writes: [other], generation: 1, alias: blob)])
+        result.cacheWrite = blob
+        result.cacheMoveTime = 4
+        let query = CacheMountQuery(items: [
+            CacheMountQuery.Item(cache: blob, writes: [other], generation: 1, alias: blob)
+        ])
         let report = CacheMountReport(items: [CacheMountReport.Item(cache: blob, generation: 1, copies: [copy])])
         return [
             (
                 "cache.order",
-                ShippedOrder(
+                ShippedRequest(
                     build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
             ),
-            ("cache.step", RememberedSteps(steps: [digest: step])),
+            ("cache.step", CachedSteps(steps: [digest: step])),
             ("cache.result", StageOutcome.made(result)),
             ("cache.query", StepQuery(steps: [], partition: "ci", caches: query)),
-            ("cache.report", RememberedSteps(steps: [:], caches: report)),
+            ("cache.report", CachedSteps(steps: [:], caches: report)),
             ("cache.outcome", StageOutcome.lacksCache(message: "a")),
             ("cache.transfer", CacheMountTransfer(partition: "ci", directory: blob, need: need, history: [5])),
         ]
@@ -42,12 +50,16 @@ extension GoldenMessages {
         let other = BlobDigest(of: [2])
         var need = CacheMountNeed(cache: blob)
         need.job = CacheMountJob(build: blob, image: other, platform: "linux/amd64")
-        (need.job.hasReaders, need.job.protection, need.onOverwrite, need.saving) = (true, .image, .stop, 4)
+        need.job.hasReaders = true
+        need.job.protection = .image
+        need.onOverwrite = .stop
+        need.saving = 4
         need.hasPartners = true
         var transfer = CacheMountTransfer(partition: "ci", directory: blob, need: need)
         transfer.wantsState = true
         var item = CacheMountQuery.Item(cache: blob, writes: [])
-        (item.job, item.endsReservations) = (need.job, true)
+        item.job = need.job
+        item.endsReservations = true
         var copy = CacheMountCopy(writes: [blob, other])
         copy.noteOverwritten(other, by: blob)
         return [("job.transfer", transfer), ("job.query", item), ("job.copy", copy)]
@@ -65,7 +77,7 @@ extension GoldenMessages {
             origins: nil)
         order.refreshedAt = 3
         order.hasCacheImports = true
-        var (skipping, repeated, failed) = (order, StepQuery(steps: [], partition: "ci"), RememberedSteps(steps: [:]))
+        var (skipping, repeated, failed) = (order, StepQuery(steps: [], partition: "ci"), CachedSteps(steps: [:]))
         skipping.skipsRemoteCache = true
         repeated.isRepeated = true
         failed.hasFailed = true
@@ -80,7 +92,7 @@ extension GoldenMessages {
         query.acceptsList = true
         answer.list = [1, 2]
         answer.largeContents = [SizedBlob(digest: blob, byteCount: 7)]
-        let whole = ShippedOrder(
+        let whole = ShippedRequest(
             build: "b", order: order.order, contexts: [], layers: order.layers, secrets: [], watcher: "w",
             partition: "ci")
         return [("list.query", query), ("list.blob", answer), ("short.order", RequestLayers(of: whole).shorten(whole))]
@@ -93,7 +105,7 @@ extension GoldenMessages {
         lookup.asksRemoteCache = true
         var restore = lookup
         restore.restores = true
-        var answer = RememberedSteps(steps: [:])
+        var answer = CachedSteps(steps: [:])
         answer.repository = "r.test/c"
         answer.blobs = [LayerBlob(diffID: blob, blob: BlobDigest(of: [2]), byteCount: 3)]
         return [

@@ -26,12 +26,12 @@ extension GoldenMessages {
             ("offer.claim", ClaimReleases(releases: [release])),
             (
                 "offer.order",
-                ShippedOrder(
+                ShippedRequest(
                     build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
             ),
             (
                 "slot.groups",
-                ShippedOrder(
+                ShippedRequest(
                     build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci",
                     groups: ["c", "d"])
             ),

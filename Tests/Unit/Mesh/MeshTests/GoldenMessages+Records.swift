@@ -9,12 +9,23 @@ import Stages
 extension GoldenMessages {
     static var records: [(String, any Message)] {
         var summary = BuildSummary(owner: "a", buildClass: "b", nonce: "c")
-        (summary.project, summary.commit, summary.repo, summary.error, summary.cancelledBy) = ("d", "e", "f", "g", "h")
-        (summary.startedAt, summary.milliseconds, summary.outcome, summary.isLogTruncated) = (1, 2, .failed, true)
-        (summary.counts.built, summary.counts.contentHits, summary.counts.waits[8]) = (4, 5, 6)
+        summary.project = "d"
+        summary.commit = "e"
+        summary.repo = "f"
+        summary.error = "g"
+        summary.cancelledBy = "h"
+        summary.startedAt = 1
+        summary.milliseconds = 2
+        summary.outcome = .failed
+        summary.isLogTruncated = true
+        summary.counts.built = 4
+        summary.counts.contentHits = 5
+        summary.counts.waits[8] = 6
         let chunk = RecordChunk(.log, at: 1, bytes: [9])
         var filter = BuildFilter(limit: 5)
-        (filter.idPrefix, filter.project, filter.isRunning) = ("a", "b", true)
+        filter.idPrefix = "a"
+        filter.project = "b"
+        filter.isRunning = true
         let stage = StageEntry(
             name: "a", instruction: "b", place: "c", digest: "d", node: "e", hit: "f", missReason: "g", error: "h",
             state: .failed,
@@ -25,13 +36,24 @@ extension GoldenMessages {
         var since = BuildFilter(limit: 0)
         since.startedSince = 7
         var reply = TerminalReply(.open)
-        (reply.input, reply.columns, reply.rows, reply.kind) = ([9], 80, 24, "a")
+        reply.input = [9]
+        reply.columns = 80
+        reply.rows = 24
+        reply.kind = "a"
         var (served, origin, grouped) = (BuildSummary(owner: "a", buildClass: "b", nonce: "c"), BuildOrigin(), since)
-        (origin.caller, origin.command, origin.target, origin.source, origin.ref) = ("a", "b", "c", "d", "e")
-        (origin.commandStartedAt, origin.tags, origin.links, grouped.isByGroup) = (1, ["f"], ["g"], true)
+        origin.caller = "a"
+        origin.command = "b"
+        origin.target = "c"
+        origin.source = "d"
+        origin.ref = "e"
+        origin.commandStartedAt = 1
+        origin.tags = ["f"]
+        origin.links = ["g"]
+        grouped.isByGroup = true
         served.setOrigin(origin)
         var ofJob = BuildSummary(owner: "a", buildClass: "b", nonce: "c")
-        (ofJob.job, ofJob.branch) = ("d", "e")
+        ofJob.job = "d"
+        ofJob.branch = "e"
         return [
             ("record.job", RecordAnswer(builds: [ofJob])),
             ("record.origin", RecordAnswer(builds: [served])),

@@ -15,7 +15,7 @@ extension GoldenMessages {
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "", name: "", text: "", place: ""),
             digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
             origins: nil)
-        var shipped = ShippedOrder(
+        var shipped = ShippedRequest(
             build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
         shipped.mirrors = mirrors
         let finding = RegistryFinding(host: "m:1", isMirror: true, failedStep: .tls, detail: "d", fix: "f")

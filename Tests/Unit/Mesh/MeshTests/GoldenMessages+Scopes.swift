@@ -13,7 +13,7 @@ extension GoldenMessages {
             digest: nil,
             work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil)
         order.taint = StepTaint(audience: .buildClass, actors: ["a:41"])
-        var shipped = ShippedOrder(
+        var shipped = ShippedRequest(
             build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci/r.f")
         shipped.caller = "c:42"
         var needs = NeedsQuery(objects: [], layers: [])

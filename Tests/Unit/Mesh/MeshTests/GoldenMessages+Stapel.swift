@@ -39,7 +39,7 @@ extension GoldenMessages {
         build: "b", partition: "ci", layers: [blob],
         check: PatchCheck(before: 1, after: 2, owner: "u", group: "g", conflicts: [[PathProbe([97], .metadataSet)]]))
 
-    static var interpretersCard: NodeCard {
+    static var interpretersCard: NodeInfo {
         var card = lockingCard
         card.interpreters = [.bash, .ansible]
         return card

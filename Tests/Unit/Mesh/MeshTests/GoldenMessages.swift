@@ -84,13 +84,15 @@ enum GoldenMessages {
         status.agrees = true
         status.url = "https://h:2"
         status.hasFiles = true
-        (status.databaseBytes, status.usedBytes, status.quotaBytes) = (3, 2, 4)
+        status.databaseBytes = 3
+        status.usedBytes = 2
+        status.quotaBytes = 4
         status.alarms = ["NOSPACE"]
         status.members = [member]
         return status
     }()
 
-    static let order = ShippedOrder(
+    static let order = ShippedRequest(
         build: "b-1",
         order: ExecRequest(
             stage: StageIndex(image: 1, number: 2), title: Drawn.title, digest: digest, work: .run(run),
@@ -107,7 +109,7 @@ enum GoldenMessages {
         partition: "ci")
 
     /// Its files and folders bear times.
-    static let datedOrder = ShippedOrder(
+    static let datedOrder = ShippedRequest(
         build: "b-1", order: order.order,
         contexts: [
             ShippedContext(
@@ -125,7 +127,7 @@ enum GoldenMessages {
                 stage: StageIndex(image: 1, number: 3), title: Drawn.title, digest: digest, work: .config,
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: true, origins: nil,
                 awaited: [AwaitedLayer(maker: order.order.stage, source: source, below: 2, line: source.map(\.number))])
-            return ShippedOrder(
+            return ShippedRequest(
                 build: "b-1", order: follower, contexts: [], layers: [], secrets: [], watcher: "ear-1", partition: "ci"
             )
         })
@@ -153,20 +155,20 @@ enum GoldenMessages {
         .transferred(Transfer(.pull, subject: "s", blob: blob), byteCount: 5, total: nil), .warning("w"), .detail("d"),
     ])
 
-    static let fullCard = NodeCard(
+    static let fullCard = NodeInfo(
         name: "n1", version: "1", zone: "a", peerAddress: "h:1", registryAddress: "", slots: 4, transfers: 8,
         memoryBytes: nil, isDraining: false, isFull: true, running: 0, waiting: 0,
         classSlots: [ClassSlots(buildClass: "ci", slots: 2)])
 
     /// Of a voter that serves locks.
-    static let lockingCard = NodeCard(
+    static let lockingCard = NodeInfo(
         name: "n1", version: "1", zone: "a", peerAddress: "h:1", registryAddress: "", slots: 4, transfers: 8,
         memoryBytes: nil, isDraining: false, running: 0, waiting: 0, locksAddress: "h:3")
 
     static let row = MemberRow(
         name: "n1", peerAddress: "h:1", zone: "z", state: .suspect, incarnation: .max, slots: 4)
 
-    static let remembered = RememberedSteps(steps: [
+    static let remembered = CachedSteps(steps: [
         digest: StepRecord(layer: layer, on: .chain(blob)),
         StageDigest(of: ["b"]): StepRecord(layer: nil, on: .anything),
         StageDigest(of: ["c"]): StepRecord(layer: layer, on: .chain(nil), reading: [nil, blob]),
@@ -178,7 +180,7 @@ enum GoldenMessages {
 
     /// Two of one maker, one of another, and one that nobody signed.
     private static let makers: [UInt8?] = [1, 2, 1, nil]
-    static let stated = RememberedSteps(
+    static let stated = CachedSteps(
         steps: Dictionary(
             uniqueKeysWithValues: makers.indices.map { number in
                 let step = StepRecord(layer: layer, on: .chain(nil), reading: [blob])
@@ -266,8 +268,9 @@ enum GoldenMessages {
             ("steps.caches", StepQuery(steps: [], partition: "ci", caches: CacheMountQuery(uses: [cacheUse]))),
             (
                 "remembered.caches",
-                RememberedSteps(
-                    steps: [:], caches: CacheMountReport(warmth: [cacheUse: CacheMountWarmth(idle: 0, coldRun: 9, warmRun: 3)]))
+                CachedSteps(
+                    steps: [:],
+                    caches: CacheMountReport(warmth: [cacheUse: CacheMountWarmth(idle: 0, coldRun: 9, warmRun: 3)]))
             ),
             ("needs", NeedsQuery(objects: [blob], layers: [shipped])),
             ("needs.takers", NeedsQuery(objects: [blob], layers: [shipped], takers: ["n1"])),

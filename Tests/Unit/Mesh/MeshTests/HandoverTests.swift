@@ -8,7 +8,7 @@ import Testing
 extension GoldenMessages {
     static let handoverRequest = HandoverRequest(partition: "ci", steps: remembered, layers: [shipped])
 
-    static var successorCard: NodeCard {
+    static var successorCard: NodeInfo {
         var card = lockingCard
         card.successor = "n2"
         return card

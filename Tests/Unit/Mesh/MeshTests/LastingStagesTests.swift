@@ -54,7 +54,7 @@ import Testing
                 write("runs")
             }
             do {
-                let outcome = try await NodeDesk.at(node.name, from: client).perform(Drawn.order()).outcomes[0]
+                let outcome = try await NodeService.at(node.name, from: client).perform(Drawn.order()).outcomes[0]
                 if case .made = outcome { write("made") } else { write("not made") }
             } catch { write("\(type(of: error))") }
             withExtendedLifetime(watcher) {}
@@ -87,7 +87,7 @@ import Testing
             let lasting = LastingStages(MeshClock(clock)) { _ in isAwaited }
             let node = MeshSystem(name: "node", program: "1", clock: MeshClock(clock))
             let services = DeskServices(clock, time: time, lines: lines, lasting: lasting)
-            let desk = NodeDesk.open(services, on: node)
+            let desk = NodeService.open(services, on: node)
             let story = Story(clock: clock, node: node, services: services, lasting: lasting)
             await withDiscardingTaskGroup { group in
                 group.addTask { await lasting.run() }

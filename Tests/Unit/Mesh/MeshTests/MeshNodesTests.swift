@@ -12,9 +12,9 @@ import Testing
     /// Answers once, and has no link from then on; whoever listens was told before.
     private struct EndedLinks: NodeLinks {
         let system: MeshSystem
-        let desk: NodeDesk
+        let desk: NodeService
 
-        func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) { (address.host, desk) }
+        func node(at address: PeerAddress) async throws -> (name: String, desk: NodeService) { (address.host, desk) }
         func hear(_ listener: @escaping @Sendable (EndedLink) -> Void) {}
     }
 
@@ -27,7 +27,7 @@ import Testing
 
         var asked: Int { hosts.withLock { $0.count } }
 
-        func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
+        func node(at address: PeerAddress) async throws -> (name: String, desk: NodeService) {
             hosts.withLock { _ = $0.insert(address.host) }
             throw TransientNodeError("\(address) does not answer")
         }
@@ -39,15 +39,15 @@ import Testing
     private struct MadeLinks: NodeLinks {
         let system: MeshSystem
 
-        func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
-            (address.host, try NodeDesk.at(address.host, from: system))
+        func node(at address: PeerAddress) async throws -> (name: String, desk: NodeService) {
+            (address.host, try NodeService.at(address.host, from: system))
         }
 
         func hear(_ listener: @escaping @Sendable (EndedLink) -> Void) {}
     }
 
     /// How many shards the node of `card` has, as a build of `buildClass` hears.
-    private func busy(_ card: NodeCard, for buildClass: String) throws -> [String] {
+    private func busy(_ card: NodeInfo, for buildClass: String) throws -> [String] {
         try `Calls between nodes`.tell(rightCard: card) { pair, clock, diary in
             let join = [PeerAddress(host: "right", port: 7)]
             let nodes = MeshNodes(MadeLinks(system: pair.left), join: join, buildClass: buildClass) {
@@ -71,7 +71,7 @@ import Testing
         (10, "node 1...10, own 11...12"), (11, "node 1...11, own 12...12"), (12, "node 1...12, own none"),
     ])
     func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
-        let card = NodeCard(
+        let card = NodeInfo(
             name: "right", version: "1", zone: "", peerAddress: "right:7", registryAddress: "", slots: 4, transfers: 1,
             memoryBytes: nil, isDraining: false, running: 0, waiting: 0)
         let told = try `Calls between nodes`.tell(rightProtocols: 1...version, rightCard: card) { pair, clock, diary in
@@ -97,7 +97,7 @@ import Testing
     /// Of a class whose stages need much memory few fit beside each other: others may have the rest of the slots.
     @Test func `leave a class its slots while others are free`() throws {
         for (running, waiting, busy) in [(5, 0, 0), (6, 0, 0), (7, 0, 1), (8, 3, 5)] {
-            let card = NodeCard(
+            let card = NodeInfo(
                 name: "right", version: "1", zone: "", peerAddress: "right:7", registryAddress: "", slots: 8,
                 transfers: 1, memoryBytes: nil, isDraining: false, running: running, waiting: waiting,
                 classSlots: [ClassSlots(buildClass: "big", slots: 2), ClassSlots(buildClass: "small", slots: 8)])
@@ -118,12 +118,12 @@ import Testing
     }
 
     @Test func `are not those whose link ended while they were met`() throws {
-        let card = NodeCard(
+        let card = NodeInfo(
             name: "a", version: "1", zone: "", peerAddress: "a:7", registryAddress: "", slots: 4, transfers: 1,
             memoryBytes: nil, isDraining: false, running: 0, waiting: 0)
         let (arrivals, holders) = try Simulation.run(seed: 1) { clock in
             let system = MeshSystem(name: "c", program: "1", clock: MeshClock(clock))
-            let desk = NodeDesk.open(DeskServices(clock, card: card), on: system)
+            let desk = NodeService.open(DeskServices(clock, card: card), on: system)
             let nodes = MeshNodes(
                 EndedLinks(system: system, desk: desk), join: [PeerAddress(host: "a", port: 7)], buildClass: ""
             ) { try await clock.sleep(for: $0) }

@@ -5,7 +5,8 @@ import Testing
 @Suite struct `An outage of a mesh` {
     private let down = (address: PeerAddress(host: "a", port: 7), error: TransientNodeError("timed out") as any Error)
     private let revoked = (
-        address: PeerAddress(host: "b", port: 7), error: TransientNodeError("403", rejection: "ann is revoked") as any Error
+        address: PeerAddress(host: "b", port: 7),
+        error: TransientNodeError("403", rejection: "ann is revoked") as any Error
     )
 
     private func outage(_ nodes: (refusal: String?, classes: [String])...) -> MeshOutage? {

@@ -26,8 +26,8 @@ extension MessageDrawing {
         ShippedLayer(diffID: blob(), blob: optional { $0.blob() }, byteCount: count(), holders: list { $0.word() })
     }
 
-    mutating func shippedOrder() -> ShippedOrder {
-        ShippedOrder(
+    mutating func shippedOrder() -> ShippedRequest {
+        ShippedRequest(
             build: "b-1", order: order(), contexts: list { $0.context() }, layers: list { $0.shippedLayer() },
             secrets: list { ShippedSecret(id: $0.text(), bytes: $0.bytes()) }, watcher: "ear-7", partition: "default")
     }
@@ -63,15 +63,15 @@ extension MessageDrawing {
             signature: list { UInt8(truncatingIfNeeded: $0.small()) })
     }
 
-    mutating func rememberedSteps() -> RememberedSteps {
-        RememberedSteps(
+    mutating func rememberedSteps() -> CachedSteps {
+        CachedSteps(
             steps: Dictionary(
                 list(max: 8) { ($0.digest(), $0.rememberedStep().signed($0.optional { $0.statement() })) }
             ) { first, _ in first })
     }
 
-    mutating func card() -> NodeCard {
-        NodeCard(
+    mutating func card() -> NodeInfo {
+        NodeInfo(
             name: word(), version: "1.2.3", zone: word(), peerAddress: "h:1", registryAddress: flag() ? "" : "h:2",
             slots: small(), transfers: small(), memoryBytes: optional { $0.count() }, isDraining: flag(),
             isFull: flag(), running: small(), waiting: small(), ledger: random.pick(["", "leader"]),
@@ -206,11 +206,16 @@ extension MessageDrawing {
 
     mutating func voterStatus() -> VoterStatus {
         var status = VoterStatus()
-        (status.word, status.url) = (random.pick(["", "leader"]), "https://h:1")
-        (status.agrees, status.hasFiles) = (flag(), flag())
+        status.word = random.pick(["", "leader"])
+        status.url = "https://h:1"
+        status.agrees = flag()
+        status.hasFiles = flag()
         status.isCandidate = status.hasFiles && status.word.isEmpty
-        (status.databaseBytes, status.usedBytes, status.quotaBytes) = (count(), count(), count())
-        (status.alarms, status.members) = (list { $0.word() }, list { $0.member() })
+        status.databaseBytes = count()
+        status.usedBytes = count()
+        status.quotaBytes = count()
+        status.alarms = list { $0.word() }
+        status.members = list { $0.member() }
         return status
     }
 

@@ -62,33 +62,33 @@ import Testing
             let bytes = drawing.shippedOrder().encoded
             for count in 0..<bytes.count {
                 // Where a field ends, the message may end: what must be there is missing then.
-                if let message = try? ShippedOrder(encoded: Array(bytes[..<count])) {
+                if let message = try? ShippedRequest(encoded: Array(bytes[..<count])) {
                     #expect(message.encoded.count <= count)
                 }
             }
         }
-        #expect(throws: MessageError.self) { try ShippedOrder(encoded: []) }
+        #expect(throws: MessageError.self) { try ShippedRequest(encoded: []) }
     }
 
     @Test func `say which field is wrong`() {
         var drawing = MessageDrawing(seed: 3)
         let order = drawing.shippedOrder().encoded
         // `partition` has nine bytes with its key and length, and is the last; `watcher` has seven before it.
-        #expect(Self.error(ShippedOrder.self, order.dropLast(16)) == "watcher is missing")
-        #expect(Self.error(ShippedOrder.self, [0x0a, 1, 0x61]) == "order is missing")
-        #expect(Self.error(NodeCard.self, [0x0a, 1, 0xff]) == "name isn't UTF-8")
-        #expect(Self.error(NodeCard.self, [0x0a, 2, 0x41]) == "name is truncated")
-        #expect(Self.error(NodeCard.self, [0x0a, 1, 0x41]) == "name is not a valid node name")
-        #expect(Self.error(NodeCard.self, [0x08, 1]) == "name has the wrong type")
-        #expect(Self.error(NodeCard.self, [0x0a, 1, 0x61, 0x0a, 1, 0x61]) == "field 1 appears twice")
-        #expect(Self.error(NodeCard.self, [0x12, 0, 0x0a, 1, 0x61]) == "name is missing")
-        #expect(Self.error(NodeCard.self, [0x0a, 1, 0x61, 0x38, 0, 0x30, 0]) == "the message has fields out of order")
-        #expect(Self.error(NodeCard.self, [0x0a, 1, 0x61, 0x30, 0x80, 0]) == "slots is malformed")
+        #expect(Self.error(ShippedRequest.self, order.dropLast(16)) == "watcher is missing")
+        #expect(Self.error(ShippedRequest.self, [0x0a, 1, 0x61]) == "order is missing")
+        #expect(Self.error(NodeInfo.self, [0x0a, 1, 0xff]) == "name isn't UTF-8")
+        #expect(Self.error(NodeInfo.self, [0x0a, 2, 0x41]) == "name is truncated")
+        #expect(Self.error(NodeInfo.self, [0x0a, 1, 0x41]) == "name is not a valid node name")
+        #expect(Self.error(NodeInfo.self, [0x08, 1]) == "name has the wrong type")
+        #expect(Self.error(NodeInfo.self, [0x0a, 1, 0x61, 0x0a, 1, 0x61]) == "field 1 appears twice")
+        #expect(Self.error(NodeInfo.self, [0x12, 0, 0x0a, 1, 0x61]) == "name is missing")
+        #expect(Self.error(NodeInfo.self, [0x0a, 1, 0x61, 0x38, 0, 0x30, 0]) == "the message has fields out of order")
+        #expect(Self.error(NodeInfo.self, [0x0a, 1, 0x61, 0x30, 0x80, 0]) == "slots is malformed")
         #expect(
             Self.error(MemberRows.self, [0x0a, 5, 0x0a, 1, 0x61, 0x20, 9])
                 == "rows[0].state has type 9, which this version does not support")
         #expect(
-            Self.error(NodeCard.self, [0x0a, 1, 0x61, 0x30] + Array(repeating: 0xff, count: 9) + [1])
+            Self.error(NodeInfo.self, [0x0a, 1, 0x61, 0x30] + Array(repeating: 0xff, count: 9) + [1])
                 == "slots has a number out of range")
     }
 
@@ -172,7 +172,7 @@ import Testing
         dump(["a": secret], to: &text)
         let order = Drawn.order()
         dump(
-            ShippedOrder(
+            ShippedRequest(
                 build: order.build, order: order.order, contexts: [], layers: [], secrets: [secret],
                 watcher: order.watcher, partition: order.partition), to: &text)
         #expect(!text.contains("hunter2"))

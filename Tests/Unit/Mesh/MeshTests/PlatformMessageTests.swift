@@ -6,7 +6,7 @@ import Stages
 import Testing
 
 extension GoldenMessages {
-    static var platformsCard: NodeCard {
+    static var platformsCard: NodeInfo {
         var card = lockingCard
         card.platforms = PlatformSupport(
             host: Platform(os: "linux", architecture: "arm64"),
@@ -21,7 +21,10 @@ extension GoldenMessages {
         var host = ""
         var emulated: [String] = []
 
-        init(host: String, emulated: [String]) { (self.host, self.emulated) = (host, emulated) }
+        init(host: String, emulated: [String]) {
+            self.host = host
+            self.emulated = emulated
+        }
         init(from fields: inout FieldReader) throws(MessageError) {}
 
         func write(to fields: inout FieldWriter) {
@@ -32,8 +35,8 @@ extension GoldenMessages {
 
     @Test func `travel in the card, and are absent from that of an older node`() throws {
         let card = GoldenMessages.platformsCard
-        #expect(try NodeCard(encoded: card.encoded) == card)
-        #expect(try NodeCard(encoded: GoldenMessages.lockingCard.encoded).platforms == nil)
+        #expect(try NodeInfo(encoded: card.encoded) == card)
+        #expect(try NodeInfo(encoded: GoldenMessages.lockingCard.encoded).platforms == nil)
     }
 
     @Test func `leave out names that are no platform`() throws {

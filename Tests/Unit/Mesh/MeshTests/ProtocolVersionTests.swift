@@ -19,8 +19,8 @@ import Testing
             parent: StageContent(root: .scratch), sources: [:], isRemembered: true, origins: origins)
     }
 
-    private static func shipped(_ order: ExecRequest) -> ShippedOrder {
-        ShippedOrder(build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
+    private static func shipped(_ order: ExecRequest) -> ShippedRequest {
+        ShippedRequest(build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
     }
 
     /// `new` is `old` with one more field at its end, and is read again.
@@ -68,7 +68,8 @@ import Testing
 
     @Test func `lets a step that ignores the cache pass every claim`() {
         var order = Self.order(origins: StepOrigins(platform: nil, below: [], sources: [:]))
-        (order.isRemembered, order.ignoresCache) = (false, true)
+        order.isRemembered = false
+        order.ignoresCache = true
         order.awaited = [AwaitedLayer(maker: StageIndex(image: 0, number: 0), source: nil, below: 0)]
         let shipped = Self.shipped(order.filled(by: [StageIndex(image: 0, number: 0): nil])).findable
         #expect(shipped.order.isRemembered && shipped.order.protocolVersion == 2 && shipped.want == nil)

@@ -59,7 +59,7 @@ import Testing
     @Test func `goes to no node that claims to be the client`() throws {
         var card = Drawn.card
         card.interpreters = [.bash, .client]
-        #expect(try NodeCard(encoded: card.encoded).interpreters == .bash)
+        #expect(try NodeInfo(encoded: card.encoded).interpreters == .bash)
     }
 
     @Test func `has another key after any change that can change its files`() throws {

@@ -58,7 +58,7 @@ import Testing
         let order = ExecRequest(
             stage: StageIndex(image: 0, number: 1), title: Drawn.title, digest: digest, work: work,
             parent: StageContent(root: .scratch), sources: [:], isRemembered: true, origins: origins)
-        return ShippedOrder(
+        return ShippedRequest(
             build: "b", order: order,
             contexts: [context, ShippedContext(key: .sources(["src", "b"]), entries: context.entries)], layers: [],
             secrets: [], watcher: "ear", partition: "ci"

@@ -30,7 +30,7 @@ import Testing
         let claims = ScriptedNode(has: { query in
             query.diffIDs.map { LayerBlob(diffID: $0, blob: Self.blob.digest, byteCount: Self.blob.size) }
         })
-        let desk = NodeDesk.open(claims, on: liar.links.system)
+        let desk = NodeService.open(claims, on: liar.links.system)
         let layer = LayerID(diffID: BlobDigest(of: [1]), byteCount: Self.blob.size)
         try await nodes.running {
             let isFound = try await fetcher.layers.bring(layer) { _ in }

@@ -58,7 +58,7 @@ import Transport
 
     @Test func `ends an unused link, which the next call dials again`() async throws {
         let peer = try await nodes.add("peer")
-        let served = NodeDesk.open(ScriptedNode(), on: peer.links.system)
+        let served = NodeService.open(ScriptedNode(), on: peer.links.system)
         defer { withExtendedLifetime(served) {} }
         try await nodes.running {
             for dials in 1...2 {
@@ -79,7 +79,7 @@ import Transport
             _ = await released.value(ifCancelled: false)
             return Lacking(objects: [], layers: [])
         })
-        let served = NodeDesk.open(script, on: peer.links.system)
+        let served = NodeService.open(script, on: peer.links.system)
         defer { withExtendedLifetime(served) {} }
         try await nodes.running {
             let desk = try await caller.links.node(at: peer.address).desk

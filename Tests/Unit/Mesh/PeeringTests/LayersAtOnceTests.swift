@@ -1,11 +1,12 @@
 // How many layers a node fetches side by side.
-import BlobExchange
 import BlobStore
 import HTTPMessages
 import NodeState
 import Synchronization
 import TestSupport
 import Testing
+
+@testable import BlobExchange
 
 /// Counts transfers, and holds them until it is opened.
 private final class Gate: Sendable {
@@ -35,7 +36,7 @@ private final class Gate: Sendable {
             let found = try await withThrowingTaskGroup(of: Bool.self) { group in
                 for blob in blobs { group.addTask { try await fetcher.fetch(blob) } }
                 try await waitUntil("each fetch is at the gate or queued") {
-                    gate.arrived + fetcher.layers.turns.counts.waiting == blobs.count
+                    gate.arrived + fetcher.layers.blobs.turns.counts.waiting == blobs.count
                 }
                 #expect(gate.arrived == atOnce)
                 gate.open()
@@ -55,7 +56,7 @@ private final class Gate: Sendable {
             let blobs = fetcher.store.blobs
             let other = try #require(try blobs.partial(taken.digest, size: taken.size))
             // Both queue behind the test, so that `taken` gets the only turn first.
-            let turns = fetcher.layers.turns
+            let turns = fetcher.layers.blobs.turns
             let queued = try await turns.run("") {
                 var fetches: [Task<Bool, any Error>] = []
                 for blob in [taken, free] {

@@ -21,7 +21,7 @@ import Testing
         let nodes = try TestNodes()
         let maker = try await nodes.add("maker")
         let node = try await nodes.add("a")
-        let desk = NodeDesk.open(script, on: maker.links.system)
+        let desk = NodeService.open(script, on: maker.links.system)
         let uploads = MeshUploads(node.layers, buildClass: "default", tokenRegistries: [])
         @Sendable func named(_ diffID: BlobDigest, as wanted: Descriptor? = nil) async throws -> Descriptor? {
             guard let holder = node.layers.workers(with: [diffID]).first else { return nil }
@@ -55,7 +55,7 @@ import Testing
         let maker = try await nodes.add("maker")
         for bytes in contents.dropLast() { try maker.store.blobs.write { try $0.append(bytes) } }
         let node = try await nodes.add("a")
-        let desk = NodeDesk.open(script, on: maker.links.system)
+        let desk = NodeService.open(script, on: maker.links.system)
         let uploads = MeshUploads(node.layers, buildClass: "default", tokenRegistries: [])
         try await nodes.running {
             for blob in blobs {

@@ -67,7 +67,9 @@ final class Uplink: HTTPService {
     private let state = Mutex(State())
 
     init(_ node: PeerService, partTime: Duration, _ instead: @escaping Instead) {
-        (self.node, self.partTime, self.instead) = (node, partTime, instead)
+        self.node = node
+        self.partTime = partTime
+        self.instead = instead
     }
 
     /// Of blobs.
@@ -203,7 +205,9 @@ final class TestNodes: Sendable {
     init(
         limits: LinkLimits = .peers, absenceMax: Duration = .zero, registry: any HTTPService = NoRegistry()
     ) throws {
-        (self.limits, self.absenceMax, self.registry) = (limits, absenceMax, registry)
+        self.limits = limits
+        self.absenceMax = absenceMax
+        self.registry = registry
         folder = FilePath(FileManager.default.temporaryDirectory.path + "/weft-nodes-\(UUID().uuidString)")
         try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: false)
         authority = try MeshAuthority.create(name: "test", now: Int64(Date().timeIntervalSince1970))

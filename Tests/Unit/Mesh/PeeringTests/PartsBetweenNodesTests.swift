@@ -272,9 +272,9 @@ import Transport
     @Test func `does not believe what was kept of a part`() async throws {
         _ = try await nodes.add("maker", [Self.blob]) { request, _ in Self.crowd(request) }
         let fetcher = try await nodes.add("a")
-        fetcher.layers.cut.keep([UInt8](repeating: 77, count: 1 << 20), of: 5, Self.blob.digest)
+        fetcher.layers.blobs.cut.keep([UInt8](repeating: 77, count: 1 << 20), of: 5, Self.blob.digest)
         try await nodes.running { try await fetchAll([fetcher]) }
-        #expect(fetcher.layers.cut.take(5, Self.blob.digest).isEmpty)
+        #expect(fetcher.layers.blobs.cut.take(5, Self.blob.digest).isEmpty)
     }
 
     @Test func `is given while it is fetched, as far as it was checked`() async throws {

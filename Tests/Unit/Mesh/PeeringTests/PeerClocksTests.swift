@@ -25,12 +25,12 @@ import Testing
             }
             // A reading is uncertain by its round trip and by the whole seconds of a Date header.
             var slack: Int64 { Self.now - start + 2_000 }
-            let offsets = own.links.clockOffsets(now: Self.now)
+            let offsets = own.links.clockOffsets { Self.now }
             #expect(offsets.count == 2)
             #expect(offsets["right"] == 0)
             #expect((-600_000 ... -600_000 + slack).contains(offsets["ahead"] ?? 0))
             // The host's clock is set while the links go on.
-            let later = own.links.clockOffsets(now: Self.now + 900_000)
+            let later = own.links.clockOffsets { Self.now + 900_000 }
             #expect((300_000 - slack...300_000).contains(later["ahead"] ?? 0))
             #expect((900_000 - slack...900_000).contains(later["right"] ?? 0))
         }

@@ -20,7 +20,7 @@ import Testing
         let script = ScriptedNode(lacks: { [store = far.store] query in
             Lacking(objects: store.blobs.missing(of: query.objects), layers: [])
         })
-        let desk = NodeDesk.open(script, on: far.links.system)
+        let desk = NodeService.open(script, on: far.links.system)
         // Nobody listens there.
         let near = (0..<20).map {
             NodePlace(name: "n\($0)", address: PeerAddress(host: "127.0.0.1", port: ClosedPort.number))

@@ -63,7 +63,7 @@ import Testing
             work: .run(work), parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil)
         order.taint = .clean
         change(&order)
-        let shipped = ShippedOrder(
+        let shipped = ShippedRequest(
             build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", partition: "ci")
         return try #require(shipped.admitted(for: Self.peer(scope: "shop"), after: [])).order.taint
     }

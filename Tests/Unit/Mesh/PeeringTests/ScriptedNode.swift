@@ -16,15 +16,15 @@ import Synchronization
 
 struct ScriptedNode: NodeServices {
     var lacks: @Sendable (NeedsQuery) async -> Lacking = { _ in Lacking(objects: [], layers: []) }
-    var makes: @Sendable (ShippedOrder) async -> [StageOutcome] = { _ in [.stopped] }
+    var makes: @Sendable (ShippedRequest) async -> [StageOutcome] = { _ in [.stopped] }
     var has: @Sendable (LayerQuery) -> [LayerBlob] = { _ in [] }
     var hashes: @Sendable (ImportQuery) -> ImportAnswer = { _ in .unavailable(reason: "") }
 
     func lacking(_ query: NeedsQuery) async -> Lacking { await lacks(query) }
-    func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome { ShardOutcome(await makes(order)) }
+    func perform(_ order: ShippedRequest, events: EventQueue) async -> ShardOutcome { ShardOutcome(await makes(order)) }
 
-    func card() async -> NodeCard {
-        NodeCard(
+    func card() async -> NodeInfo {
+        NodeInfo(
             name: "node", version: "1", zone: "", peerAddress: "", registryAddress: "", slots: 1, transfers: 1,
             memoryBytes: nil, isDraining: false, running: 0, waiting: 0)
     }
@@ -32,7 +32,7 @@ struct ScriptedNode: NodeServices {
     func members() async -> MemberRows { MemberRows(rows: []) }
     func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket { packet }
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
-    func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
+    func remembered(_ query: StepQuery) async -> CachedSteps { CachedSteps(steps: [:]) }
     func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: has(query)) }
     func importChecksum(_ query: ImportQuery) async -> ImportAnswer { hashes(query) }
     func patchConflict(_ query: PatchQuery) async -> PatchAnswer { .unavailable(reason: query.build) }
@@ -81,7 +81,7 @@ struct ScriptedMesh {
 
     /// Runs `body` with the client's way to the worker of the node, which answers by `script`.
     func run(_ script: ScriptedNode, _ body: (RemoteWorker) async throws -> Void) async throws {
-        let desk = NodeDesk.open(script, on: node.links.system)
+        let desk = NodeService.open(script, on: node.links.system)
         let names = Mutex(0)
         let build = RemoteWorker.Build(
             name: "b", links: client.links,

@@ -29,7 +29,7 @@ import Testing
         try writer.append(Self.text)
         let digest = try writer.finish().digest
         let entry = ContextEntry(path: Array("a".utf8), kind: .file, digest: digest, objectID: objectID)
-        let order = ShippedOrder(
+        let order = ShippedRequest(
             build: "b",
             order: ExecRequest(
                 stage: StageIndex(image: 0, number: 0),

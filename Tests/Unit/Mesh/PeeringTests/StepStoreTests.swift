@@ -47,7 +47,7 @@ import Testing
         let taken = try #require(given(steps, to: Self.release))
         try steps.save(taken, as: Self.digest, by: Self.release)
         #expect(given(steps, to: Self.release) == signed)
-        let words = try RememberedSteps(encoded: RememberedSteps(steps: [Self.digest: taken]).encoded)
+        let words = try CachedSteps(encoded: CachedSteps(steps: [Self.digest: taken]).encoded)
         let client = makers.verdicts(nil)
         #expect(client.refusal(of: try #require(words.steps[Self.digest]), as: Self.digest, from: "taker") == nil)
     }

@@ -11,7 +11,10 @@ final class ListedPeer: Sendable {
     private let questions = Mutex<[String]>([])
     private let answer: ListSource.Get
 
-    init(_ name: String, answer: @escaping ListSource.Get) { (self.name, self.answer) = (name, answer) }
+    init(_ name: String, answer: @escaping ListSource.Get) {
+        self.name = name
+        self.answer = answer
+    }
 
     var asked: [String] { questions.withLock { $0 } }
 

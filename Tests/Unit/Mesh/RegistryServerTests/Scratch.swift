@@ -27,7 +27,8 @@ final class Scratch: Sendable {
     init() throws {
         let (path, log) = (FilePath(TemporaryPath.unique()), Log())
         try FileManager.default.createDirectory(atPath: path.string, withIntermediateDirectories: false)
-        (self.path, self.log) = (path, log)
+        self.path = path
+        self.log = log
         store = try Store(root: path.appending("store")) { line in log.lines.withLock { $0.append(line) } }
     }
 
@@ -125,7 +126,10 @@ struct CalledRegistry: Sendable {
                 bytes = try await read(make)
                 if let length, Int64(bytes.count) != length { failure = "\(bytes.count) bytes of \(length)" }
             }
-        } catch let broken as BrokenBody { (bytes, failure) = (broken.bytes, broken.reason) } catch {
+        } catch let broken as BrokenBody {
+            bytes = broken.bytes
+            failure = broken.reason
+        } catch {
             failure = "\(error)"
         }
         return Reply(

@@ -59,7 +59,7 @@ import Testing
             }
         }
         #expect(elsewhere.change { $0.opened } == [0])
-        #expect(registry.service.parts.flights.count == 0)
+        #expect(registry.service.blobs.parts.flights.count == 0)
     }
 
     @Test func `is fetched on by another when the first one goes away`() async throws {

@@ -42,7 +42,8 @@ import Testing
     @Test func `deletes what is obsolete whatever its age`() throws {
         var entry = try #require(PrunePlan.Entry(Sample.digest("a"), image(["a"], ["weft.cache.used": "10"])))
         entry.isObsolete = true
-        #expect(PrunePlan([entry], RemoteCacheLimits(usedSince: 0, bytes: nil, now: 10)).deleted == [Sample.digest("a")])
+        #expect(
+            PrunePlan([entry], RemoteCacheLimits(usedSince: 0, bytes: nil, now: 10)).deleted == [Sample.digest("a")])
     }
 
     @Test(arguments: ["", "soon", "-9223372036854775808", "99999999999999999999"])

@@ -30,7 +30,10 @@ import Testing
     }
 
     private func kept(_ segments: [Segment], usedSince: Int64) -> Set<BlobDigest> {
-        Set(RemoteCacheInventory(segments.map(\.item)).plan(RemoteCacheLimits(usedSince: usedSince, bytes: nil, now: 10)).kept)
+        Set(
+            RemoteCacheInventory(segments.map(\.item)).plan(
+                RemoteCacheLimits(usedSince: usedSince, bytes: nil, now: 10)
+            ).kept)
     }
 
     @Test func `lets a refresh take only the results of its own log with it`() throws {

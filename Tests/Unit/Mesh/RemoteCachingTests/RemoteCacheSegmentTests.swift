@@ -27,7 +27,9 @@ import Testing
         }
     }
 
-    private func read(_ text: String) -> [RemoteCacheEntry]? { RemoteCacheSegment(encoded: Array(text.utf8)[...])?.entries }
+    private func read(_ text: String) -> [RemoteCacheEntry]? {
+        RemoteCacheSegment(encoded: Array(text.utf8)[...])?.entries
+    }
 
     private var text: String { String(decoding: RemoteCacheSegment(entries).encoded, as: UTF8.self) }
 
@@ -50,7 +52,9 @@ import Testing
         bad[3].keys = []
         bad[4].updateRecord { $0.refreshedAt = -1 }
         bad[5].blobs = [RemoteCacheBlob(Sample.digest("a"), digest: Sample.digest("a"), size: -1)]
-        for entry in bad { #expect(RemoteCacheSegment(encoded: RemoteCacheSegment([entry]).encoded[...]) == nil, "\(entry)") }
+        for entry in bad {
+            #expect(RemoteCacheSegment(encoded: RemoteCacheSegment([entry]).encoded[...]) == nil, "\(entry)")
+        }
         for text in ["", "used -1", "used 1\n blob", "used 1\nstep"] { #expect(read(text) == nil) }
     }
 

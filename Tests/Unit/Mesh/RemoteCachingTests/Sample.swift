@@ -11,7 +11,9 @@ enum Sample {
 
     static func key(_ name: String) -> StageDigest { StageDigest(of: [name]) }
 
-    static func blob(_ name: String) -> RemoteCacheBlob { RemoteCacheBlob(digest(name), digest: digest(name + ".gz"), size: 10) }
+    static func blob(_ name: String) -> RemoteCacheBlob {
+        RemoteCacheBlob(digest(name), digest: digest(name + ".gz"), size: 10)
+    }
 
     static func step(_ name: String) -> StepRecord {
         StepRecord(layer: LayerID(diffID: digest(name), byteCount: 1_024), on: .chain(nil))

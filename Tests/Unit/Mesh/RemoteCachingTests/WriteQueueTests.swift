@@ -17,7 +17,8 @@ import Testing
 
     private func addMount(step: String, wasEmptied: Bool = false) {
         let place = CacheMountCopies.Place(directory: Sample.digest("directory"), number: 0)
-        let request = CacheMountRequest(partition: "", directory: place.directory, need: CacheMountNeed(cache: place.directory))
+        let request = CacheMountRequest(
+            partition: "", directory: place.directory, need: CacheMountNeed(cache: place.directory))
         let use = MountUse(
             copy: place, request: request, steps: [Sample.digest(step)], wasEmptied: wasEmptied,
             wasRestored: false, hasDependents: false)

@@ -9,8 +9,12 @@ import Testing
 
     private static func status(_ number: Int, word: String = "voter", agrees: Bool = true, used: Int64) -> VoterStatus {
         var status = VoterStatus()
-        (status.url, status.word, status.agrees) = (members[number - 1].url, word, agrees)
-        (status.databaseBytes, status.usedBytes, status.quotaBytes) = (60, used, 100)
+        status.url = members[number - 1].url
+        status.word = word
+        status.agrees = agrees
+        status.databaseBytes = 60
+        status.usedBytes = used
+        status.quotaBytes = 100
         return status
     }
 

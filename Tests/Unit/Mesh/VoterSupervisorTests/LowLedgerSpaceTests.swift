@@ -8,7 +8,9 @@ import VoterSupervisor
     func `is short of room when its records fill most of its quota`(used: Int64, quota: Int64, isShort: Bool) {
         var status = VoterStatus()
         // What is in the file beside them can be had back.
-        (status.databaseBytes, status.usedBytes, status.quotaBytes) = (99, used, quota)
+        status.databaseBytes = 99
+        status.usedBytes = used
+        status.quotaBytes = quota
         #expect(status.isShort == isShort)
     }
 }

@@ -61,7 +61,11 @@ import Testing
         let unknown = ForeignCertificate.item([0x2A, 3], [5, 0], isCritical: true)
         #expect(try await problem { ca, _ in ca.other = unknown } == "its chain is not valid")
         let names = Standard.names.der(asn1(0x30, ForeignCertificate.Name.uri("weft:node/a").der), isCritical: true)
-        #expect(try await problem { _, leaf in (leaf.names, leaf.other) = (nil, names) } == "its chain is not valid")
+        #expect(
+            try await problem { _, leaf in
+                leaf.names = nil
+                leaf.other = names
+            } == "its chain is not valid")
     }
 
     @Test func `is invalid under a CA of version 1, or one that may not sign certificates`() async throws {

@@ -9,7 +9,8 @@ import Testing
         -> EtcdClient
     {
         var configuration = EtcdConfiguration(endpoints: endpoints)
-        (configuration.timeouts.call, configuration.timeouts.connect) = (.seconds(60), .seconds(60))
+        configuration.timeouts.call = .seconds(60)
+        configuration.timeouts.connect = .seconds(60)
         change(&configuration)
         return try EtcdClient(configuration)
     }

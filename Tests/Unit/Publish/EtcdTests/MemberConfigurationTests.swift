@@ -16,7 +16,8 @@ import Testing
     @Test func `are etcd's flags`() throws {
         var configuration = configuration
         let files = MemberConfiguration.TLSFiles(certificate: "/c", key: "/k", authorities: "/a")
-        (configuration.clientTLS, configuration.peerTLS) = (files, files)
+        configuration.clientTLS = files
+        configuration.peerTLS = files
         configuration.quotaBytes = 1 << 30
         configuration.compaction = .revisions(9)
         let words = try configuration.arguments().joined(separator: " ")

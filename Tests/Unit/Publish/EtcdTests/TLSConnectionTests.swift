@@ -21,7 +21,8 @@ struct `TLS to etcd` {
     /// Why a write failed; it must be known as not applied.
     private static func rejection(at endpoints: [String], _ tls: EtcdTLS?) async throws -> String {
         var configuration = EtcdConfiguration(endpoints: endpoints, tls: tls)
-        (configuration.timeouts.call, configuration.timeouts.connect) = (.seconds(60), .seconds(60))
+        configuration.timeouts.call = .seconds(60)
+        configuration.timeouts.connect = .seconds(60)
         let client = try EtcdClient(configuration)
         let error = await #expect(throws: EtcdError.self) { try await client.put([1], [1]) }
         try await client.shutdown()

@@ -60,7 +60,11 @@ import Testing
     }
 
     @Test func `a transaction has as many operations and bytes as etcd takes`() {
-        var group = GroupCommit(limits { ($0.operationsMax, $0.bytesMax) = (10, 1_000) })
+        var group = GroupCommit(
+            limits {
+                $0.operationsMax = 10
+                $0.bytesMax = 1_000
+            })
         _ = group.step(entry(0, 0))
         // The outer transaction has n operations, and what is nested may have 10 - n.
         for ticket in 1...9 { _ = group.step(entry(ticket, ticket, operations: 4)) }

@@ -92,7 +92,9 @@ private final class SteppedClock: Sendable {
     @Test func `have bounds, and room again when locks are forgotten`() async throws {
         try await Self.withFolder { folder in
             var limits = HostLeases.Limits()
-            (limits.clientsMax, limits.locksPerClientMax, limits.locksMax) = (2, 3, 4)
+            limits.clientsMax = 2
+            limits.locksPerClientMax = 3
+            limits.locksMax = 4
             let leases = try leases(in: folder, limits)
             var uuids: [String] = []
             for number in 0..<3 { uuids.append(try await leases.acquire(try lock(number), LockWish()).uuid) }

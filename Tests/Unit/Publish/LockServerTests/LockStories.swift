@@ -28,7 +28,8 @@ struct LockStory: CustomTestStringConvertible, Sendable {
     let tell: @Sendable (Scene) async throws -> Void
 
     init(_ title: String, _ tell: @escaping @Sendable (Scene) async throws -> Void) {
-        (testDescription, self.tell) = (title, tell)
+        testDescription = title
+        self.tell = tell
     }
 
     static let all = [

@@ -182,7 +182,9 @@ struct `Leases of a mesh` {
                 said.withLock { $0.append(line) }
             }
             for _ in 0..<3 {
-                await #expect(throws: TransientKeeperError.self) { try await leases.acquire(try Self.lock(1), LockWish()) }
+                await #expect(throws: TransientKeeperError.self) {
+                    try await leases.acquire(try Self.lock(1), LockWish())
+                }
             }
             let lines = said.withLock { $0 }
             #expect(lines.count == 1 && lines[0].contains("space exceeded"), "\(lines)")

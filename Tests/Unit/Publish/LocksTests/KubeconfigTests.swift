@@ -91,9 +91,19 @@ import Testing
         #expect(try server("kubernetes://ns", configs(files) { $0.paths = ["/c", "/missing:/a:/b"] }) == "http://a")
         #expect(try server("kubernetes://ns:y", configs(files) { $0.paths = ["/a:/b"] }) == "http://b")
         #expect(
-            try server("kubernetes://ns", configs(files) { ($0.paths, $0.context) = (["/a:/b"], "y") }) == "http://b")
+            try server(
+                "kubernetes://ns",
+                configs(files) {
+                    $0.paths = ["/a:/b"]
+                    $0.context = "y"
+                }) == "http://b")
         #expect(
-            try server("kubernetes://ns", configs(files) { ($0.paths, $0.base64) = (["/a"], [base64]) })
+            try server(
+                "kubernetes://ns",
+                configs(files) {
+                    $0.paths = ["/a"]
+                    $0.base64 = [base64]
+                })
                 == "http://data")
         #expect(try server("kubernetes://ns@/c", configs(files) { $0.base64 = [base64] }) == "http://c")
     }

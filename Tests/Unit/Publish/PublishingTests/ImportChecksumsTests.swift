@@ -51,7 +51,8 @@ private final class ImportWorld: ImportTags {
         afterListing: @escaping @Sendable (inout State) -> Void = { _ in }
     ) async throws -> (checksum: ImportChecksum?, calls: String) {
         state.withLock { state in
-            (state.isListed, state.calls) = (state.tag != nil, [])
+            state.isListed = state.tag != nil
+            state.calls = []
             afterListing(&state)
         }
         let checksums = RepoImportChecksums(
@@ -109,7 +110,10 @@ private func checksumOf(_ files: String, werf: String? = nil) -> ImportChecksum 
 
     @Test func `hashes again what an older weft selected by other rules`() async throws {
         _ = try await world.build()
-        world.state.withLock { ($0.files, $0.stages) = (checksumOf("b"), [first]) }
+        world.state.withLock {
+            $0.files = checksumOf("b")
+            $0.stages = [first]
+        }
         let mixed = checksumOf("b", werf: own.werf)
         #expect(try await world.build(hasRsyncGlobs: true) == (mixed, "read compute"))
         #expect(try await world.build(hasRsyncGlobs: true) == (mixed, ""))
@@ -138,12 +142,18 @@ private func checksumOf(_ files: String, werf: String? = nil) -> ImportChecksum 
         async throws
     {
         _ = try await world.build()
-        world.state.withLock { ($0.files, $0.stages) = (checksumOf("b"), [first]) }
+        world.state.withLock {
+            $0.files = checksumOf("b")
+            $0.stages = [first]
+        }
         let mixed = checksumOf("b", werf: own.werf)
         #expect(try await world.build(second) == (mixed, "read compute"))
         #expect(try await world.build(second) == (mixed, ""))
         #expect(world.tag == ImportMetadata(own, sourceStageID: first))
-        world.state.withLock { ($0.tag, $0.stages) = (ImportMetadata(checksumOf("b"), sourceStageID: second), []) }
+        world.state.withLock {
+            $0.tag = ImportMetadata(checksumOf("b"), sourceStageID: second)
+            $0.stages = []
+        }
         #expect(try await world.build(second) == (checksumOf("b"), "read"))
     }
 

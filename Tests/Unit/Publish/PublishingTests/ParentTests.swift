@@ -50,7 +50,7 @@ import Testing
         let isPublished = try CalmStory.tell { registry in
             let source = try await SimulatedBuilder(calm: "a", registry).publish(CalmStory.order(Self.below)).0.id
             let builder = SimulatedBuilder(calm: "b", registry)
-            try await builder.agreement.reject(source, reason: "a layer of it is lost")
+            try await builder.agreement.records.reject(source, reason: "a layer of it is lost")
             return (try? await builder.publish(CalmStory.order(Self.above, from: source))) != nil
         }
         #expect(!isPublished)
@@ -91,7 +91,7 @@ import Testing
             if !isKnown, let known = registry.ledger.find(parent) {
                 try await registry.ledger.mark(known, as: .cleaned)
             }
-            try await builder.agreement.reject(parent, reason: RejectedParent.reason)
+            try await builder.agreement.records.reject(parent, reason: RejectedParent.reason)
             return (registry.ledger.find(parent)?.state, registry.listed())
         }
         let expected: Publication.State = isKnown ? .tagged : .cleaned

@@ -79,7 +79,7 @@ import Testing
         let found = try CalmStory.tell { registry in
             let builder = SimulatedBuilder(calm: "a", registry)
             let id = try await builder.publish(CalmStory.order("a")).0.id
-            try await builder.agreement.reject(id, reason: "a layer of it is lost")
+            try await builder.agreement.records.reject(id, reason: "a layer of it is lost")
             let listing = TagListing(["weft-ledger-first"] + endings.map { "\(id)\($0)" })
             for _ in 0..<3 {
                 try await registry.world.clock.sleep(for: Self.month)
@@ -96,7 +96,7 @@ import Testing
             let builder = SimulatedBuilder(calm: "a", registry)
             let gone = try await builder.publish(CalmStory.order("a")).0.id
             registry.remove(gone)
-            try await builder.agreement.reject(gone, reason: "a layer of it is not there")
+            try await builder.agreement.records.reject(gone, reason: "a layer of it is not there")
             return (registry.ledger.find(gone)?.state, registry.listed())
         }
         #expect(state == .cleaned)

@@ -107,7 +107,7 @@ import Testing
                 "      + 2",
                 "    Mounts  (new)",
                 "      + cache",
-                "    which files: git diff --stat 0123456789ab",
+                "    which files: git diff --stat --summary 0123456789ab; git status --short",
                 "",
                 "because of",
                 "app/RUN1  RUN a  (Dockerfile:2)",

@@ -66,9 +66,13 @@ import Testing
 
     @Test(arguments: [false, true]) func `emulate only once waiting is known to cost more`(isLearned: Bool) {
         var work = StageWork(expected: SteppedBuild.second)
-        (work.platforms, work.expectedEmulated) = (1, isLearned ? 6 * SteppedBuild.second : 0)
+        work.platforms = 1
+        work.expectedEmulated = isLearned ? 6 * SteppedBuild.second : 0
         var story = queued(work)
-        story.join(1) { ($0.nativePlatforms, $0.emulatedPlatforms) = (2, 1) }
+        story.join(1) {
+            $0.nativePlatforms = 2
+            $0.emulatedPlatforms = 1
+        }
         #expect(story.offer(1, after: 5) == [])
         #expect(story.offer(1) == (isLearned ? [0] : []))
         story.report(0, .stopped)

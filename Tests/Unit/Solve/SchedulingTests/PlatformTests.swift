@@ -11,7 +11,8 @@ import Testing
 
     private func node(_ native: UInt32, emulates: UInt32 = 0, slots: Int = 1, busy: Int = 0) -> Scheduler.NodeCapacity {
         var capacity = Scheduler.NodeCapacity(run: slots, transfer: 0, busy: busy)
-        (capacity.nativePlatforms, capacity.emulatedPlatforms) = (native, emulates)
+        capacity.nativePlatforms = native
+        capacity.emulatedPlatforms = emulates
         return capacity
     }
 
@@ -24,7 +25,8 @@ import Testing
     /// Durations in seconds.
     private func work(_ platforms: UInt32, native: Int64 = 0, emulated: Int64 = 0) -> StageWork {
         var work = StageWork(expected: native * oneSecond, home: NodeID(0), chainable: true)
-        (work.platforms, work.expectedEmulated) = (platforms, emulated * oneSecond)
+        work.platforms = platforms
+        work.expectedEmulated = emulated * oneSecond
         return work
     }
 
@@ -153,7 +155,8 @@ import Testing
 
     @Test func `a fallback node takes only platforms that no other node runs`() {
         var standby = node(amd64, emulates: arm64)
-        (standby.versions, standby.isPlatformFallback) = (Scheduler.NodeCapacity.noVersions, true)
+        standby.versions = Scheduler.NodeCapacity.noVersions
+        standby.isPlatformFallback = true
         var stepped = mesh(standby, node(amd64))
         let stages = [amd64, amd64, arm64].map { stepped.add(work($0)) }
         stepped.tell()

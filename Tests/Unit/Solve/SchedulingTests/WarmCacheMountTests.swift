@@ -39,7 +39,8 @@ import Testing
         story.tell()
         story.start()
         var benefit = benefit([1: 2])
-        (benefit.needsData, benefit.allowed) = (true, allowed)
+        benefit.needsData = true
+        benefit.allowed = allowed
         story.add(StageWork(expected: 50 * second), benefit: benefit)
         for _ in 0..<others { story.add(StageWork()) }
         story.tell()

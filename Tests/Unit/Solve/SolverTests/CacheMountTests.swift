@@ -72,7 +72,8 @@ import Testing
         var caches = WarmCacheMounts()
         caches.note([
             Self.one: [Self.use: CacheMountWarmth(idle: 900, coldRun: 50_000, warmRun: 10_000)],
-            Self.two: [Self.use: CacheMountWarmth(idle: 5, coldRun: 45_000)], Self.three: [Self.use: CacheMountWarmth()],
+            Self.two: [Self.use: CacheMountWarmth(idle: 5, coldRun: 45_000)],
+            Self.three: [Self.use: CacheMountWarmth()],
         ])
         let savings: [Scheduler.NodeID: Int64] = [
             Self.one: 30_000_000_000, Self.two: 40_000_000_000, Self.three: 10_000_000_000,

@@ -9,7 +9,9 @@ import Testing
 @Suite struct `Stages with git files` {
     private func app(at commit: String, _ name: String = "app", text: String = "files") -> DrawnImage {
         var image = DrawnImage.staged(name, .base("alpine"), .copy(text))
-        (image.stages[1].hasGit, image.head, image.hiddenInput) = (true, MappingCommit(id: commit), "a")
+        image.stages[1].hasGit = true
+        image.head = MappingCommit(id: commit)
+        image.hiddenInput = "a"
         return image
     }
 
@@ -52,7 +54,8 @@ import Testing
     @Test func `are copied from a secondary repo although a sibling has their digest here`() {
         var story = Teller(
             DrawnProject(app(at: "new")), built(DrawnProject(app(at: "sibling")), Registry(time: 5_000)).registry)
-        (story.secondaries, story.ancestors) = ([built(DrawnProject(app(at: "old"))).registry], ["old"])
+        story.secondaries = [built(DrawnProject(app(at: "old"))).registry]
+        story.ancestors = ["old"]
         #expect(story.tell().contains("adopt @1001 from 1"))
         #expect(story.image?.timestamp == 1_001)
     }

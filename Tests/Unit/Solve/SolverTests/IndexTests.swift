@@ -129,7 +129,8 @@ private func build(
 
     @Test func `a broken stage is built again, and gets a new index`() throws {
         var story = build(stagesOnly, retries: 1)
-        (story.failing, story.broken) = ([request: "a stage is gone"], ["arm [linux/arm64]/RUN1"])
+        story.failing = [request: "a stage is gone"]
+        story.broken = ["arm [linux/arm64]/RUN1"]
         story.tell()
         let (old, new) = (try #require(built.outcome?.records.first), try #require(story.outcome?.records.first))
         #expect(story.outcome?.failure == nil && new.facts.tag != old.facts.tag)

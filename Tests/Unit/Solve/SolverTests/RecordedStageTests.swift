@@ -11,7 +11,10 @@ import Testing
 
     private func app(staged: Bool, _ input: String?, base: String? = nil, ignoresCache: Bool = false) -> DrawnProject {
         var image = DrawnImage.unstaged("app", .base("alpine"), .run("make"), .run("test"))
-        (image.isStaged, image.hiddenInput, image.baseInput, image.ignoresCache) = (staged, input, base, ignoresCache)
+        image.isStaged = staged
+        image.hiddenInput = input
+        image.baseInput = base
+        image.ignoresCache = ignoresCache
         return DrawnProject(image)
     }
 

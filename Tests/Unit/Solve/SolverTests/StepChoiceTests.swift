@@ -90,7 +90,8 @@ private let places: [StepCandidate.Place] = [.store, .node(Scheduler.NodeID(1)),
         return works.map { work, parent in
             Stage(
                 title: StageTitle(image: "app", name: "", text: "", place: ""), publicity: .step, parent: parent,
-                sources: work.sourceStages, work: work, rule: DigestRule(platform: "linux/arm64", keyword: "", inputs: [])
+                sources: work.sourceStages, work: work,
+                rule: DigestRule(platform: "linux/arm64", keyword: "", inputs: [])
             )
         }
     }()

@@ -213,7 +213,8 @@ struct Teller {
             return .assembled(job, image)
         case .deliverImages:
             guard losses > 0 else { return failing[line].map { .failed(message: $0) } ?? .delivered }
-            (losses, steps) = (losses - 1, [:])
+            losses = losses - 1
+            steps = [:]
             return .layerLost(message: "no node has it")
         case .rejectBroken:
             defer { broken = [] }

@@ -37,7 +37,9 @@ struct TwoNodes {
         memories: @escaping ([StageDigest]) -> [StepCandidate] = { _ in [] },
         caches: @escaping ([CacheMountUse]) -> [Scheduler.NodeID: [CacheMountUse: CacheMountWarmth]] = { _ in [:] }
     ) throws {
-        (self.project, self.memories, self.caches) = (project, memories, caches)
+        self.project = project
+        self.memories = memories
+        self.caches = caches
         var book = DurationBook()
         for step in steps { book.record("run \(step)", duration: learned) }
         machine = BuildMachine(

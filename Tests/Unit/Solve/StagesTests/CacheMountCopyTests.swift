@@ -17,7 +17,8 @@ import Testing
         let place = CacheMountCopies.Place(directory: writes[0], number: 0)
         let source = CacheMountCopies.Entry(
             place: place, copy: CacheMountCopy(writes: [CacheMountCopy.privateWrite]), head: writes[0], usedAt: 1)
-        let replaced = CacheMountCopies.Entry(place: place, copy: CacheMountCopy(writes: writes), head: writes[1], usedAt: 1)
+        let replaced = CacheMountCopies.Entry(
+            place: place, copy: CacheMountCopy(writes: writes), head: writes[1], usedAt: 1)
         var copies = CacheMountCopies()
         copies.noteArrival(of: source, at: place, files: writes[0], replaced: replaced, usedAt: 2)
         #expect(copies[place]?.copy.writes.contains(CacheMountCopy.privateWrite) == true)

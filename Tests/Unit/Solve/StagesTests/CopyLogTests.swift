@@ -11,8 +11,11 @@ import Testing
     /// Its name is `BUILD/IMAGE/STEP`.
     private static func user(_ name: String, sources: UInt64, hasReaders: Bool = false) -> CopyUser {
         let parts = name.split(separator: "/").map(String.init)
-        var (job, work) = (CacheMountJob(build: id(parts[0]), image: id(parts[0] + parts[1]), platform: ""), CopyUser.Work())
-        (job.hasReaders, work.sources) = (hasReaders, sources)
+        var (job, work) = (
+            CacheMountJob(build: id(parts[0]), image: id(parts[0] + parts[1]), platform: ""), CopyUser.Work()
+        )
+        job.hasReaders = hasReaders
+        work.sources = sources
         return CopyUser(id: id(name), job: job, work: work, flags: .writes, startedAt: 0)
     }
 

@@ -8,7 +8,8 @@ import Testing
 
     private func rule(_ words: DigestWord..., previous: Int? = nil, base: DigestWord? = nil) -> DigestRule {
         DigestRule(
-            platform: nil, keyword: "RUN", inputs: [DigestRuleInput("input", words: words)], previous: previous.map(index),
+            platform: nil, keyword: "RUN", inputs: [DigestRuleInput("input", words: words)],
+            previous: previous.map(index),
             base: base)
     }
 

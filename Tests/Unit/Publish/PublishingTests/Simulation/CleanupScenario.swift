@@ -37,7 +37,10 @@ final class CleanupScenario: Sendable {
 
     private var world: SimulatedWorld { repo.world }
 
-    private init(_ repo: SimulatedCleanupRepo, _ omission: Omission?) { (self.repo, self.omission) = (repo, omission) }
+    private init(_ repo: SimulatedCleanupRepo, _ omission: Omission?) {
+        self.repo = repo
+        self.omission = omission
+    }
 
     static func run(seed: UInt64, without omission: Omission? = nil) throws -> SimulatedWorld {
         try Simulation.run(seed: seed) { clock in
@@ -136,7 +139,8 @@ final class CleanupScenario: Sendable {
         func stage(_ name: String, on parent: String? = nil, from source: String? = nil) async throws -> String {
             let digest = StageDigest(of: [name])
             var labels: [String: String] = [:]
-            (labels["werf.io/parent-stage-id"], labels["werf-import-source-stage-id-0"]) = (parent, source)
+            labels["werf.io/parent-stage-id"] = parent
+            labels["werf-import-source-stage-id-0"] = source
             let fitting = TagListing(names).candidates(of: digest).map(\.description).filter {
                 !marked.contains($0) && repo.entry($0)?.labels["werf.io/parent-stage-id"] == parent
             }
@@ -202,7 +206,8 @@ final class CleanupScenario: Sendable {
         begun.withLock { $0[id] = world.milliseconds }
         world.say("\(name): began as \(id)")
         var policy = CleanupPolicy(now: id.start)
-        (policy.keepList, policy.keepHours) = (kept, world.chance(50) ? 2 : 0)
+        policy.keepList = kept
+        policy.keepHours = world.chance(50) ? 2 : 0
         let first = policy.plan(try await repo.inventory())
         try await sleep(world.below(1_000))
         let replan: DeletionGuard.Replan = { [repo] earlier, pinned in

@@ -56,7 +56,7 @@ struct SimulatedBuilder: Publisher {
         return names
     }
 
-    func describe(_ id: StageID) async throws -> PublishedStage? { try await agreement.describe(id) }
+    func describe(_ id: StageID) async throws -> PublishedStage? { try await agreement.records.describe(id) }
 
     func publish(_ order: PublishRequest) async throws -> (PublishedStage, isAdopted: Bool) {
         let image = try image(order)

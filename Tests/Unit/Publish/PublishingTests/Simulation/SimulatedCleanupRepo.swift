@@ -72,7 +72,10 @@ final class SimulatedCleanupRepo: CleanupTagStore {
     }
 
     func remove(_ tag: String, by run: CleanupID) {
-        update(tag) { ($0.deleted, $0.deleter) = (world.milliseconds, run) }
+        update(tag) {
+            $0.deleted = world.milliseconds
+            $0.deleter = run
+        }
     }
 
     private func update(_ tag: String, _ change: (inout Entry) -> Void) {
@@ -93,7 +96,10 @@ final class SimulatedCleanupRepo: CleanupTagStore {
             if isLexical { rest.sort { $0.element.tag < $1.element.tag } }
             let page = rest.prefix(pageSize)
             names += page.map(\.element.tag)
-            if let end = page.last { (last, pageCount) = ((end.offset, end.element.tag), pageCount + 1) }
+            if let end = page.last {
+                last = (end.offset, end.element.tag)
+                pageCount = pageCount + 1
+            }
             guard rest.count <= pageSize else { continue }
             try await delay()
             return TagPages(names: names, pageCount: pageCount)

@@ -48,7 +48,9 @@ final class SimulatedRegistry: Sendable {
     private let state = Mutex(State())
 
     init(_ world: SimulatedWorld, _ ledger: SimulatedLedger, listsRanges: Bool = false) {
-        (self.world, self.ledger, self.listsRanges) = (world, ledger, listsRanges)
+        self.world = world
+        self.ledger = ledger
+        self.listsRanges = listsRanges
     }
 
     /// With a ledger of its own.

@@ -52,7 +52,7 @@ struct VariantsScenario: Sendable {
         // Only a publication repairs, so a cache hit would not; and listings lag.
         for name in Self.chain {
             _ = try? await SimulatedBuilder("repair", registry, offset: 0).agreement
-                .finishInterrupted(of: StageDigest(of: [name]))
+                .writer.finishInterrupted(of: StageDigest(of: [name]))
         }
         try? await clock.sleep(for: .seconds(10))
         for number in 0..<Self.variantCount {

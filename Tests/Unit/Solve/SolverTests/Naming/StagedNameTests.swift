@@ -85,18 +85,18 @@ import Testing
             head + [
                 "Network", "default", "Security", "sandbox", "Mounts",
                 "Type", "cache", "From", "", "Source", "", "Target", "/c", "ReadOnly", "false", "CacheID", "",
-                "CacheMountSharing", "", "Required", "false", "UID", "10",
+                "CacheSharing", "", "Required", "false", "UID", "10",
                 "Type", "secret", "From", "", "Source", "", "Target", "", "ReadOnly", "true", "CacheID", "s",
-                "CacheMountSharing", "", "Required", "false", "Mode", "288",
+                "CacheSharing", "", "Required", "false", "Mode", "288",
             ])
         try expect(
             "RUN --mount=source=src,target=/s --mount=type=cache,target=/c,sharing=locked,id=x true", "RUN",
             head + [
                 "Network", "default", "Security", "sandbox", "Mounts",
                 "Type", "bind", "From", "", "Source", "src", "Target", "/s", "ReadOnly", "true", "CacheID", "",
-                "CacheMountSharing", "", "Required", "false",
+                "CacheSharing", "", "Required", "false",
                 "Type", "cache", "From", "", "Source", "", "Target", "/c", "ReadOnly", "false", "CacheID", "x",
-                "CacheMountSharing", "locked", "Required", "false", "SourcesChecksum", "checksum",
+                "CacheSharing", "locked", "Required", "false", "SourcesChecksum", "checksum",
             ])
     }
 
@@ -171,7 +171,7 @@ import Testing
             [
                 "Env", Self.path, "Command", "true", "PrependShell", "true", "Network", "default", "Security",
                 "sandbox", "Mounts", "Type", "bind", "From", "repo:tag", "Source", "/x", "Target", "/t", "ReadOnly",
-                "true", "CacheID", "", "CacheMountSharing", "", "Required", "false",
+                "true", "CacheID", "", "CacheSharing", "", "Required", "false",
             ], on: "alpine")
         #expect(named.published(image).last == run)
     }

@@ -1,6 +1,8 @@
-// What a build asks hosts about cache mounts, and what each answers.
+// Defines what a build asks hosts about cache mounts, and what each host answers.
 package import Digests
 
+/// A query asks how warm a host's caches are, and which copies have certain writes. It is not read-only: an item can
+/// also raise a generation, add an alias or end reservations.
 package struct CacheMountQuery: Hashable, Sendable {
     package struct Item: Hashable, Sendable {
         /// `MountedCache.id`.
@@ -17,16 +19,23 @@ package struct CacheMountQuery: Hashable, Sendable {
         package var endsReservations = false
 
         package init(cache: BlobDigest, writes: [BlobDigest], generation: Int64 = 0, alias: BlobDigest? = nil) {
-            (self.cache, self.writes, self.generation, self.alias) = (cache, writes, generation, alias)
+            self.cache = cache
+            self.writes = writes
+            self.generation = generation
+            self.alias = alias
         }
     }
 
     package var uses: [CacheMountUse]
     package var items: [Item]
 
-    package init(uses: [CacheMountUse] = [], items: [Item] = []) { (self.uses, self.items) = (uses, items) }
+    package init(uses: [CacheMountUse] = [], items: [Item] = []) {
+        self.uses = uses
+        self.items = items
+    }
 }
 
+/// A report is one host's answer to a `CacheMountQuery`. It lists only the writes that were asked for.
 package struct CacheMountReport: Hashable, Sendable {
     package struct Item: Hashable, Sendable {
         package let cache: BlobDigest
@@ -35,7 +44,9 @@ package struct CacheMountReport: Hashable, Sendable {
         package let copies: [CacheMountCopy]
 
         package init(cache: BlobDigest, generation: Int64, copies: [CacheMountCopy]) {
-            (self.cache, self.generation, self.copies) = (cache, generation, copies)
+            self.cache = cache
+            self.generation = generation
+            self.copies = copies
         }
     }
 
@@ -44,6 +55,7 @@ package struct CacheMountReport: Hashable, Sendable {
     package var items: [Item]
 
     package init(warmth: [CacheMountUse: CacheMountWarmth] = [:], items: [Item] = []) {
-        (self.warmth, self.items) = (warmth, items)
+        self.warmth = warmth
+        self.items = items
     }
 }
