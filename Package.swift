@@ -108,7 +108,7 @@ let modules: [Target] = [
             "BuildInputs", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "GoCompat",
             "Images", "Includes", "Projects", "Reports", "SSH", "Solver", "Stages", "Tasks", .system,
         ]),
-    module("TemplateRuntime", in: .frontend, uses: ["COpenSSL", "Digests", "PKI", "Templates"]),
+    module("TemplateRuntime", in: .frontend, uses: ["COpenSSL", "Digests", "Linux", "PKI", "Templates"]),
 
     // Execute: running a stage on this host.
     module("SetIDBits", in: .execute, uses: ["CTracing", "Linux", .system]),

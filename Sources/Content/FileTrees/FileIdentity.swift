@@ -76,11 +76,7 @@ extension FileIdentity {
     }
 
     /// The host's clock, in Unix nanoseconds.
-    static func clock() -> Int64 {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &time)
-        return nanoseconds(time)
-    }
+    static func clock() -> Int64 { FileTime.present.unixNanoseconds }
 
     /// As `DiskStatus.modified`.
     var modifiedSeconds: Int64 { modified / 1_000_000_000 + (modified % 1_000_000_000 > 0 ? 1 : 0) }

@@ -1,5 +1,6 @@
 // The clock, randomness and resolver of this host, for templates.
 import Glibc
+import Linux
 package import Templates
 
 // Safety: the list of getaddrinfo is read and freed within one call.
@@ -10,9 +11,8 @@ package struct SystemTemplateHost: TemplateHost {
     package var crypto: any TemplateCrypto { SystemCrypto() }
 
     package var now: TemplateTime {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &time)
-        return TemplateTime(seconds: time.tv_sec, nanosecond: time.tv_nsec)
+        let time = FileTime.present
+        return TemplateTime(seconds: Int(time.seconds), nanosecond: Int(time.nanoseconds))
     }
 
     package func random() -> UInt64 { UInt64.random(in: .min ... .max) }
