@@ -28,7 +28,7 @@ package final class PolicyKeeper: Sendable {
 
     package var settings: NodeSettings { state.withLock { $0.settings } }
     package var signed: SignedPolicy? { state.withLock { $0.signed } }
-    package var problemCount: Int { state.withLock { $0.problems.count } }
+    package var problemCount: Int { rechecked().problems.count }
 
     /// Whether the mesh's policy replaces the keys of the config.
     package var isApplied: Bool { state.withLock { $0.applied != nil } }
@@ -76,20 +76,23 @@ package final class PolicyKeeper: Sendable {
     }
 
     func status(checking draft: PolicyDraft?) -> PolicyStatus {
-        recheckFiles()
-        let policy = state.withLock { $0 }
+        let policy = rechecked()
         return PolicyStatus(
             signed: policy.signed?.text, mode: config.policyMode, text: PolicyText.of(policy.applied ?? config.policy),
             acceptsLogins: policy.settings.login != nil, problems: policy.problems,
             objection: draft.flatMap { NodePolicy.objection(of: config, to: $0.yaml, at: $0.source)?.description })
     }
 
-    /// Logins read the policy's files anew, so a missing one stops being a problem when it is added. Blocks on the disk.
-    private func recheckFiles() {
+    /// Logins read the policy's files anew, so a missing one stops being a problem when it is added. This reads the disk only
+    /// while there is an objection.
+    private func rechecked() -> NodePolicy {
         let policy = state.withLock { $0 }
-        guard policy.lastObjection != nil, let signed = policy.signed, let yaml = signed.yaml else { return }
+        guard policy.lastObjection != nil, let signed = policy.signed, let yaml = signed.yaml else { return policy }
         let objection = NodePolicy.objection(of: config, to: yaml, at: signed.source)?.description
-        state.withLock { if $0.signed?.version == signed.version { $0.lastObjection = objection } }
+        return state.withLock {
+            if $0.signed?.version == signed.version { $0.lastObjection = objection }
+            return $0
+        }
     }
 
     private func log(_ policy: NodePolicy) {

@@ -183,7 +183,9 @@ def test_a_missing_file_is_no_problem_once_it_is_added(world):
     hidden = authority.rename(world.path('hidden.pem'))
     tenants.mesh.start()
     assert "can't be opened" in tenants.command().all
+    assert metric(tenants.mesh, 'a', 'weft_policy_problems') == 1
     hidden.rename(authority)
+    assert metric(tenants.mesh, 'a', 'weft_policy_problems') == 0
     assert "can't be opened" not in tenants.applied().all
     assert tenants.class_of(SHOP) == 'ci'
 
