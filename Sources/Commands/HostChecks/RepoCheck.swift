@@ -32,7 +32,8 @@ package struct RepoCheck: Sendable {
         } catch let error as RegistryError where error.kind == .unauthorized || error.kind == .forbidden {
             return .failed(
                 "repo", "\(error)",
-                fix: "run `docker login \(repository.registry)`, or name the credentials with --docker-config")
+                fix: "run `docker login \(repository.registry)` or `weft cr login \(repository.registry)`, "
+                    + "or name the credentials with --docker-config")
         } catch {
             return .failed(
                 "repo", "\(error)",

@@ -85,9 +85,10 @@ struct Refusal {
 
     private func advice(_ kind: RegistryError.Kind, _ asked: Asked) -> String? {
         switch kind {
-        case .unauthorized: "Add credentials with \"docker login \(asked.host)\" or \"weft cr login \(asked.host)\"."
-        case .forbidden: "Request access, or log in as a user that has it with \"docker login \(asked.host)\"."
-        case .rateLimited: "Wait, log in with \"docker login \(asked.host)\", or use a mirror."
+        case .unauthorized: "Add credentials with \(LoginServer.commands(for: asked.host))."
+        case .forbidden:
+            "Request access, or log in as a user that has it with \(LoginServer.commands(for: asked.host))."
+        case .rateLimited: "Wait, use a mirror, or log in with \(LoginServer.commands(for: asked.host))."
         case .unavailable: "Try again later."
         default: nil
         }

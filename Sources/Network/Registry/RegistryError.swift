@@ -45,6 +45,8 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
     var registryText = ""
     /// Set where there was no connection.
     var failedStep: RegistryFinding.Step?
+    /// The credentials were not sent, so the error says nothing about them.
+    var isUnsafeTokenServer = false
     /// The registry sent a push elsewhere, and the client follows no redirects.
     package private(set) var isRedirectedPush = false
 

@@ -16,6 +16,9 @@ package struct LoginServer: Equatable, Sendable {
         }
     }
 
+    /// The commands that log in to `host`, for an error's advice. A host may lack Docker.
+    static func commands(for host: String) -> String { "\"docker login \(host)\" or \"weft cr login \(host)\"" }
+
     /// Its name in config.json and for credential helpers.
     var key: String { host == RepositoryName.dockerHub ? AuthConfig.dockerHubKey : host }
 }
@@ -52,12 +55,10 @@ package struct RegistryLogin: Sendable, CustomReflectable {
         var failure: (any Error)?
         do { try await client.ping(server.host) } catch { failure = error }
         try await client.shutdown()
-        guard var error = failure as? RegistryError, error.isDenied else {
+        guard var error = failure as? RegistryError, error.isDenied, !error.isUnsafeTokenServer else {
             if let failure { throw failure }
             return
         }
-        // The usual advice is to log in; any other is about the token server's address.
-        guard error.advice?.contains("docker login") ?? true else { throw error }
         error.advice = nil
         throw LoginError(
             "the login of \(PrintableText.quoted(user)) to \(server.host) was rejected; check the user name and the "

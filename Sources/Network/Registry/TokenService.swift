@@ -83,12 +83,14 @@ struct TokenService: Sendable {
             registry.scheme == .https
             ? realm.scheme == .https : !hasCredential || realm.host == registry.host
         guard isSafe else {
-            throw RegistryError(
+            var error = RegistryError(
                 .unauthorized, asked, status: 401,
                 reason: "its token server is \(PrintableText.quoted(realm.description)), and credentials aren't sent "
                     + "there",
                 advice: registry.scheme == .https
                     ? "The token server has to use https." : "The token server has to be on the registry's own host.")
+            error.isUnsafeTokenServer = true
+            throw error
         }
         return realm
     }
@@ -121,11 +123,10 @@ struct TokenService: Sendable {
         _ status: Int, _ body: [UInt8], _ question: TokenQuestion, _ asking: Asked
     ) -> RegistryError {
         guard [400, 401, 403].contains(status) else { return Refusal(status: status, body: body).error(asking) }
-        let name = question.endpoint.name
         return RegistryError(
             .unauthorized, asking, status: status, codes: Refusal(status: status, body: body).codes,
             reason: "the token server doesn't accept the credentials",
-            advice: "Log in again with \"docker login \(name)\".")
+            advice: "Log in again with \(LoginServer.commands(for: question.endpoint.name)).")
     }
 
     /// What isn't printable could end the header and begin another.

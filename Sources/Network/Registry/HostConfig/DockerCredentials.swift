@@ -136,7 +136,7 @@ package enum CredentialError: Error, CustomStringConvertible {
         switch self {
         case .unreadable(let file, let line, let reason):
             "\(file): can't read credentials: \(Self.located(reason, line)). Correct the file or log in again with "
-                + "\"docker login\"."
+                + "\"docker login\" or \"weft cr login\"."
         case .helper(let name, let reason):
             "The credential helper docker-credential-\(PrintableText.escaped(name)) failed: \(reason). Install it, "
                 + "or remove it from Docker's config.json."
