@@ -1,4 +1,4 @@
-// The mesh's part in one build: its nodes as workers, their layers at hand, what they were given remembered.
+// Connects one build to the mesh: its nodes become workers, and the build fetches layers from them.
 import BlobExchange
 import BlobStore
 import BuildInputs
@@ -259,27 +259,5 @@ struct MeshBuild {
     /// Where layers are that this process may have to fetch.
     @Sendable func note(_ holders: [BlobDigest: [Scheduler.NodeID]]) {
         for (diffID, numbers) in holders { layers.note(numbers.compactMap { nodes.name(of: $0.raw) }, have: diffID) }
-    }
-}
-
-/// A worker whose layers this process may have to fetch, for itself or for its node: told first where they are.
-private struct NotingWorker: WorkerLink {
-    let worker: any WorkerLink
-    let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
-    /// False for a server's own store, whose steps are in no caller's scope.
-    var hasSteps = true
-
-    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: StepRecord] {
-        hasSteps ? try await worker.remembered(steps) : [:]
-    }
-
-    func caches(_ query: CacheMountQuery) async throws -> CacheMountReport { try await worker.caches(query) }
-
-    func perform(
-        _ shard: [ExecRequest], report: @escaping @Sendable (BuildEvent) -> Void,
-        progress: @escaping @Sendable (StageProgress) -> Void
-    ) async throws {
-        for order in shard { note(order.holders) }
-        try await worker.perform(shard, report: report, progress: progress)
     }
 }
