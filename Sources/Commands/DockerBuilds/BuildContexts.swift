@@ -14,6 +14,7 @@ import Synchronization
 import Tasks
 
 final class BuildContexts: DockerBuildInputs {
+    let hasMaximalProvenance: Bool
     private let request: DockerBuildRequest
     private let main: DirectorySpec?
     private let fetcher: ContextFetcher
@@ -27,12 +28,14 @@ final class BuildContexts: DockerBuildInputs {
     /// - Parameter main: nil for a remote caller's directory.
     init(
         _ request: DockerBuildRequest, main: DirectorySpec?, fetcher: ContextFetcher, images: ContextImages,
-        report: @escaping @Sendable (BuildEvent) -> Void, onChange: @escaping @Sendable (String) -> Void
+        hasMaximalProvenance: Bool, report: @escaping @Sendable (BuildEvent) -> Void,
+        onChange: @escaping @Sendable (String) -> Void
     ) {
         self.request = request
         self.main = main
         self.fetcher = fetcher
         self.images = images
+        self.hasMaximalProvenance = hasMaximalProvenance
         log = report
         self.onChange = onChange
     }
@@ -69,7 +72,7 @@ final class BuildContexts: DockerBuildInputs {
 
     func note(_ material: BuildMaterial, target: Platform) { images.facts.note([material], target: target) }
 
-    func note(_ steps: LoweredImage, target: Platform, parameters: @escaping @Sendable () throws -> TargetParameters) {
+    func note(_ steps: LoweredImage, parameters: TargetParameters?, target: Platform) {
         images.facts.note(BuildFacts.Definition(steps, parameters: parameters), target: target)
     }
 

@@ -32,6 +32,7 @@ package struct DockerBuild {
     private let request: DockerBuildRequest
     private let displayName: String?
     private let repository: String?
+    private let hasMaximalProvenance: Bool
     private let caller: (any BuildCaller)?
     private let facts: FactCollector
     private let environment: BuildEnvironment
@@ -45,6 +46,7 @@ package struct DockerBuild {
         self.request = request
         displayName = outputs.displayName
         repository = outputs.repository?.description
+        hasMaximalProvenance = outputs.hasMaximalProvenance
         self.caller = caller
         self.facts = facts
         self.environment = environment
@@ -167,7 +169,8 @@ package struct DockerBuild {
             contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host,
             isScoped: environment.tenant?.partition.isScoped == true)
         let contexts = BuildContexts(
-            request, main: main, fetcher: fetcher, images: images, report: environment.report, onChange: onChange)
+            request, main: main, fetcher: fetcher, images: images, hasMaximalProvenance: hasMaximalProvenance,
+            report: environment.report, onChange: onChange)
         var image = image(named: sources.dockerfile.name)
         image.args = request.arguments
         let sourceDate = ContextTimes.written(for: image, in: sources.dockerfile)

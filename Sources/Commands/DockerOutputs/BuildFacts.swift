@@ -9,9 +9,10 @@ package struct BuildFacts: Sendable {
     /// What `mode=max` adds for one platform.
     package struct Definition: Sendable {
         let steps: LoweredImage
-        let parameters: @Sendable () throws -> TargetParameters
+        /// Nil if they cannot be listed; the provenance then says that its request is incomplete.
+        let parameters: TargetParameters?
 
-        package init(_ steps: LoweredImage, parameters: @escaping @Sendable () throws -> TargetParameters) {
+        package init(_ steps: LoweredImage, parameters: TargetParameters?) {
             self.steps = steps
             self.parameters = parameters
         }

@@ -60,6 +60,7 @@ package struct OutputPlan: Sendable {
 
     package var labels: [String: String] { request.labels }
     package var scanner: SBOMScanner? { request.build.scanner }
+    package var hasMaximalProvenance: Bool { request.build.provenance?.isMaximal == true }
 
     package var usesStandardOutput: Bool { request.streams.contains(.standardOutput) }
 

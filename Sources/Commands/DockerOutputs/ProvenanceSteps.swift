@@ -28,7 +28,7 @@ struct ProvenanceSteps {
 
     /// The ids of secrets and SSH agents, or nil if they cannot be listed. The lowering reports errors in the Dockerfile.
     var credentials: [String: CanonicalJSON]? {
-        guard let parameters = try? definition.parameters() else { return nil }
+        guard let parameters = definition.parameters else { return nil }
         return ["secrets": parameters.secrets, "ssh": parameters.agents].filter { !$1.isEmpty }.mapValues { list in
             .array(list.map { .sparse(["id": .text($0.name), "optional": .flag(!$0.isRequired)]) })
         }

@@ -18,8 +18,9 @@ package protocol DockerBuildInputs: Sendable {
     /// Warns or throws unless the build is allowed `network.host`.
     func checkHostNetwork(at place: String) throws
     func note(_ material: BuildMaterial, target: Platform)
-    /// - Parameter parameters: walks the Dockerfile again, so only provenance with `mode=max` calls it.
-    func note(_ steps: LoweredImage, target: Platform, parameters: @escaping @Sendable () throws -> TargetParameters)
+    /// Only provenance with `mode=max` needs the steps and their parameters, which cost another walk of the Dockerfile.
+    var hasMaximalProvenance: Bool { get }
+    func note(_ steps: LoweredImage, parameters: TargetParameters?, target: Platform)
     func report(_ findings: [CheckFinding])
     func report(_ event: BuildEvent)
 }

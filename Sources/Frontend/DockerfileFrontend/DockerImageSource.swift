@@ -41,10 +41,9 @@ package struct DockerImageSource: Sendable {
         if let failure = report.failure { throw failure }
         let lowered = try await source.lower(requestInputs(bases), bases, image: number)
         try await noteMaterials(of: lowered, bases)
-        // `docker` keeps the closure, and `sshAgent` refers to `docker`: that cycle would keep the build's files pinned.
-        var plain = recipe
-        plain.sshAgent = { _ in nil }
-        docker.note(lowered, target: recipe.platform) { [plain] in try TargetParameters(plain, bases: bases) }
+        if docker.hasMaximalProvenance {
+            docker.note(lowered, parameters: try? TargetParameters(recipe, bases: bases), target: recipe.platform)
+        }
         return Expansion(
             stages: completed(lowered), next: .done(last: StageIndex(image: number, number: lowered.stages.count)))
     }
