@@ -235,8 +235,8 @@ def fetch_to_disk(bench: Any, mesh: meshnodes.Mesh, client: str, digest: str, en
         served, before = node.cpu_seconds(), resource.getrusage(resource.RUSAGE_CHILDREN)
         seconds = json.loads(rounds.run(rounds.Command(words, environment=environment), 'MeshLoad').output)['seconds']
         served, after = node.cpu_seconds() - served, resource.getrusage(resource.RUSAGE_CHILDREN)
-        stored = [os.path.join(place, name) for place, _, names in os.walk(folder) for name in names if name == digest.removeprefix('sha256:')]
-        if [os.path.getsize(path) for path in stored] != [size]:
+        stored = f'{folder}/blobs/sha256/{digest.removeprefix("sha256:")}'
+        if not os.path.isfile(stored) or os.path.getsize(stored) != size:
             raise SystemExit(f'{client} did not store the blob')
         gigabytes = size / 1e9
         return {'rate': gigabytes / seconds, 'server': served / gigabytes, 'user': (after.ru_utime - before.ru_utime) / gigabytes,
