@@ -62,7 +62,9 @@ def run(command, name='command', log=None):
         log.flush()
     fault = f'exit code {code}' if code else command.check and command.check(text)
     if fault:
-        raise SystemExit(f'{name}: {fault}: {" ".join(command.words)}\n' + '\n'.join((complaint or text).splitlines()[-10:]))
+        # A crash names its cause above a long backtrace.
+        lines = (complaint or text).splitlines()[-(400 if code < 0 else 10):]
+        raise SystemExit(f'{name}: {fault}: {" ".join(command.words)}\n' + '\n'.join(lines))
     return Sample(wall, usage.ru_utime + usage.ru_stime, text, complaint, command.value(text) if command.value else None)
 
 
