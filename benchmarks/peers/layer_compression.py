@@ -7,6 +7,7 @@ The layer is the `mixed` folder of benchmarks/peers/layers: programs, libraries 
 
 - weft: `weft export` of the built image to an OCI layout: tar, compression, both digests, and a checked copy of the blob.
 - The peer: Go's compress/gzip at its default level, which is what BuildKit calls, with both digests. It gets the finished tar.
+  Use Go 1.26 or older: Go 1.27 has a faster encoder, but BuildKit keeps the old one so that its layer digests stay the same.
 - Before the rounds, each blob is made on one core and decompressed to the diff ID; every timed run must give the same digest.
 - With --baseline, the default blob must be the one that this earlier weft makes.
 
