@@ -5,14 +5,11 @@
 
 Other arguments after the name go to the program, --help too. The gossip figures of RESULTS.md come from:
 
-    benchmarks/program.py --large MembershipTable --growth-only
+    benchmarks/program.py --large MembershipTable --growth-only --sizes 10,30,100,300,1000 --picture FILE
     benchmarks/program.py --large MembershipTable --sizes 10,30,100,300 --seconds 120
-    benchmarks/program.py --large MembershipTable --faults-only --sizes 1000 --seconds 60
-    benchmarks/program.py --large MembershipTable --faults-only --lifeguard-only --sizes 5000 --seconds 30
-    benchmarks/program.py --large AvailabilityTable --sizes 10,30,100,300
-    benchmarks/program.py --large AvailabilityTable --sizes 1000 --gained 0
+    benchmarks/program.py --large AvailabilityTable --sizes 10,30,100,300 --picture FILE
 
-Without `--gained 0`, the simulation of 1,000 nodes has never finished.
+AvailabilityTable needs `--gained 0` for 1,000 nodes; without it, that simulation has never finished.
 """
 # mypy: allow-untyped-calls
 import argparse
