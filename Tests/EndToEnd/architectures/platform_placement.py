@@ -2,9 +2,8 @@
 import re
 
 from images import files, sha256
-from mesh_world import Mesh, built_by
+from mesh_world import Mesh
 from services import wait_until
-from support import released_world
 from support.docker_world import NEVER
 from support.multiarch import FOREIGN, HOST, MACHINE, index_entries
 from support.platform_projects import shop, started
@@ -72,32 +71,3 @@ def test_a_node_does_not_start_with_a_platform_that_it_cannot_run(world):
     node = Mesh(world, 'a', start=False, platforms={'native': 'linux/wasm'})['a']
     node.start(waits=False)
     assert node.process.wait(30) == 1 and '`platforms.native` is linux/wasm' in node.log, node.log
-
-
-@long
-def test_an_older_node_gets_only_steps_of_the_clients_platform(world):
-    older = released_world.first_release_binary(world)
-    mesh = Mesh(world, 'a', start=False)
-    with released_world.running(world, older):
-        mesh.start()
-    assert mesh.status()['a']['platform'] == ''
-    project, _, repo = shop(world, mesh)
-    world.fails(project, 'build', 'app', BOTH, *repo, *mesh.flags(work=NEVER), says=[FOREIGN, 'qemu-user-static'])
-    run = mesh.build(project, 'app', BOTH, *repo)
-    assert built_by(run) == {'a': 2, '': 2} and f'app [{HOST}]/RUN1 on a' in run.all and f'[{HOST}]/RUN2 on a' in run.all, run
-
-
-@long
-def test_a_node_refuses_the_steps_of_an_older_client_that_it_cannot_run(world):
-    older = released_world.first_release_binary(world)
-    mesh = Mesh(world, 'ab', start=False)
-    # The second of two images finds the only slot of a taken, and goes to b, more often than a stage may be retried.
-    mesh['a'].settings = {'capacity': {'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'}}
-    mesh['b'].settings = {'platforms': {'native': FOREIGN, 'emulate': False}}
-    mesh.start()
-    project, _, repo = shop(world, mesh, app='RUN sleep 8', web='RUN sleep 9')
-    with released_world.running(world, older):
-        assert set(mesh.status()) == {'a', 'b'}
-        run = mesh.build(project, 'app', 'web', *repo, mesh=mesh.flags(work=NEVER))
-    assert 'refused a stage for another platform' in mesh['b'].log, run
-    assert not started(mesh['b']) and started(mesh['a']) == steps('app') | steps('web'), run

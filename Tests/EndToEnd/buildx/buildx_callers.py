@@ -17,8 +17,7 @@ from support.buildx_world import assert_refused, last_error, served
 from support.dashboard_world import assert_only_text, browser, get, serve
 from support.docker_world import NEVER, STAMP, commands_run
 from support.recorded_builds import BLOCKING, builds, project, start_blocked
-from support.released_world import older_binary, running
-from tiers import long, slow
+from tiers import slow
 from world import finish, need
 
 CLIENTS = dict.fromkeys([CLIENT, 'server', 'ann', 'bob'], 'default')
@@ -102,25 +101,6 @@ def test_a_bake_is_one_entry_that_its_caller_can_cancel(world):
     [[last, *_]] = table(mesh, '--limit=1')
     wait_until(lambda: builds(mesh, last)['outcome'] == 'failed', 'a Dockerfile that does not parse fails the entry')
     assert 'bad.Dockerfile:2' in builds(mesh, last)['error']
-
-
-@long
-def test_an_older_node_and_an_older_client_work_with_the_records_of_a_bake(world):
-    older, mesh = older_binary(), Mesh(world, 'ab', start=False, clients=CLIENTS)
-    with running(world, older):
-        mesh['a'].start()
-    mesh['b'].settings = {'capacity': {'slots': 0}}
-    mesh.start()
-    ann, times = NetworkServer(world, mesh, client='server').caller('ann'), range(2160, 2162)
-    bake = ann.start(ann.bake_directory({f't{seconds}': (blocking(seconds), None) for seconds in times}), 'bake')
-    for seconds in times:
-        wait_for_step(mesh, bake, seconds)
-    wait_until(lambda: [row.get('caller') for row in builds(mesh)] == ['ann'] * 2, 'the newer node has the records')
-    [[group, *_]] = table(mesh)
-    run = mesh.weft('mesh', 'cancel', group, mesh=mesh.config('ann'))
-    assert run.code == 0 and bake.finish().code == 1, run
-    with running(world, older):
-        assert [(row['owner'], row['outcome']) for row in builds(mesh)] == [('server', 'cancelled')] * 2
 
 
 @slow

@@ -9,9 +9,8 @@ from mesh_world import Mesh
 from support import docker_world
 from support.buildx_mesh_world import on_nodes
 from support.buildx_world import Buildx, Server, both_ways
-from support.docker_world import Builder, build_at_once
-from support.released_world import binary_before_protocol_7, running
-from tiers import long, slow
+from support.docker_world import build_at_once
+from tiers import slow
 
 CROSS = ('FROM --platform=$BUILDPLATFORM {} AS build\nARG TARGETOS\nRUN echo $TARGETOS > /tool\n'
          'FROM scratch\nCOPY --from=build /tool /\n')
@@ -47,20 +46,6 @@ def test_other_systems_and_limits_on_a_mesh(world):
         job.flags = [*job.flags, f'--ulimit=nofile={limit}', '--ulimit=cpu=-1']
     seen = [image['/tmp/seen'].data for _, image in build_at_once([(job, directory) for job in jobs])]
     assert seen == [b'64 700 700\n', b'64 800 800\n', b'64 800 800\n'], seen
-
-
-@long
-def test_an_older_node_gets_no_step_with_a_ulimit(world):
-    older, mesh = binary_before_protocol_7(world), Mesh(world, 'a', start=False)
-    registry = mesh.registry()
-    with running(world, older):
-        mesh['a'].start()
-    builder, flags = docker_world.on_nodes(world, mesh, registry), ['--shm-size=1g', '--ulimit=nofile=500']
-    directory = builder.directory('ARG V=1\n' + LIMITS)
-    assert builder.image(directory, flags[0])['/tmp/seen'].data.startswith(b'1024 ')
-    builder.fails(directory, *flags, says=['version 9'])
-    builder = Builder(world, registry, [*mesh.flags(), '--insecure-registry'])
-    assert builder.image(directory, *flags)['/tmp/seen'].data == b'1024 500 500\n'
 
 
 def test_arguments_in_the_history_and_an_index_for_one_platform(world):

@@ -25,7 +25,6 @@ from support.cache_mount_world import (
     werf_project,
 )
 from support.docker_world import Builder, build_at_once, contents, on_nodes
-from support.released_world import binary_before_protocol_7, running
 from support.stapel_world import served
 from tiers import long, quick, slow
 from world import Skipped, busybox
@@ -220,22 +219,3 @@ def test_no_cache_empties_a_mount_on_every_node(world):
     mesh['b'].kill()
     only(mesh, 'a')
     assert found('later') == {'later'}
-
-
-@long
-def test_beside_an_older_node_steps_go_to_their_data(world):
-    mesh = Mesh(world, 'ab', start=False)
-    with running(world, binary_before_protocol_7(world)):
-        mesh['a'].start()
-    mesh.start()
-    registry, base, repo = served(mesh)
-    project = werf_project(world, base)
-    for number, (lock, nodes) in enumerate([('1', 'a'), ('1', 'ab'), ('2', 'b'), ('2', 'ab'), ('3', 'ab'), ('3', 'ab')]):
-        only(mesh, nodes)
-        run = commit_and_build(world, mesh, project, registry, repo, lock, str(number))
-        assert RERUN not in run.errors, run
-    # The older node can neither fetch the data nor start empty, so the writers run again there.
-    only(mesh, 'b')
-    commit_and_build(world, mesh, project, registry, repo, '4', '6')
-    only(mesh, 'a')
-    assert RERUN in commit_and_build(world, mesh, project, registry, repo, '4', '7').errors

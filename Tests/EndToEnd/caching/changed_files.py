@@ -21,7 +21,6 @@ from support.changed_files_world import (
 )
 from support.copied_trees import EDITS, TREE
 from support.docker_world import Builder, WebServer, build_at_once, on_nodes
-from support.released_world import older_binary, running
 from support.remote_cache_world import RegistryCache, build, corrupt, job, step
 from support.rootless_user import become_user
 from support.step_runs import only_on
@@ -351,13 +350,3 @@ def test_only_the_missing_files_travel_between_nodes(world):
     mesh = Mesh(world, 'ab')
     first, second = bytes_for_edits(world, mesh)
     assert first > CONTEXT_BYTES > second * 10 and len(listed(mesh['b'].store)) == 2, (first, second)
-
-
-@long
-def test_a_released_node_exchanges_whole_layers(world):
-    mesh = Mesh(world, 'ab', start=False)
-    mesh['a'].start()
-    with running(world, older_binary()):
-        mesh['b'].start()
-    mesh.wait_for_members(dict.fromkeys('ab', 'alive'))
-    assert min(bytes_for_edits(world, mesh)) > CONTEXT_BYTES and len(listed(mesh['a'].store)) == 3

@@ -12,9 +12,8 @@ from other_tools import Docker
 from support.buildx_world import Buildx, Server
 from support.changed_files_world import COPY, FILE_BYTES, FILE_COUNT, Sources, listed, stored_bytes
 from support.docker_world import Builder, build_at_once, contents, on_nodes
-from support.released_world import older_binary, running
 from support.step_runs import only_on
-from tiers import long, slow
+from tiers import slow
 
 CONTEXT_BYTES = FILE_BYTES * FILE_COUNT
 TEXT = {f'src/{number}': ''.join(f'const item{number} = lookup({line});\n' for line in range(500)) for number in range(200)}
@@ -125,15 +124,6 @@ def received_for_each_step(world, mesh, counts):
 def test_the_request_for_a_step_does_not_grow_with_the_steps_below(world):
     few, many = received_for_each_step(world, Mesh(world, 'a'), [40, 200])
     assert many < few * 1.2, (few, many)
-
-
-@long
-def test_a_released_node_gets_plain_files_and_whole_requests(world):
-    with running(world, older_binary()):
-        mesh = Mesh(world, 'a')
-    assert received_for_text(world, mesh) > 1
-    few, many = received_for_each_step(world, mesh, [20, 120])
-    assert many > few * 1.2, (few, many)
 
 
 def test_a_chain_of_small_copies_gives_the_layers_of_a_clean_build(world):

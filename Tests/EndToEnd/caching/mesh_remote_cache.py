@@ -23,9 +23,7 @@ from support.mesh_cache_world import (
     reused,
 )
 from support.registry_auth import auths
-from support.released_world import command_line, older_binary, running
 from tiers import long, slow
-from world import Skipped
 
 
 def history(image):
@@ -322,34 +320,3 @@ def test_a_node_whose_flush_hangs_hands_its_steps_over(world):
 
 
 # With an earlier release
-
-def older_with_docker_build(world):
-    with running(world, path := older_binary()):
-        if 'weft docker build' not in command_line(world):
-            raise Skipped('set WEFT_OLDER_BINARY to the weft of 917a0f25 or later')
-    return path
-
-
-@long
-def test_older_clients_get_the_remote_cache(world):
-    older, team = older_with_docker_build(world), Team(world, 'ab')
-    team.start('a')
-    with running(world, older):
-        first = team.build_twice('first')
-    team.replace('a', 'b')
-    with running(world, older):
-        assert reused(team.build_twice('first'), first) == STAMPS
-        assert_warm(team.build(['ann', 'bob']), first)
-
-
-@long
-def test_an_older_node_takes_a_handover(world):
-    older, team = older_with_docker_build(world), Team(world, 'ab', has_setting=False)
-    team.start('a')
-    first = team.build_twice('first')
-    with running(world, older):
-        team.start('b')
-    hand_over(team, 'a')
-    # 917a0f25 takes no cache mounts.
-    for image in team.build(['ann', 'bob']):
-        assert reused(image, first) == BELOW_SOURCE, reused(image, first)

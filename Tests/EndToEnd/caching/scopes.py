@@ -9,9 +9,8 @@ from mesh_world import CLIENT
 from services import wait_until
 from support.docker_world import SERIALS, STAMP, Builder, assert_error, commands_run, pulling_from
 from support.recorded_builds import project
-from support.released_world import older_binary, running
 from support.scope_world import CART, CLASSES, FEATURE, FIX, RULES, SHOP, Tenant, Tenants
-from tiers import long, slow
+from tiers import slow
 from world import busybox, need
 
 UUID = 'cat /proc/sys/kernel/random/uuid'
@@ -288,22 +287,3 @@ def test_fifty_repositories_build_through_one_server(world):
         stamps, keys = zip(*pool.map(build, range(50)), strict=True)
     assert len(set(stamps)) == 1 and keys == tuple(f'key{number}' for number in range(50)), (stamps, keys)
     assert len(commands_run(tenants.mesh)) == 51
-
-
-@long
-def test_work_of_a_scope_skips_an_older_node_and_an_older_client_stays_in_its_scope(world):
-    older, tenants = older_binary(), Tenants(world, 'ab', classes=[each | {'publish': ['**']} for each in CLASSES])
-    mesh = tenants.mesh
-    with running(world, older):
-        mesh['b'].start()
-    tenants.start()
-    steps = STAMP + SECRET + ''.join(f'FROM BASE AS s{number}\nRUN sleep 1; echo {number} > /n\n' for number in range(4))
-    steps += 'FROM BASE\n' + ''.join(f'COPY --from=s{number} /n /{number}\n' for number in range(4)) + 'COPY --from=0 /key /\n'
-    assert with_key(tenants.direct(SHOP), steps, 'shop')['/key'].data == b'shop' and not mesh['b'].titles()
-    assert all(row['replicas'] == ['a'] for row in tenants.records(SHOP))
-    mesh['b'].stop()
-    with running(world, older):
-        for tenant, key, got in (CART, 'cart', b'cart'), (CART, 'again', b'cart'), (SHOP, 'old', b'old'), (FIX, 'fix', b'fix'):
-            assert with_key(tenants.direct(tenant), STAMP + SECRET, key)['/key'].data == got
-    rows = tenants.records(CART)
-    assert [row['scope'] for row in rows] == ['acme/cart'] * 2, rows

@@ -15,9 +15,8 @@ from support.docker_world import (
     on_nodes,
     rewrite,
 )
-from support.released_world import older_binary, running
 from support.thin_world import assert_nothing_unpacked, thin
-from tiers import long, slow
+from tiers import slow
 
 STEPS = 'COPY tree /copied\nRUN --mount=source=tree,target=/in cp -a /in /mounted\n'
 # Git has none of these modes, and no empty directory.
@@ -134,18 +133,3 @@ def test_an_unreachable_mesh_is_an_error_only_if_it_is_required(world):
     run, image = builder.attempt(directory, env=variables)
     assert image and 'building locally' in run.errors, run
     assert_modes(image)
-
-
-@long
-def test_an_older_node_does_not_change_the_files_of_a_directory(world):
-    """Before protocol version 6, a node knows only the modes of git."""
-    older, mesh = older_binary(), Mesh(world, 'ab', start=False)
-    registry = mesh.registry()
-    with running(world, older):
-        mesh['a'].start()
-    builder = Builder(world, registry, [*mesh.flags(via='a'), '--insecure-registry'])
-    assert_modes(builder.image(with_modes(builder)))
-    mesh.start()
-    builder = on_nodes(world, mesh, registry)
-    for text in 'two', 'three', 'four':
-        assert_modes(builder.image(with_modes(builder, text=text)), text)

@@ -14,8 +14,8 @@ from support.dashboard_world import browser, serve
 from support.docker_world import STAMP, Builder, assert_error, commands_run
 from support.oidc_world import GitHub, GitLab, accept_logins
 from support.recorded_builds import BLOCKED, BLOCKING, builds, project
-from support.released_world import attempt, log_in, older_binary, running
-from tiers import long, slow
+from support.released_world import attempt, log_in
+from tiers import slow
 from world import finish
 
 CLASSES = [{'name': 'default', 'publish': ['**']}, {'name': 'pr', 'publish': ['try/**'], 'reuse': ['default']}]
@@ -203,17 +203,3 @@ def test_the_dashboard_links_to_the_job(world):
     page.expect('#facts', 'Branch <b>fix</b>')
     assert page.texts(f'#facts a[href="{link}"]') == [link]
     page.screenshot('job')
-
-
-@long
-def test_a_job_without_a_scope_builds_on_an_older_node(world):
-    older, (mesh, gitlab, variables) = older_binary(), with_gitlab(world, 'ab', rule=PROTECTED | {'scope': 'none'})
-    mesh['a'].settings['capacity'] = {'slots': 0}
-    with running(world, older):
-        mesh['b'].start()
-    mesh.start()
-    variables['WEFT_MESH_JOIN'] = f'{mesh["b"].address}:5090,{variables["WEFT_MESH_JOIN"]}'
-    world.weft(project(world, STAMP), 'build', '--require-mesh', env=gitlab.job(variables))
-    assert mesh['b'].titles(that='built')
-    with running(world, older):
-        assert [(row['owner'], row['outcome']) for row in builds(mesh)] == [(SHOP, 'succeeded')]

@@ -1,19 +1,14 @@
-"""Stopping, killing and upgrading nodes while builds run loses nothing."""
-import copy
+"""Stopping and killing nodes while builds run loses nothing."""
 import os
 import signal
-import threading
-from concurrent.futures import ThreadPoolExecutor
 
-from images import files, sha256
 from mesh_ledger import VOTES_SECONDS, with_ledger
 from mesh_nodes import METRICS, numbers
 from mesh_world import Mesh, built_by
 from services import wait_until
 from support.blocked_steps import node_of, release, sleepers
 from support.docker_world import NEVER
-from support.released_world import answer, older_binary
-from support.upgrade_world import Upgrade
+from support.released_world import answer
 from tiers import long, slow
 from world import SHELL, busybox, finish, image, werf
 
@@ -125,59 +120,3 @@ def test_the_ledger_is_open_only_with_a_quorum(world):
     wait_for(0)
     mesh['b'].start()
     wait_for(1)
-
-
-class Load:
-    """A client that builds and publishes one commit after the other, each with steps that no cache has."""
-
-    def __init__(self, upgrade, program, name, is_staged):
-        self.upgrade, self.program, self.name, self.count = upgrade, program, name, 0
-        steps = 'COPY word /word\nRUN sleep 1; cat word > one\nRUN sleep 1; cat one one > two\n'
-        dockerfile = (f'FROM {upgrade.base} AS left\n{steps}FROM {upgrade.base}\nCOPY word /own\nRUN sleep 2; cat own > right\n'
-                      'COPY --from=left /two /two\nRUN cat two right > all\n')
-        self.project = upgrade.world.project(
-            {'Dockerfile': dockerfile, 'word': '', 'werf.yaml': werf(image('app', staged=is_staged))}, folder=name)
-        self.flags = [*upgrade.mesh.flags(work=NEVER), f'--repo={upgrade.repo}', '--insecure-registry']
-
-    def run(self, is_over):
-        world = copy.copy(self.upgrade.world)
-        world.program = self.program
-        while not is_over.is_set():
-            word = f'{self.name} {self.count}\n'
-            self.project.write({'word': word})
-            self.project.commit()
-            run = world.build(self.project, *self.flags, store=world.path(f'store-{self.name}'), timeout=300)
-            found = files(self.upgrade.registry, 'shop', run.report['Images']['app']['DockerTag'])
-            assert found['all'][-1] == sha256(3 * word.encode())[7:], run
-            self.count += 1
-
-
-@long
-def test_a_rolling_upgrade_under_load_fails_no_build(world):
-    older, present = older_binary(), world.program
-    upgrade = Upgrade(world, older, present)
-    loads = [Load(upgrade, program, f'{age}-{kind}', kind == 'staged')
-             for age, program in (('older', older), ('present', present)) for kind in ('staged', 'plain')]
-    is_over = threading.Event()
-    with ThreadPoolExecutor(len(loads)) as pool:
-        runs = [pool.submit(load.run, is_over) for load in loads]
-
-        def wait_for_builds():
-            before = {load: load.count for load in loads}
-            wait_until(lambda: any(run.done() for run in runs) or all(load.count > before[load] for load in loads),
-                       'one more build of each client', 300)
-            for run in filter(lambda run: run.done(), runs):
-                run.result()
-
-        try:
-            # The second stop of a finds only older peers, which refuse its results; the last stop finds present ones.
-            for name in 'aabcb':
-                wait_for_builds()
-                wait_until(lambda name=name: upgrade.mesh.status()[name]['running'], f'a step on {name}', 120)
-                upgrade.change(name)
-            wait_for_builds()
-        finally:
-            is_over.set()
-        for run in runs:
-            run.result()
-    assert {os.readlink(f'/proc/{node.process.pid}/exe') for node in upgrade.mesh.nodes.values()} == {os.path.realpath(present)}

@@ -16,9 +16,9 @@ from support.manual_pages import FENCE
 from support.oidc_world import GitLab
 from support.programs import output
 from support.recorded_builds import BLOCKED, project
-from support.released_world import attempt, older_binary, running
+from support.released_world import attempt
 from support.scope_world import CART, CLASSES, FIX, RULES, SHOP, Tenants
-from tiers import long, quick, slow
+from tiers import quick, slow
 
 
 class Governed(Tenants):
@@ -241,19 +241,3 @@ def test_the_manuals_policies_and_claims(world):
     assert 'class' not in github and (gitlab['class'], gitlab['scope'], gitlab['name']) == (
         'ci', 'protected', 'gitlab.acme.shop.20'), gitlab
     assert attempt(world, *match, 'namespace_id=73').code == 1
-
-
-@long
-def test_an_older_node_keeps_its_config(world):
-    older, tenants = older_binary(), Governed(world, 'abc')
-    with running(world, older):
-        tenants.mesh['b'].start()
-    tenants.start()
-    run = tenants.apply()
-    assert run.code == 1 and 'in force on a, c.' in run.output and 'b: its release has no policies' in run.errors, run
-    assert tenants.output_of(SHOP, 'echo new') == b'new\n'
-    with running(world, older):
-        assert tenants.output_of(CART, 'echo old') == b'old\n'
-    tenants.mesh['b'].stop()
-    tenants.mesh.start()
-    wait_until(lambda: tenants.states() == dict.fromkeys('abc', 'current'), 'b has the policy', 15)

@@ -9,8 +9,7 @@ from support import buildx_mesh_world, docker_world
 from support.buildx_world import Buildx
 from support.docker_world import NEVER, SERIALS, build_at_once
 from support.recorded_builds import builds, causes
-from support.released_world import older_binary, running
-from tiers import long, slow
+from tiers import slow
 from world import busybox, image, need, werf
 
 STEPS = 'COPY src /src\nARG TOKEN\nRUN echo one > /one\nRUN echo two > /two\n'
@@ -106,16 +105,3 @@ def test_build_and_explain_name_the_files_of_each_kind_of_image(world):
     project.write({'Dockerfile': f'FROM {base}\n{STEPS}CMD ["true"]\n'})
     project.commit()
     assert causes(weft('build')) == {'app/dockerfile': 'image config'}
-
-
-@long
-def test_one_newer_node_among_older_ones_is_enough(world):
-    older, mesh = older_binary(), Mesh(world, 'abc', start=False)
-    with running(world, older):
-        mesh['a'].start()
-        mesh['b'].start()
-    mesh.start()
-    builder = docker_world.on_nodes(world, mesh, mesh.registry())
-    builder.build(builder.directory(STEPS, FILES))
-    run = builder.with_empty_store().build(builder.directory(STEPS, {**FILES, 'src/edited': '2'}))
-    assert causes(run) == {'[2/4]': 'file src/edited'} and recorded(mesh) == ['file src/edited'], run

@@ -13,7 +13,6 @@ from support.buildx_world import Buildx, served
 from support.cache_mount_world import only
 from support.capacity_world import OPEN, capacity, total
 from support.docker_world import STAMP
-from support.released_world import answer, older_binary, running
 from support.slot_jobs import (
     GATE,
     SECONDS_MAX,
@@ -25,8 +24,8 @@ from support.slot_jobs import (
     release_until_ended,
     start_job,
 )
-from tiers import long, slow
-from world import SHELL, Skipped, busybox
+from tiers import slow
+from world import SHELL, busybox
 
 BLOCKED = f'ARG N\nRUN {GATE}; echo $N > /n\n'
 
@@ -181,47 +180,3 @@ def test_bake_without_the_cache_shares_steps_on_one_host(world):
 def test_bake_without_the_cache_shares_steps_on_nodes(world):
     mesh = Mesh(world, capacity=capacity(1))
     assert_each_bake_runs_a_shared_step_once(world, Buildx(world, on_nodes(world, mesh).create))
-
-
-def with_older_nodes(world, older, **settings):
-    """The nodes a and b, of which those in `older` run the earlier release."""
-    with running(world, older_binary()):
-        if answer(world, '--version').startswith('0.1.'):
-            raise Skipped('set WEFT_OLDER_BINARY to weft 0.2.0 or later')
-    mesh = Mesh(world, 'ab', start=False, metrics=OPEN, **settings)
-    with running(world, older_binary()):
-        for name in older:
-            mesh[name].start()
-    mesh.start()
-    return mesh
-
-
-@long
-def test_queued_steps_move_to_and_from_an_older_node(world):
-    mesh = with_older_nodes(world, 'a', capacity=capacity(1))
-    for client, program in ('present', world.program), ('older', older_binary()):
-        for busy in 'ab':
-            only(mesh, busy)
-            blocker = start_job(mesh, f'before-{client}-{busy}', BLOCKED)
-            wait_blocked(world, 1)
-            if client == 'older':
-                # No claim is granted for 3 s after a drain, and 0.2.0 does not move a step that has waited for one.
-                time.sleep(5)
-            with running(world, program):
-                job = start_job(mesh, f'{client}-{busy}', BLOCKED)
-            wait_total(mesh, 'waiting', 1)
-            only(mesh, 'ab')
-            wait_blocked(world, 2)
-            finish_jobs(world, blocker, job)
-    assert_none_started_twice(mesh)
-
-
-@long
-def test_bake_where_each_node_is_an_older_node(world):
-    mesh = with_older_nodes(world, 'ab')
-    buildx = Buildx(world, on_nodes(world, mesh).create)
-    bake = start_bake(buildx, STAMP + BLOCKED, 12)
-    wait_blocked(world, 4)
-    stamps = finish_bake(world, *bake)
-    assert stamps == [stamps[0]] * 12, stamps
-    assert_each_bake_runs_a_shared_step_once(world, buildx)

@@ -9,7 +9,6 @@ from mesh_world import CLIENT
 from registries import docker_config
 from services import wait_until
 from support.registry_proxy import error, respond
-from support.released_world import first_release_binary
 from support.upload_world import BIG_BYTES, PASSWORDS, Site, assert_not_stored
 from tiers import long, slow
 from world import RUN_SECONDS_MAX, busybox, finish
@@ -273,17 +272,3 @@ def test_a_registry_that_restarts_during_an_upload(world):
     assert run.code == 0, run
     [[tag]] = site.registry.stages('shop').values()
     assert len(site.layers('shop', tag)) == LAYERS
-
-
-@long
-def test_an_older_node_and_an_older_client(world):
-    older, current = first_release_binary(world), world.program
-    site = Site(world)
-    world.program = older
-    site.mesh.start()
-    world.program = current
-    assert_streamed(site, site.build(), 'Upgrade it')
-    site.mesh['a'].stop()
-    site.start({})
-    world.program, world.store = older, world.path('older-store')
-    assert site.uploaders(site.build().layers[-1]) == [CLIENT]

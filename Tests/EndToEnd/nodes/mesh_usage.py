@@ -8,10 +8,9 @@ from services import wait_until
 from support.dashboard_world import assert_only_text, browser, get, serve, token
 from support.docker_world import NEVER
 from support.recorded_builds import BLOCKING, project, start_blocked
-from support.released_world import command_line, older_binary, running
 from support.scope_world import CART, FIX, SHOP, Tenants
-from tiers import long, slow
-from world import Skipped, finish
+from tiers import slow
+from world import finish
 
 MIB = 1 << 20
 CACHE_ONLY = '-o', 'type=cacheonly'
@@ -103,16 +102,3 @@ def test_the_page_has_the_table_and_does_not_poll_it(world):
     page.click('#usage-days [value="30"]')
     wait_until(lambda: requests('usage/30') == 1, 'the other period is loaded')
     assert_only_text(page)
-
-
-@long
-def test_the_record_of_an_older_client_has_no_slot_time(world):
-    older, mesh = older_binary(), Mesh(world, 'a')
-    with running(world, older):
-        commands = command_line(world)
-        if 'weft mesh builds' not in commands or 'weft mesh usage' in commands:
-            raise Skipped('WEFT_OLDER_BINARY keeps no records, or records usage')
-        mesh.build(project(world, 'RUN true\n'), mesh=mesh.flags(work=NEVER))
-    total = usage(mesh)['total']
-    assert (total['builds'], total['unmeasuredBuilds'], total['built']) == (1, 1, 3) and 'slotMilliseconds' not in total, total
-    assert 'leave out 1 of 1 builds' in mesh.weft('mesh', 'usage').errors

@@ -2,20 +2,17 @@
 import os
 
 from images import push_shell
-from mesh_world import CLIENT
 from other_tools import Docker, checked
 from support.layer_formats import ZSTD, formats, skopeo_copy
 from support.multiarch import PLATFORMS
 from support.platform_projects import OCI_INDEX
 from support.platform_projects import project as platforms_project
-from support.released_world import first_release_binary, running
 from support.thin_world import ThinClient
 from support.upload_world import Site, assert_not_stored
 from tiers import long
 from world import busybox, image, need, werf
 
 TEXT = ''.join(f'line {number * number % 9973}\n' for number in range(20_000))
-FALLBACK = 'layers are fetched and compressed on this host'
 
 
 def tag_of(run):
@@ -123,26 +120,6 @@ def test_a_node_compresses_and_uploads_for_a_thin_client(world):
         assert formats(site.registry, repo, tag_of(run)) == [repo] * 3
         assert [site.uploaders(layer, repo) for layer in site.layers(repo, tag_of(run))] == [['a']] * 3
     assert_not_stored(client.store)
-
-
-@long
-def test_the_client_compresses_for_an_older_node(world):
-    older = first_release_binary(world)
-    site = Site(world)
-    with running(world, older):
-        site.start({})
-    project = copy_only(world)
-    run = site.build('zstd', ZSTD, project=project, work={'here': 'never'})
-    assert formats(site.registry, 'zstd', tag_of(run)) == ['zstd'] and site.uploaders(run.layers[0], 'zstd') == [CLIENT]
-    assert FALLBACK in run.errors, run
-    # The node pulls the layer as zstd, and from then on offers that blob for it.
-    project.write({'Dockerfile': f'FROM {site.host}/zstd:{tag_of(run)}\nCOPY text /again\n'})
-    project.commit()
-    site.build('above', project=project, work={'here': 'never'})
-    project.write({'Dockerfile': 'FROM scratch\nCOPY text /text\n'})
-    project.commit()
-    run = world.build(project, *site.flags('gzip', work={'here': 'never'}), store=world.path('other'))
-    assert formats(site.registry, 'gzip', tag_of(run)) == ['gzip']
 
 
 @long

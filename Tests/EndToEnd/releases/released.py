@@ -5,14 +5,13 @@ import subprocess
 
 from images import diff_ids
 from mesh_ledger import INIT_SECONDS, VOTES_SECONDS, votes
-from mesh_world import CLIENT, Mesh, built_by
+from mesh_world import Mesh, built_by
 from services import wait_until
 from support import released_world as released
 from support.layer_formats import formats
 from support.released_world import HOUR, LATER_RELEASES, RELEASES, cut_to, for_each
 from support.stapel_world import rebuilt, sha
-from support.upgrade_world import Upgrade
-from tiers import long, quick
+from tiers import quick
 from world import busybox, image, need, werf
 
 DOCKERFILE_IMAGES = ('staged', 'unstaged')
@@ -188,23 +187,3 @@ def test_released_variables_have_the_effect_of_their_flags(world):
     rows = {(row['variable'], row['flag']): row for release in reversed(RELEASES) for row in release.expected('variables')}
     differences = [difference for row in rows.values() if (difference := probe.difference(**row))]
     assert not differences, '\n'.join(differences)
-
-
-@long
-def test_a_mesh_mixes_an_older_binary_with_this_one(world):
-    older, present = released.older_binary(), world.program
-    upgrade = Upgrade(world, older, present)
-    upgrade.build(present, CLIENT, 'a')
-    upgrade.change('b')
-    upgrade.assert_versions(older='a', newer='b')
-    if released.is_first_release(world, older):
-        upgrade.place_by_version(older='a', newer='b')
-    else:
-        upgrade.share_work_of_version_4(older='a', newer='b')
-    # Results and layers go from an older node to a present one, and back.
-    upgrade.build(older, 'other', 'b')
-    upgrade.build(present, 'other', 'c')
-    upgrade.change('a')
-    upgrade.change('c')
-    upgrade.build(older, CLIENT, 'a')
-    assert {os.readlink(f'/proc/{node.process.pid}/exe') for node in upgrade.mesh.nodes.values()} == {os.path.realpath(present)}

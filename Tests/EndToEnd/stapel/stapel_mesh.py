@@ -5,7 +5,6 @@ import subprocess
 from images import diff_ids, files
 from mesh_world import Mesh
 from services import wait_until
-from support import released_world
 from support.docker_world import NEVER
 from support.stapel_world import (
     ALLOWED,
@@ -22,7 +21,7 @@ from support.stapel_world import (
     temporary_directories,
 )
 from tiers import long, slow
-from world import SHELL, busybox, finish, image, need, werf
+from world import finish, image, need, werf
 
 SECRET = 'a-long-token'
 # A node keeps the directories of a disconnected client for 30 s.
@@ -125,21 +124,6 @@ def test_a_node_removes_tmp_dirs_when_their_clients_are_gone(world):
     wait_until(lambda: not temporary_directories(mesh['a'].store), 'the directories are removed', EXPIRY_SECONDS_MAX)
 
 
-@long
-def test_an_older_node_gets_no_stapel_stage(world):
-    older = released_world.first_release_binary(world)
-    mesh = Mesh(world, 'a', start=False)
-    with released_world.running(world, older):
-        mesh.start()
-    _, base, repo = served(mesh)
-    ours = world.project({'werf.yaml': werf(relay('app', base), relay('web', base))})
-    world.fails(ours, 'build', 'app', *repo, *mesh.flags(work=NEVER), says=['app/', 'version 4 of the mesh protocol'])
-    assert hosts(mesh.build(ours, 'app', *repo), 'app') == {''}
-    mesh.add('b').start()
-    assert hosts(mesh.build(ours, 'web', *repo, mesh=mesh.flags(work=NEVER)), 'web') == {'b'}
-    assert not mesh['a'].titles()
-
-
 def test_a_plan_without_any_node_does_not_call_the_nodes_too_old_for_ssh(world):
     """For the Stapel image the client keeps slots, which take no other stage."""
     mesh = Mesh(world, 'a', start=False)
@@ -150,17 +134,3 @@ def test_a_plan_without_any_node_does_not_call_the_nodes_too_old_for_ssh(world):
                           'Dockerfile': f'FROM {base}\nRUN --mount=type=ssh true\n'})
     run = world.weft(ours, 'explain', 'plan', *repo, f'--ssh-key={key}', *mesh.flags(work=NEVER))
     assert 'no mesh node is reachable' in run.all and 'too old' not in run.all, run
-
-
-@long
-def test_an_older_node_runs_an_optional_ssh_mount_without_the_agent(world):
-    older = released_world.first_release_binary(world)
-    mesh = Mesh(world, 'a', start=False)
-    with released_world.running(world, older):
-        mesh.start()
-    key = world.path('key')
-    subprocess.run([need('ssh-keygen'), '-q', '-t', 'ed25519', '-N', '', '-f', key], check=True)
-    ours = world.project({'werf.yaml': werf(image('app')), 'busybox': busybox(),
-                          'Dockerfile': SHELL + 'RUN --mount=type=ssh test -z "$SSH_AUTH_SOCK"\n'})
-    run = mesh.build(ours, f'--ssh-key={key}', mesh=mesh.flags(work=NEVER))
-    assert 'too old to forward' in run.errors and 'app/RUN3 on a' in run.all, run

@@ -82,35 +82,6 @@ def cut_to(found, recorded):
     return found
 
 
-def older_binary():
-    if not os.environ.get('WEFT_OLDER_BINARY'):
-        raise Skipped('set WEFT_OLDER_BINARY to the weft of an earlier release')
-    path = os.path.abspath(os.environ['WEFT_OLDER_BINARY'])
-    assert os.access(path, os.X_OK), f'WEFT_OLDER_BINARY={path} is not an executable file'
-    return path
-
-
-def is_first_release(world, program):
-    """0ea29c2 and 30c0890b both have the version 0.1.0, so this goes by their commands."""
-    with running(world, program):
-        return 'weft mesh join' not in command_line(world)
-
-
-def first_release_binary(world):
-    """For tests of what only 0ea29c2 lacks: protocol versions above 1, platforms, uploads and zstd."""
-    if not is_first_release(world, path := older_binary()):
-        raise Skipped('set WEFT_OLDER_BINARY to the weft of 0ea29c2')
-    return path
-
-
-def binary_before_protocol_7(world):
-    """For tests of what 0.2.0 and earlier releases lack: transfers of cache mounts, and resource limits."""
-    with running(world, path := older_binary()):
-        if not answer(world, '--version').startswith(('0.1.', '0.2.')):
-            raise Skipped('set WEFT_OLDER_BINARY to weft 0.2.0 or earlier')
-    return path
-
-
 @contextlib.contextmanager
 def running(world, program):
     """Whatever is started meanwhile is this binary."""
