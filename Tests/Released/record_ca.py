@@ -62,7 +62,9 @@ classes:
     time: 10m
     shellTime: 5m
     reuse: [release]
+    reuseSecrets: true
   - name: release
+policy: auto
 administrators: ['client:me']
 uploads:
   - registry: registry.example.com
@@ -101,6 +103,7 @@ LOGIN = f'''login:
       authority: issuer.pem
       tokenFile: issuer-token
       anyOwner: false
+      uncheckedClaims: [team]
       rules:
         - claims: {{namespace_id: 72, ref_protected: true}}
           class: release
@@ -108,6 +111,7 @@ LOGIN = f'''login:
           lifetime: 2h
         - claims: {{namespace_id: [71, 72], project_path: 'acme/*', pipeline_source: merge_request_event}}
           class: default
+          scope: auto
   builders:
     - class: default
       address: 127.0.0.1:7411
@@ -157,9 +161,12 @@ locks:
     at: ':local'
 '''}
 
+# Each pattern finds the source files that list the keys of a config.
+TABLES = {'node': 'let node = KeyTable|enum PolicyKeys', 'client': 'let client = KeyTable'}
+
 
 def assert_all_keys(commit, table, text):
-    keys = re.findall(r'DocumentedKey\(\s*"([^"]+)"', source(commit, f'let {table} = KeyTable'))
+    keys = re.findall(r'DocumentedKey\(\s*"([^"]+)"', source(commit, TABLES[table]))
     written, path = set(), []
     for indent, name in re.findall(r'^([ -]*)(\w+):', text, re.MULTILINE):
         path = [(depth, above) for depth, above in path if depth < len(indent)] + [(len(indent), name)]

@@ -1,10 +1,10 @@
-"""changed-files.tar.gz: a context, and a store that has a delta layer, a context mirror and a download after two builds."""
+"""changed-files.tar.gz: a context, and a store that has listed layers, mirrors and a download after two builds."""
 import os
 import zlib
 from pathlib import Path
 
 from recording import pack, past_clock, program
-from support.changed_files_world import START_TIME, mirrors
+from support.changed_files_world import START_TIME, layer_mirrors, listed, mirrors
 from support.docker_world import Directory
 from support.released_inputs import MOUNT, Download, recorded_boot
 from support.released_world import pushed
@@ -19,7 +19,7 @@ __attribute__((force_align_arg_pointer)) void _start(void) {
     call(SYS_exit, (void *)(long)(failed < 0), 0, 0);
 }
 '''
-# These 3 MiB are enough for a mirror, a delta and several chunks, and take little space when they are compressed.
+# These 3 MiB are enough for a mirror, a listed layer and several chunks, and take little space when they are compressed.
 LARGE_FILES = {f'src/large-{number}': bytes([number]) * (128 << 10) for number in range(1, 25)}
 
 
@@ -31,11 +31,11 @@ def set_times(context, seconds):
 
 
 def assert_formats(store, registry):
-    [delta] = [path for path in Path(store).glob('layers/*/delta') if not path.with_name('fs').exists()]
-    [mirror] = mirrors(store)
-    assert sorted(os.listdir(f'{delta}/copied')) == ['added', 'edited', 'removed'], os.listdir(f'{delta}/copied')
-    assert [path.read_text() for path in Path(mirror).rglob('edited')] == ['two\n'], mirror
-    for pattern in ('contexts/*/summary', 'contexts/*/manifest', 'layers/*/chunks', 'layers/*/context-*', 'downloads/*/record'):
+    [mirror], [layer_mirror] = mirrors(store), layer_mirrors(store)
+    for directory in mirror, layer_mirror:
+        assert [path.read_text() for path in Path(directory).rglob('edited')] == ['two\n'], directory
+    assert len(listed(store)) == 2, listed(store)
+    for pattern in ('contexts/*/manifest', 'layers/*/chunks', 'downloads/*/record', 'similar-trees/*/*'):
         assert any(path.stat().st_size for path in Path(store).glob(pattern)), f'the store has no {pattern}'
     member = zlib.decompressobj(wbits=16 + zlib.MAX_WBITS)
     tar = member.decompress(registry.blob('app', registry.manifest('app', '1')[0]['layers'][-2]['digest']))

@@ -1,9 +1,11 @@
-"""docker.tar.gz: a context without git, and the store in which `weft docker build` left its results and cache mounts."""
+"""docker.tar.gz: a context without git, and a store with the results, listed layer and cache mounts of `weft docker build`."""
 import os
+import time
 from pathlib import Path
 
 from recording import pack, program
-from support.docker_world import Directory
+from support.changed_files_world import listed
+from support.docker_world import SETTLE_SECONDS, Directory
 from support.released_world import MOUNTS, pushed
 
 # Writes the same random bytes into the layer and into both cache mounts, and a line to the log.
@@ -41,8 +43,19 @@ def make_context(world):
     return context
 
 
+def make_large_context(world):
+    """The layer of its `data` is large enough to be listed, and one file for a record in `verified-blobs`."""
+    context = make_context(world)
+    context.write({f'data/large-{number}': bytes([number]) * size for number, size in enumerate([1 << 20, 1 << 10], 1)})
+    return context
+
+
 def record_docker(world, out, _):
-    recorded = pushed(world, make_context(world), world.registry())
+    context = make_large_context(world)
+    # The index of file hashes takes only files that have not changed for a while.
+    time.sleep(SETTLE_SECONDS)
+    recorded = pushed(world, context, world.registry())
+    assert listed(world.store) and any(Path(world.store).glob('hashes/*')), os.listdir(world.store)
     records = [path for path in Path(world.store).rglob('*') if path.is_file() and b'cache-copies 1' in path.read_bytes()]
     assert len(records) == 2, f'each cache mount must have a record of its writes: {records}'
     pack(f'{out}/docker.tar.gz', world.folder, 'service', 'store')

@@ -11,13 +11,19 @@ from support.released_hosts import JoinedHosts
 STORE = 'store: store\n'
 
 
-def record_joined(world, out, _):
-    hosts, project = JoinedHosts(world, 0), make_project(world)
+def join(hosts):
+    """Sets up a, b and me. Returns the command with which the client joined."""
     registry = f"registry: {{listen: '{hosts.registry}', push: [{{repos: [shop], who: ['class:default']}}]}}\n"
     voter, _ = hosts.init(extra=STORE + registry)
     client = hosts.token('client', '--ttl=7d')
     hosts.ok('b', *voter, *hosts.flags('b', STORE))
     hosts.ok('me', *client, '--name=me', '--dir', hosts.directory('me'))
+    return client
+
+
+def record_joined(world, out, _):
+    hosts, project = JoinedHosts(world, 0), make_project(world)
+    client = join(hosts)
     hosts.leave_work_to_b()
     run = hosts.build(project)
     assert {name for name, count in built_by(run).items() if count} == {'b'}, run

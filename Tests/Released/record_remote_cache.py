@@ -10,7 +10,7 @@ from record_changed_files import STAMP
 from record_docker import make_context
 from recording import pack, past_clock, program
 from support.mesh_cache_world import WAIT_SECONDS_MAX
-from support.released_hosts import CachingMesh
+from support.released_hosts import BUILD_FLAGS, CachingMesh
 from support.released_world import FixtureRegistry, pushed
 from support.remote_cache_world import LocalCache, RegistryCache
 
@@ -40,10 +40,10 @@ WITHOUT_IMAGE = ['repositories/app']
 
 
 def assert_steps_and_mounts(cache):
-    entries = [cache.text(manifest) for manifest in cache.manifests()]
-    assert all(entry.startswith('weft-cache ') for entry in entries), entries
-    assert sum(entry.count('\nstep ') for entry in entries) >= 4, entries
-    assert sum('\nmount ' in entry and 'blob ' in entry for entry in entries) == 2, entries
+    """Returns the text of the cache's segments."""
+    text = '\n'.join(cache.text(manifest) for manifest in cache.segments().values())
+    assert text.count('\nstep ') >= 4 and text.count('\nmount ') == 2 and '\n blob ' in text, text
+    return text
 
 
 def record_remote_cache(world, out, _):
@@ -72,13 +72,13 @@ def record_caching_mesh(world, out, _):
     Path(world.path('node.yaml')).write_text(NODE.format(address=team.node.address, registry=team.registry.host) + LOGIN)
     Path(world.path('issuer-token')).write_text('token\n')
     team.start()
-    recorded = pushed(world, make_context(world), team.registry, *team.BUILD_FLAGS, env=team.job())
+    recorded = pushed(world, make_context(world), team.registry, *BUILD_FLAGS, env=team.job())
     team.build(make_checkout(world), '--build-arg=EDITED=one')
     # A node finishes its writes to the cache before it stops.
     assert team.node.stop(WAIT_SECONDS_MAX) == 0, team.node.log[-2000:]
     cache, fingerprints = RegistryCache(team.registry), 'node-store/mesh-fingerprints'
-    assert_steps_and_mounts(cache)
-    assert all('weft.cache.seal' in manifest['annotations'] for manifest in cache.manifests()), cache.manifests()
+    text = assert_steps_and_mounts(cache)
+    assert text.count('\n seal ') == text.count('\nstep ') + text.count('\nmount '), text
     assert any(b'src/edited' in path.read_bytes() for path in Path(world.path(fingerprints)).iterdir()), 'no fingerprint'
     pack(f'{out}/caching-mesh.tar.gz', world.folder, 'service', 'shop', 'ca', 'node.yaml', 'issuer-token', fingerprints,
          FixtureRegistry.DATA, without=WITHOUT_IMAGE)

@@ -1,8 +1,11 @@
-"""A store in which a release kept a delta layer, a context mirror and a download gives cache hits, and the right files."""
+"""A store in which a release kept a delta or listed layer, mirrors and a download gives cache hits, and the right files."""
+import gzip
+import hashlib
 import os
+import shutil
 from pathlib import Path
 
-from support.docker_world import contents
+from support.docker_world import Builder, contents
 from support.image_contents import ImageReader
 from support.released_inputs import MOUNT, Download, recorded_boot
 from support.released_world import CACHE_RELEASES, for_each, pushed
@@ -55,3 +58,26 @@ def stored_files_are_reused_and_edited_without_a_reboot(world, release):
 @for_each(CACHE_RELEASES)
 def stored_files_are_reused_and_edited_after_a_reboot(world, release):
     assert_builds_on_the_store(world, unpack(world, release), release.expected('changed files'))
+
+
+def replace_stored_download(store, data):
+    """Gives the fixture's one download other bytes. Its record has their size in the first field, and their digest."""
+    [record] = Path(store).glob('downloads/*/record')
+    [file] = set(record.parent.iterdir()) - {record}
+    digest, text = hashlib.sha256(data).hexdigest(), record.read_bytes().partition(b'\n')[2]
+    text = text.replace(b' %d ' % file.stat().st_size, b' %d ' % len(data), 1).replace(file.name.encode(), digest.encode())
+    file.rename(file.with_name(digest)).write_bytes(data)
+    record.write_bytes(f'weft-download 1 {len(text)} sha256:{hashlib.sha256(text).hexdigest()}\n'.encode() + text)
+
+
+@for_each(CACHE_RELEASES[:1])
+def a_download_that_was_stored_with_its_content_encoding_is_not_reused(world, release):
+    """The release stored the body as it came. A plain body that is stored in the same way shows that the record is valid."""
+    download, builder = Download(world), Builder(world)
+    directory = builder.directory(f'FROM scratch\nADD {download.url} /\n')
+    for body, encoding, sent in (b'plain', 'identity', 0), (gzip.compress(b'plain'), 'gzip', 1):
+        shutil.rmtree(world.store, ignore_errors=True)
+        unpack(world, release)
+        replace_stored_download(world.store, body)
+        download.body, download.headers['Content-Encoding'] = body, encoding
+        assert (builder.image(directory)['/file'].data, download.sent) == (b'plain', sent), encoding

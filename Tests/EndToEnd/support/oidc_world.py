@@ -42,13 +42,13 @@ def accept_logins(mesh, nodes, login, **tls):
 class Issuer:
     """Serves discovery and keys over HTTPS, beside a mesh's bridge. `tokens` has all that it has signed."""
 
-    def __init__(self, mesh):
+    def __init__(self, mesh, port=0):
         self.world, self.tokens, self.key_requests, self.is_down = mesh.world, [], 0, False
         self.authority = certificate(self.world, f'issuer-ca-{next(SERIALS)}')
         pem = certificate(self.world, f'issuer-{next(SERIALS)}', self.authority, f'IP:{NET}.1')
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(pem, pem + '.key')
-        self.server = within(mesh.hub, lambda: ThreadingHTTPServer((f'{NET}.1', 0), self.handler()))
+        self.server = within(mesh.hub, lambda: ThreadingHTTPServer((f'{NET}.1', port), self.handler()))
         self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
         self.site = f'https://{NET}.1:{self.server.server_address[1]}'
         self.url = self.site + self.PATH

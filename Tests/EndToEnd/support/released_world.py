@@ -11,15 +11,17 @@ import tarfile
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 from images import merge
 from mesh_world import shifted_clock
 from services import Registry
 from tiers import slow
-from world import Project, Skipped, busybox, finish, need
+from world import Missing, Project, Skipped, busybox, finish, need
 
 from support.docker_world import below
 from support.image_contents import ImageReader
+from support.programs import REPOSITORY
 
 # When the fixture's certificates are issued, by a shifted clock. They have all expired, so no test depends on today's date.
 ISSUED = 1735689600  # 2025-01-01T00:00:00Z
@@ -43,6 +45,14 @@ class Release:
     def unpack(self, world, name):
         subprocess.run([*TAR, '-C', world.folder, '-xpzf', f'{self.folder}/{name}'], check=True)
 
+    def check_out(self, directory, *paths):
+        """Writes the release's files from git's history: all of them, or only `paths`."""
+        archive = subprocess.run(['git', '-C', REPOSITORY, 'archive', self.commit, *paths], capture_output=True)
+        if archive.returncode:
+            raise Missing(f'this clone lacks the commit {self.commit}: {archive.stderr.decode().strip()}')
+        os.makedirs(directory, exist_ok=True)
+        subprocess.run(['tar', '--no-same-owner', '-xC', directory], input=archive.stdout, check=True)
+
     def project(self, world, archive='store.tar.gz', name='shop'):
         """Unpacks a project with what was built from it."""
         if os.uname().machine != 'x86_64':
@@ -52,12 +62,15 @@ class Release:
 
 
 # Oldest first. The first has no Stapel, platforms, zstd or `weft mesh join`.
-RELEASES = [Release('0ea29c2'), Release('30c0890b'), Release('917a0f25'), Release('fc9609ff')]
+RELEASES = [Release('0ea29c2'), Release('30c0890b'), Release('917a0f25'), Release('fc9609ff'), Release('ba1adc50')]
 LATER_RELEASES = RELEASES[1:]
 # These also have `weft docker`, build records, the dashboard and `weft node --from-env`.
 DOCKER_RELEASES = RELEASES[2:]
-# These also have remote caches, delta layers, context mirrors, stored downloads, fingerprints and logins.
+# These also have remote caches, context mirrors, stored downloads, fingerprints and logins. Only the first has delta layers,
+# and format 1 of the remote cache.
 CACHE_RELEASES = RELEASES[3:]
+# These also have listed layers, format 2 of the remote cache, scopes, policies and rootless nodes.
+SCOPE_RELEASES = RELEASES[4:]
 
 
 def for_each(releases, slow_for=()):
@@ -80,6 +93,14 @@ def cut_to(found, recorded):
     if isinstance(found, list) and isinstance(recorded, list) and len(found) == len(recorded):
         return [cut_to(*pair) for pair in zip(found, recorded, strict=True)]
     return found
+
+
+def released_binary():
+    """The program of the last release."""
+    path = os.environ.get('WEFT_RELEASED_BINARY')
+    assert path, 'run this test with cluster-config/test, or set WEFT_RELEASED_BINARY to what Tests/Released/build prints'
+    assert os.access(path, os.X_OK), f'WEFT_RELEASED_BINARY={path} is not an executable file'
+    return os.path.abspath(path)
 
 
 @contextlib.contextmanager
@@ -105,6 +126,10 @@ def answer(world, *words, **options):
     return run.output
 
 
+def version(world):
+    return answer(world, '--version').split()[0]
+
+
 def clock_after_issue(world, seconds):
     """The environment of programs for which it is so long after ISSUED."""
     return shifted_clock(world, ISSUED + seconds - int(time.time()))
@@ -127,7 +152,9 @@ class FixtureRegistry(Registry):
         self.flag = f'--repo={self.host}/shop'
         with open(f'{self.folder}/config.yml') as file:
             config = json.load(file)
-        config['http']['addr'], config['storage']['filesystem']['rootdirectory'] = self.host, world.path(self.DATA)
+        config['http']['addr'] = self.host
+        os.makedirs(world.path(self.DATA), exist_ok=True)
+        os.symlink(world.path(self.DATA), f'{self.folder}/data')
         with open(f'{self.folder}/config.yml', 'w') as file:
             json.dump(config, file)
         world.services.append(self)
@@ -305,10 +332,11 @@ def pushed(world, context, registry, *flags, **options):
 
 def assert_mounts_are_kept(world, context, registry, recorded, *flags, **options):
     """Builds one more step on the stored ones. The stored RUN wrote its random bytes into both cache mounts."""
-    context.write({'busybox': busybox()})
-    with open(f'{context.folder}/Dockerfile', 'a') as file:
-        file.write(f'COPY --chmod=755 busybox /\nRUN {MOUNTS} ["/busybox", "cp", "-a", "/cache", "/named", "/data/"]\n')
+    stored = Path(context.folder, 'Dockerfile').read_text()
+    step = f'RUN {MOUNTS} ["/busybox", "cp", "-a", "/cache", "/named", "/data/"]'
+    context.write({'busybox': busybox(), 'Dockerfile': f'{stored}COPY --chmod=755 busybox /\n{step}\n'})
     found = pushed(world, context, registry, *flags, **options)
+    context.write({'Dockerfile': stored})
     assert found['layers'][:-2] == recorded['layers'], found
     image, stamp = ImageReader([]).from_registry(registry, 'app', '1'), bytes.fromhex(recorded['stamp'])
     # Path → mode, owner, group and data.
@@ -316,3 +344,18 @@ def assert_mounts_are_kept(world, context, registry, recorded, *flags, **options
               'named': ('0o750', 7, 0, b''), 'named/stamp': ('0o640', 7, 8, stamp)}
     files = {path: entry[1:] for path, entry in below(image, '/data').items() if path.startswith(('cache', 'named'))}
     assert files == wanted, files
+
+
+def add_a_step(project):
+    """Commits one more step of the image `unstaged`. It copies the random bytes that the stored RUN wrote."""
+    with open(f'{project.folder}/Dockerfile.unstaged', 'a') as file:
+        file.write('RUN --mount=source=busybox,target=/busybox ["/busybox", "cp", "random", "/seen"]\n')
+    project.write({'busybox': busybox()})
+    os.chmod(f'{project.folder}/busybox', 0o755)
+    project.commit()
+
+
+def assert_one_step_was_added(before, after):
+    """Compares two results of `exported`. Equal layers were not built again, since a second RUN would write other bytes."""
+    assert after['layers'][:-1] == before['layers'], after['layers']
+    assert after['files'] == {**before['files'], 'seen': before['files']['data/random']}, after['files']
