@@ -3,7 +3,7 @@ import contextlib, hashlib, json, os, signal, socket, ssl, struct, subprocess, t
 from mesh import GITERMINISM
 from mesh_faults import waits
 from mesh_nodes import REGISTRY
-from mesh_world import CLIENT, PORT, Mesh, built_by, within
+from mesh_world import CLIENT, PORT, VERSION_FIELD, VERSION_HEADER, Mesh, built_by, within
 from services import wait_until
 from tiers import long, quick, slow
 from world import SHELL, Skipped, busybox, image, werf
@@ -245,6 +245,9 @@ def test_blobs_that_lie(world):
 
 def send_files(mesh, body, path='/weft/files'):
     place = mesh.world.path('mesh/body')
+    if path == '/weft/files':
+        # Files go in frames, each with its length before it.
+        body = struct.pack('>I', len(body)) + body
     with open(place, 'wb') as file:
         file.write(body)
     return mesh.curl('-X', 'POST', '-H', 'Expect:', '--data-binary', '@' + place, mesh.url('a', path))
@@ -366,7 +369,7 @@ def field(name, value):
 
 
 REQUEST = field(b':method', b'GET') + field(b':scheme', b'https') + field(b':authority', b'a') + \
-    field(b':path', b'/weft/blobs/sha256:' + b'0' * 64)
+    field(b':path', b'/weft/blobs/sha256:' + b'0' * 64) + field(*VERSION_FIELD)
 
 
 def connection(mesh, name='a'):
@@ -420,14 +423,14 @@ def item(tag, value):
 def call(mesh, target, message, says):
     """Calls node a as the client, by hand, and waits for an answer with these words."""
     argument = bytes.fromhex(next(line.split()[1] for line in open(MESSAGES) if line.split()[0] == message))
-    hello = b'\x01\x08\x01\x10\x01' + item(3, b'9') + item(4, CLIENT.encode())
+    hello = b'\x01' + item(1, CLIENT.encode())
     nanoseconds = b'\x20' + varint(10**10)
     request = b'\x02\x08\x01' + item(2, target.encode()) + item(3, b'node') + nanoseconds + item(5, argument)
     body = b''.join(struct.pack('>I', len(each)) + each for each in (hello, request))
     head = field(b':method', b'POST') + field(b':scheme', b'https') + field(b':authority', b'a') + field(b':path', b'/weft/calls')
     def talk():
         made, heard = connection(mesh), b''
-        made.sendall(frame(HEADERS, 4, 1, head) + frame(DATA, 0, 1, body))
+        made.sendall(frame(HEADERS, 4, 1, head + field(*VERSION_FIELD)) + frame(DATA, 0, 1, body))
         while says.encode() not in heard:
             piece = made.recv(65536)
             assert piece, f'{target} is answered {heard}'
@@ -504,7 +507,7 @@ def test_floods_of_requests(world):
     answer = subprocess.run(
         [*mesh.inside(CLIENT), 'curl', '-sS', '-Z', '--parallel-max', '100', '--http2', '-o', '/dev/null', '-w', '%{http_code}\n', '--cacert',
          f'{mesh.tls}/authority.pem', '--cert', f'{mesh.tls}/clients/{CLIENT}/{CLIENT}.pem', '--key',
-         f'{mesh.tls}/clients/{CLIENT}/{CLIENT}.key', url], capture_output=True, text=True, timeout=60)
+         f'{mesh.tls}/clients/{CLIENT}/{CLIENT}.key', '-H', VERSION_HEADER, url], capture_output=True, text=True, timeout=60)
     codes = answer.stdout.split()
     assert codes and set(codes) <= {'400', '404', '000', '429', '503'}, {code: codes.count(code) for code in set(codes)}
     output, errors = process.communicate(timeout=60)

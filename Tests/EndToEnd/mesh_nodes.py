@@ -2,7 +2,7 @@
 import contextlib, json, os, pathlib, re, signal, socket, ssl, subprocess
 from mesh_faults import wait_for_stage, waits
 from mesh_ledger import INIT_SECONDS
-from mesh_world import CLIENT, NET, PORT, Mesh, built_by, holders, ip, within
+from mesh_world import CLIENT, NET, PORT, VERSION_HEADER, Mesh, built_by, holders, ip, within
 from services import wait_until
 from tiers import slow
 from world import SHELL, busybox, finish, image, werf
@@ -286,7 +286,7 @@ def test_a_node_waits_for_who_takes_its_layers(world):
         within(mesh.space(CLIENT), lambda: pathlib.Path('/proc/sys/net/ipv4/tcp_rmem').write_text('4096 131072 1048576'))
     taker = subprocess.Popen(
         [*mesh.inside(CLIENT), 'curl', '-sS', '--http2', '--limit-rate', '3M', '-o', taken, '--cacert', f'{mesh.tls}/authority.pem',
-         '--cert', place + '.pem', '--key', place + '.key', mesh.url('a', '/weft/blobs/' + digest)], stderr=subprocess.PIPE, text=True)
+         '--cert', place + '.pem', '--key', place + '.key', '-H', VERSION_HEADER, mesh.url('a', '/weft/blobs/' + digest)], stderr=subprocess.PIPE, text=True)
     wait_until(lambda: os.path.exists(taken) and os.path.getsize(taken) > 0, 'bytes come')
     mesh['a'].signal(signal.SIGTERM)
     _, errors = taker.communicate(timeout=60)

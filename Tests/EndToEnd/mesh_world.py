@@ -6,6 +6,9 @@ from world import Missing, Skipped, finish, need
 NET = '10.89.0'
 PORT = 5090
 CLIENT = 'me'
+# A request made by hand must state the protocol of MeshVersion.swift. A node compares only the number.
+VERSION_FIELD = b'weft-version', b'13 test'
+VERSION_HEADER = b': '.join(VERSION_FIELD).decode()
 SLOTS = 2
 CLONE_NEWNET = 0x40000000
 # No device has it: what is sent there is lost, without a word.
@@ -358,7 +361,7 @@ class Mesh:
         certificate = ['--cert', place + '.pem', '--key', place + '.key'] if client else []
         answer = subprocess.run(
             [*self.inside(CLIENT), need('curl'), '-sS', '--http2', '--path-as-is', '-m', str(timeout), '--cacert',
-             f'{self.tls}/authority.pem', *certificate, '-w', '\n%{http_code}', *words], capture_output=True, timeout=timeout + 5)
+             f'{self.tls}/authority.pem', *certificate, '-H', VERSION_HEADER, '-w', '\n%{http_code}', *words], capture_output=True, timeout=timeout + 5)
         body, _, status = answer.stdout.rpartition(b'\n')
         return int(status or 0), body.decode(errors='replace') + answer.stderr.decode(errors='replace')
 

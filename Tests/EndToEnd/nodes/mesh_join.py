@@ -13,7 +13,7 @@ import subprocess
 from functools import partial
 from pathlib import Path
 
-from mesh_world import built_by, within
+from mesh_world import VERSION_FIELD, built_by, within
 from services import wait_until
 from support.joined_hosts import CLASSES, GROWTH_SECONDS_MAX, Hosts, as_nobody, shop
 from support.programs import REPOSITORY
@@ -31,8 +31,9 @@ def post_anonymously(address, path, body):
     context = ssl.create_default_context()
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.set_alpn_protocols(['weft-join/1'])
-    # HPACK: POST and https from the static table, then literals for :path and :authority.
+    # HPACK: POST and https from the static table, then literals for :path, :authority and the version.
     head = bytes([0x83, 0x87, 4, len(path)]) + path.encode() + b'\x01\x04weft'
+    head += b'\0' + b''.join(bytes([len(part)]) + part for part in VERSION_FIELD)
     with context.wrap_socket(socket.create_connection((address, 5090), timeout=30)) as link, link.makefile('rb') as reader:
         link.sendall(b'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n' + frame(4, 0, 0, b'') + frame(1, 4, 1, head) + frame(0, 1, 1, body))
         while header := reader.read(9):
