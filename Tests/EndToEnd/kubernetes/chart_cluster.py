@@ -1,93 +1,30 @@
 """The chart's pods under a real kubelet: no build fails while the mesh grows, is upgraded and loses pods (Chart.md)."""
 import json
-import urllib.request
 from pathlib import Path
 
 from images import files, sha256
 from mesh_example import EXAMPLE
 from mesh_world import built_by
-from services import Relay
 from support.chart_bakes import Caller
 from support.chart_images import build_images
 from support.chart_jobs import Command, Job, build_with_a_projected_token
-from support.chart_world import CHART, HOST, Release, manual_yaml
-from support.kubelet_world import Kubernetes, eventually, is_ready, need_kubernetes
+from support.kubelet_world import eventually, is_ready, need_kubernetes
 from support.programs import output
+from support.running_release import OWNERS, VOTERS, RunningRelease
 from support.thin_world import small
 from tiers import host_network, very_long
 from workers import leave_host_network
 
 CA_KEYS = ('authority.pem', 'authority.key', 'ledger-authority.pem', 'ledger-authority.key')
-VOTERS = [f'weft-voter-{number}' for number in range(3)]
-OWNERS = {'voter': 'statefulsets/weft-voter', 'worker': 'deployments/weft-worker-default', 'buildx': 'deployments/weft-buildx'}
-# Every pod must fit on this host.
-SMALL = {'resources': {'requests': {'cpu': '10m', 'memory': '64Mi'}}}
 
 
-class RunningRelease(Release):
-    def __init__(self, world, registry):
-        self.kubernetes, self.registry = Kubernetes(world, registry), registry
-        super().__init__(world, self.kubernetes.api)
-        self.kubernetes.add_volumes(16)
-        self.values = {'image': f'{registry.host}/weft/node:test', 'config': {'capacity': {'reserve': '1MiB'}},
-                       'voters': {**SMALL}, 'workers': {**SMALL, 'replicas': 0, 'drainSeconds': 15},
-                       'buildx': {**SMALL, 'enabled': True, 'tlsSecret': 'buildx-tls', 'args': ['--insecure-registry']}}
-        self.values |= manual_yaml(world, 'Chart.md', '# values.yaml\npolicy:')
-        self.values['buildx']['authority'] = {'secret': 'buildx-tls', 'key': 'tls.crt'}
-        relay = Relay(registry, address=HOST)
-        world.services.append(relay)
-        self.registry_host = relay.host
-
-    def apply(self):
-        self.helm('upgrade', CHART, '--install', '--create-namespace', values=self.values)
-
-    def uninstall(self):
-        self.helm('uninstall')
-        eventually(lambda: set(self.all('pods')) == {'job'}, "the release's pods are gone")
-
-    def pods(self, component):
-        return self.all(f'pods?labelSelector=app.kubernetes.io/component={component}')
-
-    def is_settled(self, ignored=()):
-        """Whether exactly the wanted pods exist, current and ready. One that has restarted is a failure."""
-        for component, path in OWNERS.items():
-            owner, pods = self.get(path), [pod for name, pod in self.pods(component).items() if name not in ignored]
-            for pod in pods:
-                assert not any(status['restartCount'] for status in pod['status'].get('containerStatuses', [])), pod['status']
-            if not (owner['status'].get('observedGeneration') == owner['metadata']['generation'] and all(map(is_ready, pods))
-                    and owner['spec']['replicas'] == owner['status'].get('updatedReplicas', 0) == len(pods)):
-                return False
-        return True
-
-    def settle(self):
-        eventually(self.is_settled, 'all pods are current and ready')
-
-    def delete(self, what):
-        self.cluster.call('DELETE', self.path(what))
-
-    def kubectl(self, *words):
-        return output('kubectl', f'--namespace={self.namespace}', *words, env=self.world.environment())
-
-    def on_voter(self, *command):
-        return self.kubectl('exec', VOTERS[0], '--', *command)
-
-    def metric(self, component, prefix):
-        """Pod → the sum of its series that begin with `prefix`."""
-        def read(pod):
-            page = urllib.request.urlopen(f'http://{pod["status"]["podIP"]}:5070/metrics', timeout=30).read().decode()
-            return sum(float(line.split()[-1]) for line in page.splitlines() if line.startswith(prefix))
-        return {name: read(pod) for name, pod in self.pods(component).items()}
-
-    def total(self, component, prefix):
-        return sum(self.metric(component, prefix).values())
-
-    def lasting_state(self):
-        """Hashes of the CAs, the ledgers' tags in the repo of the small builds, and the records of the example."""
-        secret = self.secret('ca')
-        tags = [tag for tag in self.registry.tags('shop') if tag.startswith('weft-ledger-')]
-        records = json.loads(self.on_voter('weft', 'mesh', 'ledger', 'show', f'{self.registry_host}/harbour', '--json'))
-        assert tags and records
-        return [sha256(secret[key].encode()) for key in CA_KEYS], tags, {row['stage']: row['manifest'] for row in records}
+def lasting_state(release):
+    """Hashes of the CAs, the ledgers' tags in the repo of the small builds, and the records of the example."""
+    secret = release.secret('ca')
+    tags = [tag for tag in release.registry.tags('shop') if tag.startswith('weft-ledger-')]
+    records = json.loads(release.on_voter('weft', 'mesh', 'ledger', 'show', f'{release.registry_host}/harbour', '--json'))
+    assert tags and records
+    return [sha256(secret[key].encode()) for key in CA_KEYS], tags, {row['stage']: row['manifest'] for row in records}
 
 
 def build_the_example_from_zero_workers(release, job):
@@ -216,7 +153,7 @@ def reinstall(release, job):
 
 def restore_after_losing_all_volumes(release, job):
     """A restored ledger succeeds the old one under a new tag."""
-    authorities, _, records = release.lasting_state()
+    authorities, _, records = lasting_state(release)
     file = '/var/lib/weft/ledger.backup'
     release.on_voter('weft', 'mesh', 'ledger', 'save', file)
     copy = release.world.path('ledger.backup')
@@ -238,7 +175,7 @@ def restore_after_losing_all_volumes(release, job):
     release.on_voter('weft', 'mesh', 'ledger', 'restore', file)
     release.settle()
     job.build().succeeds()
-    new_authorities, _, new_records = release.lasting_state()
+    new_authorities, _, new_records = lasting_state(release)
     assert (new_authorities, new_records) == (authorities, records)
 
 
@@ -271,18 +208,18 @@ def test_builds_survive_scaling_upgrades_and_a_lost_volume(world):
     add_a_worker_and_delete_a_busy_one(release, job)
     assert_no_secret_is_logged(release)
     build_through_a_port_forward(release)
-    state = release.lasting_state()
+    state = lasting_state(release)
     caller.connect()
     renew_the_servers_identity(release, caller)
     upgrade_during_builds(release, job, caller)
     assert release.on_voter('sh', '-c', 'cat /etc/weft-login/*') == Path(caller.issuer).read_text()
-    assert release.lasting_state() == state
+    assert lasting_state(release) == state
     assert_no_secret_is_logged(release)
     for change in (lose_the_first_voters_volume, shrink_and_grow_the_voters, reinstall):
         change(release, job)
         caller.connect()
         caller.bake().succeeds()
-        assert release.lasting_state() == state, change.__name__
+        assert lasting_state(release) == state, change.__name__
         assert_no_secret_is_logged(release)
     restore_after_losing_all_volumes(release, job)
     caller.bake().succeeds()
