@@ -155,8 +155,8 @@ let modules: [Target] = [
     module(
         "NodeState", in: .mesh,
         uses: [
-            "Claims", "Digests", "Gossip", "Images", "MeshProtocol", "RPC", "Reports", "Scheduling", "Solver", "Stages",
-            "Tasks",
+            "Claims", "CommandSupport", "Digests", "Gossip", "Images", "MeshProtocol", "RPC", "Reports", "Scheduling",
+            "Solver", "Stages", "Tasks",
         ]),
     module(
         "RegistryServer", in: .mesh,

@@ -30,7 +30,7 @@ struct AskedNode {
         let authority = try read(settings.authority)
         let logger = Logger(label: "load") { _ in SwiftLogNoOpLogHandler() }
         let system = MeshSystem(
-            name: try CertificateFile(FilePath(settings.certificate)).leaf.name, program: "weft-load",
+            name: try CertificateFile(FilePath(settings.certificate)).leaf.name,
             clock: MeshClock(ContinuousClock()))
         let context = try CurrentTLSContext(
             TLSSettings.peers(.client, identity: identity, authorities: authority))

@@ -2,5 +2,5 @@
 
 package enum Program {
     /// Without the commit: peers, reports and registries see this.
-    package static let version = "0.4.0"
+    package static let version = "0.5.0"
 }

@@ -25,7 +25,6 @@ struct BuildBackend {
     var noteHolders: @Sendable ([String], BlobDigest) -> Void = { _, _ in }
     /// `work.cachePaths` of the client's config.
     var cachePaths: [String] = []
-    var chainsSteps = true
     var meshDurations = MeshBooks()
     /// Nil without a mesh.
     var explainer: MissExplainer?
@@ -68,7 +67,6 @@ struct BuildBackend {
     func complete(_ request: inout BuildRequest) {
         request.id = .random()
         request.workerWait = nodes.workerWait
-        request.chainsSteps = chainsSteps
         request.meshDurations = meshDurations
     }
 }

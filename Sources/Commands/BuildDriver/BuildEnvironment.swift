@@ -156,10 +156,7 @@ package struct BuildEnvironment: Sendable {
     {
         guard let siblings else { return try await openMesh().map(MeshConnection.init)?.run(body) }
         guard var settings = try meshSettings() else { return nil }
-        if let partition = tenant?.partition {
-            settings.buildClass = partition.buildClass
-            settings.servesScopes = partition.isScoped
-        }
+        if let partition = tenant?.partition { settings.buildClass = partition.buildClass }
         recordTap.hasReachedMesh.store(true, ordering: .relaxed)
         return try await siblings.connection.run(settings, host.logger, warn: warn, body)
     }

@@ -63,7 +63,7 @@ struct BuildRecording {
     private let recorder: BuildRecorder
     private let replicator: RecordReplicator
     private let spools: [FilePath]
-    /// Older nodes keep no records.
+    /// Only nodes that build the client's class keep its records.
     private let hasKeepers: Bool
 
     /// Nil where the client's config turns records off.

@@ -56,7 +56,6 @@ package struct BuildServer: Sendable {
     /// What the builds share.
     struct Shared: Sendable {
         let connection = SharedConnection()
-        let olderNodes = ThrottledWorker.Limits()
         let freshSteps = FreshSteps()
         let signedSteps = SignedSteps()
         let baseProofs: BaseProofs

@@ -71,11 +71,6 @@ extension BuildSession {
             Worker(runner: caches.runner), slots: flags.slots,
             transfers: environment.repos.isLocal ? Self.transfersMax : Self.meshTransfersMax,
             caches, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
-        // An agent that happens to be there must not fail a step that older nodes run without one.
-        let workers = nodes.first.map(\.capacity).filter(\.sharesWork)
-        if !workers.isEmpty, workers.allSatisfy({ $0.versions.upperBound < ProtocolVersion.sshAgents }) {
-            for warning in reading.sources.dockerfiles.withholdSSHAgents() { environment.report(.warning(warning)) }
-        }
         let ledger =
             environment.repos.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: environment.repos.repository())
         let patience = try flags.publishPatience()
@@ -94,7 +89,6 @@ extension BuildSession {
             patchChecker: queries.patchChecker(remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,
             noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths,
-            chainsSteps: environment.siblings == nil || !mesh.nodes.hasOlderNodes,
             meshDurations: await books ?? MeshBooks(),
             explainer: MissExplainer(connection, mesh, self, reading))
         if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }

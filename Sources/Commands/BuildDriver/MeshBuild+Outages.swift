@@ -55,7 +55,7 @@ extension MeshBuild {
     }
 
     /// Reports each outage that begins during the build, until the task is cancelled. A build that needs nodes
-    /// stops when they reject its certificate: waiting would not help.
+    /// stops when they reject its certificate or version: waiting would not help.
     func reportOutages() async {
         let buildsAlone = environment.obstacle == nil && workHere != .never
         var reported = nodes.outage?.summary
@@ -64,7 +64,7 @@ extension MeshBuild {
             let outage = nodes.outage
             defer { reported = outage?.summary }
             guard let outage, outage.summary != reported else { continue }
-            if case .rejected = outage, !buildsAlone {
+            if outage.isRejection, !buildsAlone {
                 return environment.signals.stop(because: outage.summary + outage.details)
             }
             let waiting = workerWait?.description ?? "waiting for a node"

@@ -98,7 +98,7 @@ struct MeshBuild {
         // Beside nodes it keeps its slots only for Stapel stages that cannot run on one.
         var standby = here
         if hasStapel {
-            standby.capacity.versions = Scheduler.NodeCapacity.noVersions
+            standby.capacity.isStandby = true
             standby.capacity.fallbackCapabilities = Capabilities.client.rawValue
         } else {
             standby.capacity.run = 0
@@ -106,13 +106,7 @@ struct MeshBuild {
         workers.whenAlone(work == .auto ? (alone: here, withOthers: standby) : nil)
         let arrivals = workers.start { [build, environment, layers, note = self.note] node in
             let remote = RemoteWorker(build, at: node.address)
-            var worker: any WorkerLink = NotingWorker(worker: remote, note: note)
-            if let limits = environment.siblings?.olderNodes,
-                build.links.system.protocolVersion(of: node.name) ?? .max < ProtocolVersion.slotOffers
-            {
-                worker = ThrottledWorker(worker: worker, node: node.name, limits: limits)
-            }
-            return environment.sharing(worker, on: node.name) { layer, holder in
+            return environment.sharing(NotingWorker(worker: remote, note: note), on: node.name) { layer, holder in
                 layers.note([holder], have: layer.diffID)
                 try await remote.provide(layer, from: holder)
             }

@@ -49,7 +49,7 @@ struct MeshDurations {
     private func send(_ measured: [UInt8]) async -> [[UInt8]] {
         guard let project = try? await project() else { return [] }
         let query = DurationQuery(partition: partition, project: project, measured: measured)
-        return await connection.askKeepers(of: project, since: DurationQuery.version) {
+        return await connection.askKeepers(of: project) {
             try await $0.durations(query).book
         }
     }

@@ -39,7 +39,7 @@ struct MeshFingerprints: Sendable {
 
     private func send(_ image: BlobDigest, _ added: StoredFingerprint?) async -> [StoredFingerprint] {
         let query = FingerprintQuery(partition: partition, image: image, added: added)
-        return await connection.askKeepers(of: image.hex, since: FingerprintQuery.version, within: Self.timeout) {
+        return await connection.askKeepers(of: image.hex, within: Self.timeout) {
             try await $0.fingerprints(query)
         }.flatMap(\.fingerprints)
     }

@@ -81,7 +81,7 @@ package struct RegistryCheck: Sendable {
             checks = [
                 .warning(
                     "node", HarmlessText.title("\(error)"),
-                    fix: "see `weft mesh status`; an older node can't do this check")
+                    fix: "see `weft mesh status`")
             ]
         }
         return RegistryPath(registry: query.target.text, node: node.name, checks: checks)

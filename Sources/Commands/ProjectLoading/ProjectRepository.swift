@@ -38,7 +38,7 @@ package struct ProjectRepository {
         let environment = ProcessInfo.processInfo.environment
         let repository = try repository(flags, store: store)
         let current = FilePath(FileManager.default.currentDirectoryPath)
-        // werf or an older weft may have left the report, and recorded nothing.
+        // werf may have left the report, and it records none.
         let written = flags.outputs + [flags.configRenderPath ?? "", BuildReportPath.standard]
         let outputs = OutputFiles(written.filter { !$0.isEmpty }.map { current.pushing(FilePath($0)) }, in: repository)
         // The loose mode reads configuration from the disk; contexts come from the commit all the same, as in werf.

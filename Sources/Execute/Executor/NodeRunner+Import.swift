@@ -47,10 +47,7 @@ extension NodeRunner {
 
 extension ImportTree {
     init(_ selection: ImportSelection, in root: RootDirectory) throws {
-        try self.init(
-            in: root, add: selection.add, includes: selection.includes, excludes: selection.excludes,
-            hasRsyncGlobs: selection.hasRsyncGlobs
-        ) {
+        try self.init(in: root, add: selection.add, includes: selection.includes, excludes: selection.excludes) {
             try Task.checkCancellation()
         }
     }

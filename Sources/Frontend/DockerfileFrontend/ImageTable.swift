@@ -16,7 +16,6 @@ package final class ImageTable: Sendable {
     let noCache: NoCache
     /// As `ImageRecipe.hostProxies`.
     let hostProxies: [String: String]
-    let withholdsSSHAgents = Mutex(false)
     /// By name: the platforms of an image share its context.
     private let contexts = Mutex<[String: ImageContext]>([:])
     private let ahead = Mutex<[Int: EarlyDigest]>([:])

@@ -72,7 +72,6 @@ extension DockerfileLowering {
             isLinked: Self.isLinked(add.isLinked, mode: add.mode), unpacksArchives: add.unpacks ?? true,
             unpacksRemoteFiles: add.unpacks ?? false, repositories: repositories)
         work.isRevised = Revision.changesWork(of: add)
-        work.omitsSubmodules = self.repositories.suffix(repositories.count).contains { !$0.source.takesSubmodules }
         if kinds != work.groupedOrder { work.sourceOrder = kinds }
         return made(work, [], "ADD", add.sources)
     }

@@ -29,7 +29,7 @@ extension ImageExpansion {
             for mapping in mappings { work.git.append(try await mapping.files.archive()) }
         } else if kind.bringsGitFiles {
             work.git = try await gitChanges.patches().compactMap { $0?.patch.files }
-            // Without commands below, files have git's modes, and an older node can apply the patch.
+            // Without commands below, files have git's modes, so the patch need not keep any.
             let lower = image.stageKinds.prefix { $0 != kind }.filter(\.bringsGitFiles).compactMap(\.userStage)
             if lower.isEmpty { for number in work.git.indices { work.git[number].edited = [] } }
         }

@@ -37,9 +37,7 @@ extension StapelImport {
     }
 
     package var selection: ImportSelection {
-        var selection = ImportSelection(add: files.add, includes: files.includePaths, excludes: files.excludePaths)
-        selection.hasRsyncGlobs = !files.includePaths.isEmpty || !files.excludePaths.isEmpty
-        return selection
+        ImportSelection(add: files.add, includes: files.includePaths, excludes: files.excludePaths)
     }
 
     /// werf's importID.

@@ -94,7 +94,7 @@ package struct BlobService: Sendable {
             defer { sender?.grant(proved) }
             do {
                 let count = try await FileFrames.read(
-                    request.body, with: request.head.headerFields, into: store,
+                    request.body, into: store,
                     onProof: sender == nil ? nil : { proved.append($0) })
                 return .text(.created, "\(count) files")
             } catch { return Self.refusal(error) }
@@ -108,18 +108,15 @@ package struct BlobService: Sendable {
             let list = try await request.body.bytes(atMost: Self.listBytesMax)
             wanted = String(decoding: list, as: UTF8.self).split(separator: "\n").compactMap { BlobDigest($0) }
         } catch { return .text(.contentTooLarge, "\(error)") }
-        let isFramed = request.head.headerFields[.acceptEncoding] == FileFrames.encoding
-        var head = HTTPResponse(status: .ok)
-        if isFramed { head.headerFields[.contentEncoding] = FileFrames.encoding }
         return ServedResponse(
-            head,
+            HTTPResponse(status: .ok),
             body: .stream(length: nil) { [self] body in
-                try await withTaskExecutorPreference(threads) { try await send(wanted, into: body, isFramed: isFramed) }
+                try await withTaskExecutorPreference(threads) { try await send(wanted, into: body) }
             })
     }
 
-    private func send(_ wanted: [BlobDigest], into body: Body, isFramed: Bool) async throws {
-        var frames = FileFrames(isFramed: isFramed)
+    private func send(_ wanted: [BlobDigest], into body: Body) async throws {
+        var frames = FileFrames()
         var piece = [UInt8]()
         func flush() async throws {
             let bytes = try frames.encode(piece)

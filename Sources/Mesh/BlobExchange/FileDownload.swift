@@ -29,13 +29,11 @@ struct FileDownload {
         var byteCount: Int64 = 0
         for start in stride(from: 0, to: wanted.count, by: Self.batchCount) {
             let list = wanted[start...].prefix(Self.batchCount).map(\.description).joined(separator: "\n")
-            var request = HTTPRequest.peer(.post, PeerPath.wantedFiles)
-            request.headerFields[.acceptEncoding] = FileFrames.encoding
-            let (head, body) = try await links.stream(to: address).exchange(
-                request, body: Body(Array(list.utf8)), pace: PeerTimeouts.bytes)
+            let (head, body) = try await links.stream(to: address).request(
+                .peer(.post, PeerPath.wantedFiles), body: Body(Array(list.utf8)), pace: PeerTimeouts.bytes)
             defer { body.abandon() }
             guard head.status == .ok else { break }
-            _ = try await FileFrames.read(body, with: head.headerFields, into: store) {
+            _ = try await FileFrames.read(body, into: store) {
                 byteCount += $0
                 progress($0)
             }

@@ -3,31 +3,23 @@
 import BlobStore
 import Digests
 import HTTPMessages
-package import HTTPTypes
 import Layers
 
 /// The sender compresses in the time that it would otherwise wait for the link: waiting earns credit, and compressing spends it.
-package struct FileFrames {
-    /// The content coding of a framed body. Nodes before protocol version 11 neither send nor take it.
-    package static let encoding = "weft-frames"
+struct FileFrames {
     /// Senders collect so many bytes before they write to the body.
     static let pieceBytes = 128 << 10
     /// The start of a stream is always compressed, since buffers hide a slow link at first.
     private static let startBytes = 32 << 20
     private static let creditMax = Duration.seconds(1)
 
-    private let encoder: FrameEncoder?
+    private let encoder = FrameEncoder()
     private var byteCount = 0
     private var credit = Duration.zero
-
-    init(isFramed: Bool) { encoder = isFramed ? FrameEncoder() : nil }
-
-    package static func isFramed(_ fields: HTTPFields) -> Bool { fields[.contentEncoding] == encoding }
 
     mutating func noteWait(_ time: Duration) { credit = min(credit + time, Self.creditMax) }
 
     mutating func encode(_ piece: [UInt8]) throws -> [UInt8] {
-        guard let encoder else { return piece }
         let isStart = byteCount < Self.startBytes
         let began = ContinuousClock.now
         let frames = try encoder.frames(of: piece, compressing: isStart || credit > .zero)
@@ -42,23 +34,22 @@ package struct FileFrames {
     ///   - progress: gets the size of each piece that comes.
     ///   - onProof: as for `FileStreamReader`.
     static func read(
-        _ body: Body, with fields: HTTPFields, into store: Store, progress: (Int64) -> Void = { _ in },
+        _ body: Body, into store: Store, progress: (Int64) -> Void = { _ in },
         onProof: ((BlobDigest) -> Void)? = nil
     )
         async throws -> Int
     {
         var reader = FileStreamReader(store.blobs, onProof: onProof)
-        var decoder = isFramed(fields) ? FrameDecoder() : nil
+        var decoder = FrameDecoder()
         while let bytes = try await body.next() {
             progress(Int64(bytes.count))
-            var plain = decoder == nil ? bytes : nil
-            decoder?.append(bytes)
-            while let piece = try plain.take() ?? decoder?.next() {
+            decoder.append(bytes)
+            while let piece = try decoder.next() {
                 await store.evictor?.makeSpace(for: Int64(piece.count))
                 try reader.take(piece)
             }
         }
-        try decoder?.finish()
+        try decoder.finish()
         return try reader.finish()
     }
 }

@@ -11,12 +11,11 @@ package struct FileStreamSink: FileSink {
     private let body: Body
     private let digests: [BlobDigest]
     private let wait: () throws -> Void
-    private var frames: FileFrames
+    private var frames = FileFrames()
     private var piece: [UInt8] = []
 
     /// - Parameter wait: passes some milliseconds; throws when the work was cancelled.
-    package init(_ body: Body, _ digests: [BlobDigest], isFramed: Bool = false, wait: @escaping () throws -> Void) {
-        frames = FileFrames(isFramed: isFramed)
+    package init(_ body: Body, _ digests: [BlobDigest], wait: @escaping () throws -> Void) {
         self.body = body
         self.digests = digests
         self.wait = wait

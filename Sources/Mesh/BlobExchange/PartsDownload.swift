@@ -210,7 +210,7 @@ struct PartsDownload {
         guard bytes.count < range.count else { return }
         var head = HTTPRequest.peer(.get, PeerPath.blob(digest))
         head.headerFields[.range] = "bytes=\(range.lowerBound + Int64(bytes.count))-\(range.upperBound - 1)"
-        let (answer, body) = try await connection.exchange(head, pace: PeerTimeouts.bytes)
+        let (answer, body) = try await connection.request(head, pace: PeerTimeouts.bytes)
         defer { body.abandon() }
         guard answer.status == .partialContent else { throw NotThere() }
         bytes.reserveCapacity(range.count)
@@ -228,7 +228,7 @@ extension PartsAnswer {
     ) async -> PartsAnswer? {
         do {
             let head = HTTPRequest.peer(.get, PeerPath.parts(digest))
-            let (answer, body) = try await links.stream(to: holder.address).exchange(
+            let (answer, body) = try await links.stream(to: holder.address).request(
                 head, deadline: PeerTimeouts.questionTimeMax)
             defer { body.abandon() }
             guard answer.status == .ok else { return nil }

@@ -113,7 +113,7 @@ struct PeerBlobs {
         let connection = try await links.stream(to: holder.address)
         var head = HTTPRequest.peer(.get, PeerPath.blob(digest))
         if box.partial.offset > 0 { head.headerFields[.range] = "bytes=\(box.partial.offset)-" }
-        let (answer, body) = try await connection.exchange(head, pace: PeerTimeouts.bytes)
+        let (answer, body) = try await connection.request(head, pace: PeerTimeouts.bytes)
         guard answer.status != .notFound else { throw NotThere() }
         guard answer.status == .ok || answer.status == .partialContent else { return false }
         let transfer = Transfer(.pull, subject: holder.name, blob: digest)
@@ -234,7 +234,7 @@ struct PeerBlobs {
         for holder in holders {
             do {
                 let head = HTTPRequest.peer(.get, PeerPath.partDigests(digest))
-                let (answer, body) = try await links.stream(to: holder.address).exchange(head, deadline: time)
+                let (answer, body) = try await links.stream(to: holder.address).request(head, deadline: time)
                 if answer.status == .ok { return (holder, body) }
                 body.abandon()
             } catch {

@@ -21,6 +21,8 @@ package struct PeerService: HTTPService {
     private let denied: DeniedPeers
     private let refusals: Refusals
     private let logger: Logger
+    /// The gate before this service fills the list.
+    package var incompatible = IncompatibleHosts()
     /// Answers the requests about the mesh's policy.
     package var policy: (@Sendable (ServedRequest, PeerIdentity) async -> ServedResponse)?
 
@@ -82,6 +84,7 @@ package struct PeerService: HTTPService {
         case (_, let path) where path.contains("/../"): return .text(.badRequest, "the path must not contain ..")
         case (.post, PeerPath.calls): return calls(with: peer, request)
         case (.post, PeerPath.denied): return await DenialNews.answer(request, denied)
+        case (.get, PeerPath.incompatible): return incompatible.answer(peer)
         case (.post, PeerPath.policy), (.post, PeerPath.policyStatus):
             return await policy?(request, peer) ?? .text(.notFound, "\(request.path) not found")
         case (.post, PeerPath.uploads), (.post, PeerPath.uploadLocks):

@@ -71,13 +71,11 @@ package final class ScopeAccess: Sendable {
         }
     }
 
-    /// Nil from an older node, which would answer by what its store has.
     private func ask(_ node: PeerLayers.Holder, for digests: [BlobDigest], in names: [String]) async throws
-        -> [BlobDigest]?
+        -> [BlobDigest]
     {
         try await Deadline.within(Self.timeout, otherwise: CancellationError()) { [links] in
-            let (name, desk) = try await links.node(at: node.address)
-            guard links.system.protocolVersion(of: name) ?? 0 >= ProtocolVersion.scopes else { return nil }
+            let desk = try await links.node(at: node.address).desk
             var query = NeedsQuery(objects: digests, layers: [])
             query.accessLists = names
             return try await desk.lacking(query).objects

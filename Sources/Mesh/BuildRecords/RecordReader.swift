@@ -227,8 +227,8 @@ package struct RecordReader: Sendable {
 }
 
 extension BuildSummary {
-    /// Orders the replicas of one build. That of an older node lacks the usage.
-    fileprivate var progress: (Int, UInt32, Int, Int) {
-        (outcome.isFinal ? 1 : 0, milliseconds, isLogTruncated ? 0 : 1, counts.hasUsage ? 1 : 0)
+    /// Orders the replicas of one build.
+    fileprivate var progress: (Int, UInt32, Int) {
+        (outcome.isFinal ? 1 : 0, milliseconds, isLogTruncated ? 0 : 1)
     }
 }

@@ -46,7 +46,7 @@ package struct MeshQueries: Sendable {
             async let pendingUsage = ask(member) { try await $0.usage(UsageQuery()) }
             let card = await ask(member) { try await $0.card() }
             let usage = await pendingUsage
-            let status = NodeStatus(member, card, protocolVersion: system.protocolVersion(of: member.name))
+            let status = NodeStatus(member, card)
             return Node(
                 status: status, health: card == nil ? status.state : status.summary, diskBytes: usage?.diskBytes,
                 freeBytes: usage?.freeBytes)

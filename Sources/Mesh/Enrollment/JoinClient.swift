@@ -29,7 +29,6 @@ package struct JoinClient {
     package let authority: AuthorityCertificate
     /// This host's address, as the node says that it saw it.
     package let ownAddress: String
-    private let canProbe: Bool
 
     /// Fetches the CA certificate that the token pins. The token's secret is not sent.
     package init(_ node: PeerAddress, _ token: JoinToken) async throws {
@@ -42,12 +41,11 @@ package struct JoinClient {
         }
         self.authority = authority
         ownAddress = found.caller
-        canProbe = found.probes == true
     }
 
-    /// The ports of a planned node that the first node can't connect to; nil when that is too old to try.
-    package func closedPorts(of settings: NodeSettings, at host: HostAddress) async throws -> [Int]? {
-        guard canProbe, let peers = settings.peers else { return nil }
+    /// The ports of a planned node that the first node can't connect to.
+    package func closedPorts(of settings: NodeSettings, at host: HostAddress) async throws -> [Int] {
+        guard let peers = settings.peers else { return [] }
         let ledger: Endpoint? = if case .voters(_, let voter) = settings.ledger { voter?.listen } else { nil }
         return try await PortProbe.listening(on: [peers.listen, ledger].compactMap(\.self), as: host) { issuer in
             let request = ProbeRequest(
@@ -89,6 +87,9 @@ package struct JoinClient {
                 message, to: node, named: node.tlsName, path, trusting: authority, failure: "cannot join \(node)")
         } catch let failure as TransportFailure {
             throw TransientError("cannot join \(node): \(explanation(failure))")
+        } catch let mismatch as TransientNodeError {
+            // A node that starts from its environment retries, since the first node may be upgraded after it.
+            throw TransientError("cannot join \(node): \(mismatch)")
         }
     }
 

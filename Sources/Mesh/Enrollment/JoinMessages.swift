@@ -25,10 +25,6 @@ struct AuthorityResponse: Codable {
     let authority: String
     /// The address that the query came from.
     let caller: String
-    /// Whether the node has `JoinPath.probe`; nil from older ones.
-    var probes: Bool?
-    /// The same for `JoinPath.move`.
-    var moves: Bool?
 
     /// Nil unless the certificate has this fingerprint: the connection that brought it was not verified.
     func certificate(pinnedBy fingerprint: String) -> AuthorityCertificate? {
@@ -111,8 +107,8 @@ package struct EnrollResponse: Codable, Sendable {
     package let nodes: [String]
     /// Only for a node: `SharedConfig` of the first node.
     package let config: [String: String]
-    /// The token is a pool token; nil from older nodes.
-    package var isPool: Bool?
+    /// The token is a pool token.
+    package var isPool = false
 }
 
 extension TLSSettings {

@@ -59,7 +59,7 @@ package struct JoinService: HTTPService {
         try requireOwn(query.fingerprint)
         return try JoinTransport.json(
             AuthorityResponse(
-                authority: enroller.authority.certificate.pem, caller: caller.host, probes: true, moves: true))
+                authority: enroller.authority.certificate.pem, caller: caller.host))
     }
 
     private func check(_ text: String) throws -> (token: JoinToken, record: TokenRecord) {

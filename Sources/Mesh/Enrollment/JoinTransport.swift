@@ -16,7 +16,8 @@ enum JoinTransport {
     /// Characters of a node's error that are shown.
     private static let shownMax = 1_000
 
-    /// Throws `UsageError` for a refusal, `TransientError` for another status, and `TransportFailure`.
+    /// Throws `UsageError` for a refusal, `TransientError` for another status, `TransientNodeError` for a node of another
+    /// version, and `TransportFailure`.
     /// - Parameters:
     ///   - authority: nil: the node is not verified. Of its certificates, only those of nodes are valid for a TLS server.
     ///   - failure: the start of an error's text.
@@ -34,7 +35,7 @@ enum JoinTransport {
             to: node.host, port: node.port, tls: PeerTLS(context: try TLSContext(tls), name: name),
             deadline: timeout, logger: logger)
         defer { connection.close() }
-        let (head, body) = try await connection.exchange(
+        let (head, body) = try await connection.request(
             .peer(.post, path), body: Body(Array(try JSONEncoder().encode(message))), deadline: timeout)
         let bytes = try await body.bytes(atMost: JoinPath.responseBytesMax)
         guard head.status == .ok else {

@@ -24,7 +24,6 @@ package struct MoveClient: Sendable {
     package func ownAddress() async throws -> HostAddress {
         let found: AuthorityResponse = try await post(
             AuthorityQuery(fingerprint: authority.fingerprint), JoinPath.authority)
-        guard found.moves == true else { throw UsageError("the weft of \(first) is too old to change an address") }
         return try HostAddress(caller: found.caller)
     }
 
@@ -50,6 +49,8 @@ package struct MoveClient: Sendable {
             throw UsageError("\(first), the first address of `peers.join`, accepts no joins")
         } catch let failure as TransportFailure {
             throw TransientError("cannot reach the first node, \(first): \(failure)")
+        } catch let mismatch as TransientNodeError {
+            throw TransientError("\(mismatch)")
         }
     }
 }

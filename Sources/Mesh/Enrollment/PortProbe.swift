@@ -40,11 +40,12 @@ enum PortProbe {
         let tls = try CurrentTLSContext(
             TLSSettings.peers(.server, identity: identity, authorities: Array(authority.certificate.pem.utf8))
                 .acceptingTokens(true))
+        let service = VersionGate(before: NoRoutes(), of: "\(host)", noting: IncompatibleHosts(), nil)
         return try await withThrowingTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
             for endpoint in endpoints {
                 let listener = try await Listener.bind(
-                    address: endpoint.host, port: endpoint.port, tls: tls, service: NoRoutes(), limits: .pages,
+                    address: endpoint.host, port: endpoint.port, tls: tls, service: service, limits: .pages,
                     logger: logger)
                 group.addTask { await listener.run() }
             }

@@ -32,8 +32,8 @@ package final class LedgerVoters: Sendable {
     /// Asks nodes for the voters.
     package func find() async throws -> Found { try await discover().found }
 
-    /// `rejection` is set when no node answers and one rejects this host's certificate.
-    private func discover() async throws -> (found: Found, rejection: String?) {
+    /// `rejection` is set when no node answers and one rejects this host's certificate or version.
+    private func discover() async throws -> (found: Found, rejection: MeshOutage?) {
         let known = order.withLock { $0 }
         let all = join + known.filter { !join.contains($0) }
         let (voters, failures) = try await firstAnswer(of: all) { [links] address in
@@ -77,9 +77,7 @@ package final class LedgerVoters: Sendable {
             postpone(address)
         }
         // Voters may have moved, or not have been met by the node that named them.
-        if let reason = try await discover().rejection {
-            throw LedgerError.refused(MeshOutage.rejected(reason).summary)
-        }
+        if let outage = try await discover().rejection { throw LedgerError.refused(outage.summary + outage.details) }
         throw LedgerError.unavailable(
             "no voter is reachable\n  "
                 + (reasons.isEmpty ? ["no voters are known"] : reasons).joined(separator: "\n  "))

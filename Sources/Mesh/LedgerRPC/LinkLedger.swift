@@ -111,11 +111,7 @@ package final class LinkLedger: ListedLedger {
     }
 
     package func forget(_ stages: [StageID]) async throws {
-        do {
-            guard case .forgotten = try await ask(.forget(stages)) else { throw Self.nonsense }
-        } catch LedgerError.refused {
-            // Voters of older releases refuse this request, and forget nothing.
-        }
+        guard case .forgotten = try await ask(.forget(stages)) else { throw Self.nonsense }
     }
 
     private func ask(_ question: LedgerQuery.Question, isRepeatable: Bool = true) async throws -> LedgerAnswer {
@@ -126,7 +122,6 @@ package final class LinkLedger: ListedLedger {
     private static let nonsense = LedgerVoters.nonsense
 }
 
-/// Voters of older releases can't read these questions, and refuse them.
 extension LinkLedger: StageDocumentCache {
     package func documents(of stages: [StageID]) async throws -> [StageDocuments] {
         // A build's first question does not wait for the epoch, but counts only once that is confirmed.

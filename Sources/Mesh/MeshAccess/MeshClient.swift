@@ -53,10 +53,10 @@ package struct MeshClient: Sendable {
         verdicts = try StepVerdicts(files, signer: nil, denials: { denied.current }, logger)
         let name = read.peer.role == .node ? PeerIdentity.guest(of: read.peer.name) : read.peer.name
         var limits = CallLimits()
-        // The builds of a server can exceed what an older node serves at once.
+        // The builds of a server can exceed the bytes of requests that a node accepts at once.
         limits.busyRetryPause = .milliseconds(200)
         let system = MeshSystem(
-            name: name, program: "weft-" + Program.version,
+            name: name,
             clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax), limits: limits)
         context = try CurrentTLSContext(read.settings(.client))
         let join = Self.join(settings)
@@ -82,9 +82,6 @@ package struct MeshClient: Sendable {
     private static let denialTimeMax = Duration.seconds(1)
     /// For nodes to hear what they are to stop.
     private static let settleTimeMax = Duration.seconds(1)
-
-    /// The version of the protocol that this client and a node agreed on; nil without a link.
-    package func protocolVersion(of node: String) -> UInt32? { links.system.protocolVersion(of: node) }
 
     /// Runs `body` while the links run.
     package func run<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
@@ -162,7 +159,7 @@ package struct MeshClient: Sendable {
     package func desk() async throws -> NodeService {
         let (desk, failures) = try await firstAnswer(of: join) { [links] in try await links.node(at: $0).desk }
         if let desk { return desk }
-        if let outage = MeshOutage.rejection(in: failures).map(MeshOutage.rejected) {
+        if let outage = MeshOutage.rejection(in: failures) {
             throw UsageError(outage.summary + outage.details)
         }
         let reasons = zip(join, failures).map { "\($0): \($1)" }

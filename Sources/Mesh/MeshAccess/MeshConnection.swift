@@ -14,7 +14,6 @@ package struct MeshConnection: Sendable {
         self.client = client
         nodes = MeshNodes(
             client.links, join: client.join, buildClass: client.settings.buildClass,
-            isScoped: client.own.subject.scope != nil || client.settings.servesScopes,
             allowsEmulation: client.settings.emulates
         ) { try await Task.sleep(for: $0) }
     }
@@ -30,10 +29,10 @@ package struct MeshConnection: Sendable {
 
     /// The answers that come in time from the nodes of `MeshNodes.keepers`, which are asked at once.
     package func askKeepers<Value: Sendable>(
-        of name: String, since version: UInt32, within timeout: Duration = MeshClient.answerTimeMax,
+        of name: String, within timeout: Duration = MeshClient.answerTimeMax,
         _ question: @escaping @Sendable (NodeService) async throws -> Value
     ) async -> [Value] {
-        let keepers = nodes.keepers(of: name, since: version)
+        let keepers = nodes.keepers(of: name)
         let answers: [Value?]? = try? await mapBounded(keepers, atOnce: max(keepers.count, 1)) { address -> Value? in
             await client.answer(of: address, within: timeout, question)
         }

@@ -1,17 +1,18 @@
 // A node as `weft mesh status` and the dashboard show it.
 import Images
 package import MeshProtocol
+package import NodeState
 import Stages
 
 package struct NodeStatus: Encodable, Sendable {
     package let name: String
-    package let state: String
+    package private(set) var state: String
     package let address: String
     package let registry: String
     package let zone: String
-    package let version: String
-    /// The newest that the node and this client share; 0 without an answer. It tells apart the releases named 0.1.0.
-    package let protocolVersion: UInt32
+    package private(set) var version: String
+    /// It is 0 for a node that does not answer, or states none.
+    package private(set) var protocolVersion: UInt32
     package let slots: Int
     package let running: Int
     package let waiting: Int
@@ -33,14 +34,14 @@ package struct NodeStatus: Encodable, Sendable {
     package let unenforced: [String]
 
     /// - Parameter card: nil for a node that did not answer.
-    package init(_ member: MemberRow, _ card: NodeInfo?, isLedgerShort: Bool = false, protocolVersion: UInt32?) {
+    package init(_ member: MemberRow, _ card: NodeInfo?, isLedgerShort: Bool = false) {
         name = member.name
         address = member.peerAddress
         zone = member.zone
         state = card == nil && member.state == .alive ? "silent" : "\(member.state)"
         registry = card?.registryAddress ?? ""
         version = card?.version ?? ""
-        self.protocolVersion = card == nil ? 0 : protocolVersion ?? 0
+        protocolVersion = card == nil ? 0 : MeshVersion.current.protocolNumber
         slots = card?.slots ?? member.slots
         running = card?.running ?? 0
         waiting = card?.waiting ?? 0
@@ -53,6 +54,18 @@ package struct NodeStatus: Encodable, Sendable {
         nativePlatforms = card?.platforms?.withoutEmulation.all.map(\.description) ?? []
         emulatedPlatforms = card?.platforms?.emulated.map(\.description) ?? []
         unenforced = card?.unenforced ?? []
+    }
+
+    /// - Parameter member: nil for a node that is unknown to gossip.
+    package init(_ node: IncompatibleHost, _ member: MemberRow?) {
+        let row = MemberRow(
+            name: node.name, peerAddress: member?.peerAddress ?? "", zone: member?.zone ?? "", state: .dead,
+            incarnation: 0,
+            slots: 0)
+        self.init(row, nil)
+        state = "incompatible"
+        version = "weft-" + node.version.program
+        protocolVersion = node.version.protocolNumber
     }
 
     package var summary: String {

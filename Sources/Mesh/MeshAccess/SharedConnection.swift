@@ -43,19 +43,9 @@ package final class SharedConnection: Sendable {
         }
     }
 
-    /// Builds that differ in these can use different nodes and slots.
-    private struct Key: Hashable {
-        let buildClass: String
-        let servesScopes: Bool
-
-        init(_ settings: ClientSettings) {
-            buildClass = settings.buildClass
-            servesScopes = settings.servesScopes
-        }
-    }
-
     private struct State {
-        var current: [Key: Opened] = [:]
+        /// The key is the class, since classes can use different nodes and slots.
+        var current: [String: Opened] = [:]
         var users: [ObjectIdentifier: Int] = [:]
     }
 
@@ -83,8 +73,9 @@ package final class SharedConnection: Sendable {
     private func join(_ settings: ClientSettings, _ logger: Logger) throws -> Opened {
         try state.withLock { state in
             let opened =
-                try state.current[Key(settings)].flatMap { $0.accepts(settings) ? $0 : nil } ?? Opened(settings, logger)
-            state.current[Key(settings)] = opened
+                try state.current[settings.buildClass].flatMap { $0.accepts(settings) ? $0 : nil }
+                ?? Opened(settings, logger)
+            state.current[settings.buildClass] = opened
             state.users[ObjectIdentifier(opened), default: 0] += 1
             return opened
         }

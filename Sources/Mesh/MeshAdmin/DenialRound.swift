@@ -42,7 +42,7 @@ package struct DenialRound: Sendable {
         let context = try CurrentTLSContext(
             .peers(.client, identity: Self.identity(authority), authorities: Array(authority.certificate.pem.utf8)))
         let system = MeshSystem(
-            name: Self.name, program: "weft-" + Program.version,
+            name: Self.name,
             clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax))
         links = PeerLinks(system: system, context: context, denied: denied, logger: logger)
     }

@@ -13,9 +13,6 @@ import Transport
 /// No peer is trusted, since the mesh's authority signs each policy. Only nodes and administrators get one: a job is not to
 /// learn the rules.
 package struct PolicyExchange: Sendable {
-    /// A node of a release without policies.
-    struct Unsupported: Error {}
-
     /// A node that runs, and has answered with an error.
     struct Refusal: Error, CustomStringConvertible { let description: String }
 
@@ -55,12 +52,9 @@ package struct PolicyExchange: Sendable {
 
     private func post(_ head: HTTPRequest, _ bytes: [UInt8], to node: PeerAddress) async throws -> (HTTPFields, [UInt8])
     {
-        let (answer, body) = try await links.connection(to: node).exchange(
+        let (answer, body) = try await links.connection(to: node).request(
             head, body: bytes.isEmpty ? nil : Body(bytes), deadline: Self.timeout)
-        guard answer.status == .ok else {
-            let text = await PeerLinks.text(of: body, answer)
-            throw answer.status == .notFound ? Unsupported() : Refusal(description: text)
-        }
+        guard answer.status == .ok else { throw Refusal(description: await PeerLinks.text(of: body, answer)) }
         return (answer.headerFields, try await body.bytes(atMost: Self.bytesMax))
     }
 

@@ -87,9 +87,7 @@ package struct PolicyRound: Sendable {
         }
         let survey = PolicySurvey(nodes, authority)
         guard !nodes.contains(where: { $0.status != nil }) else { return survey }
-        let reasons = survey.rows.map {
-            "\n  \($0.name): \($0.problems.first ?? "its release has no policies: upgrade it")"
-        }
+        let reasons = survey.rows.map { "\n  \($0.name): " + $0.problems.joined() }
         throw UsageError("no node answers questions about the policy:" + reasons.joined())
     }
 }

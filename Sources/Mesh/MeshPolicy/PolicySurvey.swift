@@ -14,8 +14,6 @@ package struct PolicySurvey: Sendable {
         case ignored
         /// It has not received the newest policy yet.
         case stale
-        /// Its release has no policies.
-        case unsupported
         /// It does not let this client read the policy.
         case refused
         case unreachable
@@ -69,9 +67,7 @@ package struct PolicySurvey: Sendable {
     package var rows: [Row] {
         nodes.map { node in
             var problems = node.status?.problems ?? []
-            if case .failure(let error) = node.answer, !(error is PolicyExchange.Unsupported) {
-                problems = ["\(error)"]
-            }
+            if case .failure(let error) = node.answer { problems = ["\(error)"] }
             return Row(
                 name: node.name, address: node.address, state: state(of: node),
                 acceptsLogins: node.status?.acceptsLogins ?? false, problems: problems.map(HarmlessText.title))
@@ -80,7 +76,6 @@ package struct PolicySurvey: Sendable {
 
     private func state(of node: Node) -> State {
         switch node.answer {
-        case .failure(is PolicyExchange.Unsupported): .unsupported
         case .failure(is PolicyExchange.Refusal): .refused
         case .failure: .unreachable
         case .success(let status) where status.mode == .ignored: .ignored

@@ -1,6 +1,5 @@
 // The RPC runtime with the calls of the mesh protocol.
 package import RPC
-import Stages
 
 extension CallTarget {
     /// Everything that nodes and coordinators ask of each other.
@@ -9,16 +8,10 @@ extension CallTarget {
 
 extension MeshSystem {
     /// A system that serves and calls `CallTarget.all`.
-    ///
-    /// - Parameter protocols: nil for the versions that this program speaks; only tests speak others.
     package convenience init(
-        name: String, program: String, clock: MeshClock, limits: CallLimits = CallLimits(),
-        protocols: ClosedRange<UInt32>? = nil,
+        name: String, clock: MeshClock, limits: CallLimits = CallLimits(),
         refused: @escaping @Sendable (_ peer: PeerIdentity, _ reason: String) -> Void = { _, _ in }
     ) {
-        self.init(
-            name: name, program: program, clock: clock, limits: limits, targets: CallTarget.all,
-            protocols: protocols ?? ProtocolVersion.oldest...ProtocolVersion.current,
-            refused: refused)
+        self.init(name: name, clock: clock, limits: limits, targets: CallTarget.all, refused: refused)
     }
 }

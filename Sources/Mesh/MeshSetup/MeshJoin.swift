@@ -104,10 +104,7 @@ package struct MeshJoin {
 
     private func requireReachable(_ host: NodeInstallation, _ planned: NodeSettings, _ client: JoinClient) async throws
     {
-        guard let closed = try await client.closedPorts(of: planned, at: host.host) else {
-            return Failure.note(
-                "Warning: the weft of \(node) is too old to test whether it can connect to \(host.address).")
-        }
+        let closed = try await client.closedPorts(of: planned, at: host.host)
         guard !closed.isEmpty else { return }
         let ports = closed.map { "TCP port \($0) to " + ($0 == host.port ? "all nodes and clients" : "the voters") }
         let problem =

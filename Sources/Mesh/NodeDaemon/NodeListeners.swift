@@ -46,10 +46,12 @@ struct NodeListeners {
             relay: relay, caches: node.execution.caches.answer, access: node.transfers.access,
             registry: node.transfers.registry.forPeers, denied: trust.denied, refusals: refusals, logger: node.logger)
         service.policy = { await PolicyExchange.answer($0, from: $1, trust.policy) }
+        service.incompatible = node.peering.links.incompatible
+        let routes = try TokenServices.add(
+            to: service, trust.policy, node.peering.view, trust.denied, refusals, node.logger)
         return try await Listener.bind(
             address: node.peers.listen.host, port: node.peers.listen.port, tls: trust.server,
-            service: try TokenServices.add(
-                to: service, trust.policy, node.peering.view, trust.denied, refusals, node.logger),
+            service: VersionGate(before: routes, of: node.settings.name, noting: service.incompatible, refusals),
             limits: .peers, refusals: refusals, logger: node.logger)
     }
 

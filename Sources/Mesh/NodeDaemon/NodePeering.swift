@@ -26,7 +26,7 @@ struct NodePeering {
     init(_ settings: NodeSettings, _ peers: PeerSettings, _ trust: NodeTrust, _ logger: Logger) throws {
         refusals = Refusals(at: "peers", logger: logger)
         let system = MeshSystem(
-            name: settings.name, program: NodeProcess.program, clock: .ofNode,
+            name: settings.name, clock: .ofNode,
             refused: { [refusals] in refusals.note(.role, of: $0.name, $1) })
         view = MeshView(own: settings.name, denied: trust.denied)
         links = PeerLinks(

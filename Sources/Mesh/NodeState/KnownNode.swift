@@ -13,11 +13,8 @@ struct KnownNode {
     var isPresent = false
     /// Why it takes no work; nil when it does.
     var refusal: String?
-    /// Of the mesh protocol.
-    var version = ProtocolVersion.oldest
     var interpreters: Capabilities = []
     var platforms: PlatformSupport?
-    /// None of a node that would not enforce the build's scope, so that it gets no logs either.
     var classes: [String] = []
     var dashboardURL = ""
     /// The node that took over its results.
@@ -29,29 +26,23 @@ struct KnownNode {
     var cursor = 0
 
     /// Gives whether more than its load has changed for a scheduler.
-    mutating func update(
-        from answer: NodeDiscovery.Answer, for buildClass: String, isScoped: Bool, allowsEmulation: Bool
-    ) -> Bool {
+    mutating func update(from answer: NodeDiscovery.Answer, for buildClass: String, allowsEmulation: Bool) -> Bool {
         let card = answer.card
         let before = self
         address = answer.address
         isPresent = true
-        let isTooOld = isScoped && answer.version < ProtocolVersion.scopes
-        refusal =
-            isTooOld
-            ? "it is too old to keep the caches of repositories apart: upgrade it" : card.refusal(of: buildClass)
-        version = answer.version
+        refusal = card.refusal(of: buildClass)
         interpreters = card.interpreters
         platforms = allowsEmulation ? card.platforms : card.platforms?.withoutEmulation
-        classes = isTooOld ? [] : card.classSlots.map(\.buildClass)
+        classes = card.classSlots.map(\.buildClass)
         dashboardURL = card.dashboardURL
         successor = card.successor
         hasSlots = card.slots > 0
         hasRemoteCache = card.hasRemoteCache
         capacity = Scheduler.NodeCapacity(
             run: refusal == nil ? card.slots(of: buildClass) : 0, transfer: 0, memory: card.memoryBytes,
-            busy: before.capacity.busy, versions: ProtocolVersion.oldest...version, capabilities: interpreters.rawValue)
-        capacity.offersSlots = version >= ProtocolVersion.slotOffers
+            busy: before.capacity.busy, capabilities: interpreters.rawValue)
+        capacity.offersSlots = true
         defer { capacity.busy = card.orders(inSlotsOf: buildClass) }
         return !before.isPresent
             || (capacity, platforms, address) != (before.capacity, before.platforms, before.address)

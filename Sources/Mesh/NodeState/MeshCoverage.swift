@@ -4,29 +4,24 @@ import Scheduling
 import Solver
 import Stages
 
-/// `MeshCoverage` combines the protocol versions, interpreters and platforms of the nodes that accept work.
+/// `MeshCoverage` combines the interpreters and platforms of the nodes that accept work.
 struct MeshCoverage: Equatable {
-    /// Of the protocol; 0 when no node takes work.
-    private var newestVersion: UInt32 = 0
+    private var hasWorkers = false
     private var interpreters: Capabilities = []
-    /// Of the nodes that announce any.
     private var platforms: Set<PlatformSupport> = []
 
-    mutating func add(version: UInt32, _ interpreters: Capabilities, _ platforms: PlatformSupport?) {
+    mutating func add(_ interpreters: Capabilities, _ platforms: PlatformSupport?) {
         if let platforms { self.platforms.insert(platforms) }
-        newestVersion = max(newestVersion, version)
+        hasWorkers = true
         self.interpreters.formUnion(interpreters)
     }
 
-    /// The client takes the work that is too new for all nodes, or needs what none of them has.
+    /// The client takes all work while no node does, and otherwise the work that needs what none of them has.
     func remainder(for own: (alone: NodeArrival, withOthers: NodeArrival)) -> NodeArrival {
         var arrival = own.withOthers
-        if newestVersion < ProtocolVersion.current {
+        if !hasWorkers || !covers(own.alone.platforms) {
             arrival = own.alone
-            arrival.capacity.versions = (newestVersion + 1)...ProtocolVersion.current
-        } else if !covers(own.alone.platforms) {
-            arrival = own.alone
-            arrival.capacity.versions = Scheduler.NodeCapacity.noVersions
+            arrival.capacity.isStandby = hasWorkers
         }
         arrival.capacity.fallbackCapabilities = ~interpreters.rawValue
         arrival.capacity.isPlatformFallback = true

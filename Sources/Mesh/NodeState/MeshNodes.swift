@@ -21,7 +21,7 @@ package final class MeshNodes: Sendable {
 
         var coverage: MeshCoverage {
             nodes.values.filter { $0.isPresent && $0.refusal == nil }.reduce(into: MeshCoverage()) {
-                $0.add(version: $1.version, $1.interpreters, $1.platforms)
+                $0.add($1.interpreters, $1.platforms)
             }
         }
 
@@ -42,21 +42,18 @@ package final class MeshNodes: Sendable {
     private let links: any NodeLinks
     private let discovery: NodeDiscovery
     private let buildClass: String
-    private let isScoped: Bool
     private let allowsEmulation: Bool
     private let sleep: @Sendable (Duration) async throws -> Void
     private let state = Mutex(State())
     let slotRequests: SlotRequests
 
     package init(
-        _ links: any NodeLinks, join: [PeerAddress], buildClass: String, isScoped: Bool = false,
-        allowsEmulation: Bool = true,
+        _ links: any NodeLinks, join: [PeerAddress], buildClass: String, allowsEmulation: Bool = true,
         sleep: @escaping @Sendable (Duration) async throws -> Void
     ) {
         self.links = links
         discovery = NodeDiscovery(links, join: join, sleep: sleep)
         self.buildClass = buildClass
-        self.isScoped = isScoped
         self.allowsEmulation = allowsEmulation
         self.sleep = sleep
         slotRequests = SlotRequests(links.system, buildClass: buildClass)
@@ -86,16 +83,16 @@ package final class MeshNodes: Sendable {
     /// The nodes that may keep the build's record. A node that does not build its class must not see its log.
     package var recordKeepers: [NodePlace] {
         state.withLock { state in
-            state.nodes.filter { $1.isPresent && $1.version >= RecordQuery.version && $1.classes.contains(buildClass) }
+            state.nodes.filter { $1.isPresent && $1.classes.contains(buildClass) }
                 .map { NodePlace(name: $0, address: $1.address) }
         }
     }
 
     /// The two nodes that keep a project's durations or an image's fingerprints, by rendezvous hashing. Nodes without slots
     /// go first: an autoscaler does not remove them.
-    package func keepers(of name: String, since version: UInt32) -> [PeerAddress] {
+    package func keepers(of name: String) -> [PeerAddress] {
         let able = state.withLock { Array($0.nodes.values) }.filter {
-            $0.isPresent && $0.version >= version && $0.classes.contains(buildClass)
+            $0.isPresent && $0.classes.contains(buildClass)
         }
         return able.map { (rank: ($0.hasSlots ? 1 : 0, BlobDigest(of: Array("\(name) \($0.name)".utf8))), node: $0) }
             .sorted { $0.rank < $1.rank }.prefix(2).map(\.node.address)
@@ -117,11 +114,6 @@ package final class MeshNodes: Sendable {
     }
 
     package var hasNodeWithoutSlots: Bool { state.withLock { $0.nodes.values.contains { !$0.hasSlots } } }
-
-    /// Whether a present node lacks `ProtocolVersion.slotOffers`.
-    package var hasOlderNodes: Bool {
-        state.withLock { $0.nodes.values.contains { $0.isPresent && !$0.capacity.offersSlots } }
-    }
 
     package var buildCount: Int { state.withLock { $0.builds.count } }
 
@@ -182,7 +174,6 @@ package final class MeshNodes: Sendable {
     }
 
     private func report(to node: Answer) async {
-        guard node.version >= BuildDemand.version else { return }
         let reports = state.withLock { state in
             state.demand.reports(to: node.name, of: state.builds.map { ($0.build, $0.reportedBacklog) })
                 .filter { state.demand.isDue($0, at: node.name, slots: state.builds.first?.running ?? 0) }
@@ -240,7 +231,7 @@ package final class MeshNodes: Sendable {
         let before = state.nodes[answer.name]
         var node = before ?? KnownNode(number: Scheduler.NodeID(state.next), name: answer.name, address: answer.address)
         if before == nil { state.next += 1 }
-        let isChanged = node.update(from: answer, for: buildClass, isScoped: isScoped, allowsEmulation: allowsEmulation)
+        let isChanged = node.update(from: answer, for: buildClass, allowsEmulation: allowsEmulation)
         let listeners = isChanged ? state.builds.count : Self.loadListeners(of: state.builds.count)
         node.cursor += listeners
         let coverage = isChanged ? state.coverage : nil

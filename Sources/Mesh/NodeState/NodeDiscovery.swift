@@ -1,7 +1,6 @@
 // Finds the nodes of a mesh from a client's join addresses, and polls them in turn.
 import MeshProtocol
 import RPC
-import Stages
 import Synchronization
 
 /// `NodeDiscovery` decides which addresses are polled next. It bounds the polls in flight, and never polls one address
@@ -13,7 +12,6 @@ final class NodeDiscovery: Sendable {
         let address: PeerAddress
         let desk: NodeService
         let card: NodeInfo
-        let version: UInt32
         /// The live members, if the node was asked for them.
         let others: [PeerAddress]
     }
@@ -131,9 +129,7 @@ final class NodeDiscovery: Sendable {
                 state.failures[address] = nil
                 if !others.isEmpty { state.members = Set(others) }
             }
-            // There is no version if the link has closed since, which `MeshNodes` notices.
-            let version = links.system.protocolVersion(of: name) ?? ProtocolVersion.oldest
-            return Answer(name: name, address: own, desk: desk, card: card, version: version, others: others)
+            return Answer(name: name, address: own, desk: desk, card: card, others: others)
         } catch {
             if !Task.isCancelled { state.withLock { $0.failures[address] = error } }
             throw error

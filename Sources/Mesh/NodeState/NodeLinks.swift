@@ -65,10 +65,10 @@ extension NodeLinks {
 package struct TransientNodeError: RetryableFailure, UnreachedNode, CustomStringConvertible {
     package let description: String
     package let isAbsent: Bool
-    /// The node's reason for rejecting this host's certificate; retrying does not help.
-    package let rejection: String?
+    /// It is set when the node rejects this host's certificate or version; retrying does not help.
+    package let rejection: MeshOutage?
 
-    package init(_ description: String, isAbsent: Bool = false, rejection: String? = nil) {
+    package init(_ description: String, isAbsent: Bool = false, rejection: MeshOutage? = nil) {
         self.rejection = rejection
         self.description = description
         self.isAbsent = isAbsent

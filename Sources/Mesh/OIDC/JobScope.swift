@@ -23,7 +23,7 @@ struct JobScope {
     /// Goes into the serial numbers of the scope's certificates, since nodes store nothing about a login.
     var serialTag: [UInt8] { Self.hash(repository + (ref ?? []), bytes: 4) }
 
-    /// The ID is short because clients before protocol version 12 read only 63 bytes of a class with its scope.
+    /// Stores keep steps under this ID, so its form must not change.
     func certified(after denied: DenyList) -> CertifiedScope {
         var parts = [Self.hash(repository + denied.serials(tagged: Self.hash(repository, bytes: 4)), bytes: 12)]
         if let ref { parts.append(Self.hash(ref + denied.serials(tagged: serialTag), bytes: 9)) }

@@ -43,7 +43,6 @@ package struct DenialNews: Sendable {
     /// What a peer says that it has.
     private struct Summary {
         let number: Int64
-        /// Nil from a peer that keeps only the newest list.
         let digest: String?
 
         init(_ fields: HTTPFields) {
@@ -57,16 +56,14 @@ package struct DenialNews: Sendable {
         }
 
         func missing(from own: Revocations) -> String? {
-            guard let newest = own.newest else { return nil }
-            guard let digest else { return newest.number > number ? newest.text : nil }
-            return digest == own.digest ? nil : own.text
+            own.newest == nil || digest == own.digest ? nil : own.text
         }
     }
 
     private func ask(over connection: PeerConnection, sending text: String?) async throws -> Summary {
         var head = HTTPRequest.peer(.post, PeerPath.denied)
         Summary.write(denied.signed, to: &head.headerFields)
-        let (answer, body) = try await connection.exchange(
+        let (answer, body) = try await connection.request(
             head, body: text.map { Body(Array($0.utf8)) }, deadline: PeerTimeouts.questionTimeMax)
         guard answer.status == .ok else {
             throw TransientNodeError(await PeerLinks.text(of: body, answer))
@@ -82,8 +79,7 @@ package struct DenialNews: Sendable {
     package static func answer(_ request: ServedRequest, _ denied: DeniedPeers) async -> ServedResponse {
         let caller = Summary(request.head.headerFields)
         do {
-            let limit = caller.digest == nil ? CertificateFiles.bytesMax : Revocations.bytesMax
-            let bytes = try await request.body.bytes(atMost: limit)
+            let bytes = try await request.body.bytes(atMost: Revocations.bytesMax)
             if !bytes.isEmpty { denied.take(String(decoding: bytes, as: UTF8.self)) }
         } catch { return .text(.contentTooLarge, "\(error)") }
         let own = denied.signed

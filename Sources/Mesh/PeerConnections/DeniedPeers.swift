@@ -7,7 +7,7 @@ import Synchronization
 package import SystemPackage
 
 package final class DeniedPeers: DeniedNodes {
-    /// Where a node or client keeps the newest list of its mesh for the next start.
+    /// Where a node or client keeps the lists of its mesh for the next start.
     package static let memoryName = "denied-by-mesh"
 
     private struct State {
@@ -26,18 +26,20 @@ package final class DeniedPeers: DeniedNodes {
     /// Held while lists are merged and saved, so that handshakes don't wait for that.
     private let merging = Mutex(())
 
-    /// - Parameter memory: where the newest list of the mesh lies for the next start; nil: nowhere.
+    /// - Parameter memory: where the lists of the mesh lie for the next start; nil: nowhere.
     package init(_ authority: AuthorityCertificate, memory: FilePath?, logger: Logger) {
         self.authority = authority
         self.memory = memory
         self.logger = logger
         guard let memory else { return }
-        let texts = [memory, Self.earlier(memory)].compactMap { try? CertificateFiles.readIfPresent($0) }
+        let texts = [memory, Self.earlier(memory)].compactMap {
+            try? CertificateFiles.readIfPresent($0, atMost: Revocations.bytesMax)
+        }
         state.withLock { state in for text in texts { state.signed.merge(text, by: authority) } }
         changed()
     }
 
-    /// Older programs expect one list in `memory`.
+    /// weft 0.4.0 and earlier kept all lists but the newest in this file. The next `save` removes it.
     private static func earlier(_ memory: FilePath) -> FilePath { FilePath(memory.string + ".earlier") }
 
     /// Calls `listener` after each change; it returns soon.
@@ -85,15 +87,10 @@ package final class DeniedPeers: DeniedNodes {
         return true
     }
 
-    /// In an order in which a crash loses no revocation.
     private func save(_ merged: Revocations) throws {
-        guard let memory, let newest = merged.newest else { return }
-        let earlier = merged.lists.dropLast().map(\.text).joined()
-        if !earlier.isEmpty {
-            try CertificateFiles.write(earlier, to: Self.earlier(memory), isSecret: false, replaces: true)
-        }
-        try CertificateFiles.write(newest.text, to: memory, isSecret: false, replaces: true)
-        if earlier.isEmpty { CertificateFiles.remove(Self.earlier(memory)) }
+        guard let memory else { return }
+        try CertificateFiles.write(merged.text, to: memory, isSecret: false, replaces: true)
+        CertificateFiles.remove(Self.earlier(memory))
     }
 
     private func changed() {

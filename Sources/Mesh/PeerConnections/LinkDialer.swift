@@ -23,14 +23,19 @@ final class LinkDialer: Sendable {
     private static let pause = Duration.milliseconds(250)
 
     let router: PeerRouter
+    private let incompatible: IncompatibleHosts
     let dialled: AsyncStream<Dialled>
     private let dialler: AsyncStream<Dialled>.Continuation
     private let measured: @Sendable (_ roundTrip: Duration, _ node: String) -> Void
     /// These are the dials that failed since the last one that reached the address.
     private let failures = Mutex<[PeerAddress: (count: Int, last: TransientNodeError)]>([:])
 
-    init(_ router: PeerRouter, measured: @escaping @Sendable (_ roundTrip: Duration, _ node: String) -> Void) {
+    init(
+        _ router: PeerRouter, noting incompatible: IncompatibleHosts,
+        measured: @escaping @Sendable (_ roundTrip: Duration, _ node: String) -> Void
+    ) {
         self.router = router
+        self.incompatible = incompatible
         self.measured = measured
         // The buffer holds at most one link for each node, and each is taken at once.
         (dialled, dialler) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
@@ -45,11 +50,12 @@ final class LinkDialer: Sendable {
             let peer = node.peer
             let outgoing = Body()
             let asked = ContinuousClock.now
-            let (head, incoming) = try await connection.exchange(.peer(.post, PeerPath.calls), body: outgoing)
+            let (head, incoming) = try await connection.request(
+                .peer(.post, PeerPath.calls), body: outgoing, noting: incompatible)
             guard head.status == .ok else {
                 let reason = await PeerLinks.text(of: incoming, head)
                 throw TransientNodeError(
-                    "\(address) refused: \(reason)", rejection: head.status == .forbidden ? reason : nil)
+                    "\(address) refused: \(reason)", rejection: head.status == .forbidden ? .rejected(reason) : nil)
             }
             measured(asked.duration(to: .now), peer.name)
             let time = PeerTime(head, asked: asked)

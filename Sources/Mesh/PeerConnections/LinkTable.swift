@@ -8,9 +8,6 @@ import Transport
 /// `LinkTable` holds at most one link for calls and one connection for bytes for each dialled address. One node may
 /// be reached at several addresses. Both kinds are under one lock, so a lost link is removed together with its bytes.
 final class LinkTable: Sendable {
-    /// This is the first version of the protocol in which a node prefers the link that it dialed.
-    private static let idleVersion: UInt32 = 8
-
     struct Linked: Sendable {
         let link: BodyLink
         let connection: PeerConnection
@@ -85,10 +82,9 @@ final class LinkTable: Sendable {
                 ? nil : (connection, idle)
         }
         return state.calls.compactMap { address, linked in
-            // An older node also calls over links that it did not dial.
-            guard state.calls[address]?.idle.isIdle(requests: system.finishedCalls(on: linked.link)) == true,
-                system.protocolVersion(of: linked.name) ?? 0 >= Self.idleVersion
-            else { return nil }
+            guard state.calls[address]?.idle.isIdle(requests: system.finishedCalls(on: linked.link)) == true else {
+                return nil
+            }
             return state.calls.removeValue(forKey: address)?.link
         }
     }

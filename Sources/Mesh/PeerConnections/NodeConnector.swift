@@ -13,8 +13,7 @@ struct NodeConnection: Sendable {
     let peer: PeerIdentity
     /// Its host is in the node's certificate.
     let address: PeerAddress
-    /// These two are known only of a connection to an entry address.
-    var canRelay = false
+    /// These are known only of a connection to an entry address.
     var members: [PeerAddress] = []
 
     func isCertified(for address: PeerAddress) -> Bool {
@@ -28,6 +27,7 @@ struct NodeConnection: Sendable {
 struct NodeConnector: Sendable {
     let context: CurrentTLSContext
     let denied: DeniedPeers
+    let incompatible: IncompatibleHosts
     let limits: LinkLimits
     let logger: Logger
 
@@ -38,8 +38,8 @@ struct NodeConnector: Sendable {
     /// Any node may answer at an address of a client's config. The result has the address that the node advertises.
     func enter(at entry: PeerAddress, connected: () -> Void = {}) async throws -> NodeConnection {
         let found = try identify(await open(entry, expecting: .unnamed, connected), at: entry)
-        let (head, body) = try await found.connection.exchange(
-            .peer(.get, PeerPath.relay), deadline: PeerTimeouts.connectTimeMax)
+        let (head, body) = try await found.connection.request(
+            .peer(.get, PeerPath.relay), deadline: PeerTimeouts.connectTimeMax, noting: incompatible)
         let text = await PeerLinks.text(of: body, head)
         try Task.checkCancellation()
         if head.status == .ok, let own = PeerAddress(text), found.isCertified(for: own) {
@@ -47,12 +47,13 @@ struct NodeConnector: Sendable {
                 PeerAddress(String($0))
             }
             return NodeConnection(
-                connection: found.connection, peer: found.peer, address: own, canRelay: true, members: members)
+                connection: found.connection, peer: found.peer, address: own, members: members)
         }
-        if head.status == .forbidden { throw TransientNodeError("\(entry) refused: \(text)", rejection: text) }
+        if head.status == .forbidden {
+            throw TransientNodeError("\(entry) refused: \(text)", rejection: .rejected(text))
+        }
         guard found.isCertified(for: entry) else {
-            let advice = head.status == .notFound ? "; upgrade \(found.peer.name) to reach it at this address" : ""
-            throw TransientNodeError("no connection to \(entry): \(TLSFailure.wrongName)\(advice)")
+            throw TransientNodeError("no connection to \(entry): \(TLSFailure.wrongName)")
         }
         return found
     }
@@ -64,7 +65,7 @@ struct NodeConnector: Sendable {
         let connection = try await PeerConnection.tunnel(
             tls: tls, deadline: PeerTimeouts.connectTimeMax, limits: limits
         ) {
-            let (head, body) = try await relay.connection.exchange(request, body: $0)
+            let (head, body) = try await relay.connection.request(request, body: $0)
             guard head.status != .ok else { return body }
             throw RelayRefusal(
                 description: "\(relay.peer.name) cannot relay: \(await PeerLinks.text(of: body, head))",

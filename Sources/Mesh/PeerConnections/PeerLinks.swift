@@ -26,6 +26,7 @@ package final class PeerLinks: NodeLinks {
 
     package let system: MeshSystem
     package let denied: DeniedPeers
+    package let incompatible = IncompatibleHosts()
     private let logger: Logger
     private let dialer: LinkDialer
     private let recovery: LinkRecovery
@@ -48,10 +49,9 @@ package final class PeerLinks: NodeLinks {
         self.denied = denied
         var limits = limits
         limits.silenceTimeMax = Self.silenceMax
-        dialer = LinkDialer(
-            PeerRouter(
-                NodeConnector(context: context, denied: denied, limits: limits, logger: logger), entries: entries),
-            measured: measured)
+        let connector = NodeConnector(
+            context: context, denied: denied, incompatible: incompatible, limits: limits, logger: logger)
+        dialer = LinkDialer(PeerRouter(connector, entries: entries), noting: incompatible, measured: measured)
         recovery = LinkRecovery(table: table, dialer: dialer, gate: gate, system: system, absenceMax: absenceMax)
         self.logger = logger
         denied.hear { [weak self] in self?.closeDenied() }
@@ -72,7 +72,7 @@ package final class PeerLinks: NodeLinks {
         let name = dialled.link.peer.name
         let connection = dialled.connection
         // The link enters the table before its dial returns, and leaves it after its end.
-        let end = await system.serve(dialled.link) { _ in
+        let end = await system.serve(dialled.link) {
             table.add(dialled)
             dialled.isReady(nil)
             closeIfDenied(connection)

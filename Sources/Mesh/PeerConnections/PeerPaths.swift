@@ -28,6 +28,8 @@ package enum PeerPath {
     package static let policyStatus = "/weft/policy/status"
     /// GET: the node's own peer address, and `weftMembers`. POST: a tunnel to the member at `weftRelayTarget`.
     package static let relay = "/weft/relay"
+    /// Lists the hosts of another protocol that the node has met lately.
+    package static let incompatible = "/weft/incompatible"
     /// Of the distribution-spec.
     package static let registry = "/v2/"
 

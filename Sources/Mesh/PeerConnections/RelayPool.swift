@@ -50,11 +50,7 @@ final class RelayPool: Sendable {
         if let current, current.tunnels <= Self.tunnelsPerConnection, connector.isUsable(current.relay) {
             return current.relay
         }
-        let (found, failures) = try await firstAnswer(of: entries) { entry in
-            let node = try await self.enter(at: entry)
-            guard node.canRelay else { throw TransientNodeError("\(node.peer.name) is too old to relay") }
-            return node
-        }
+        let (found, failures) = try await firstAnswer(of: entries) { try await self.enter(at: $0) }
         guard let found else {
             let reasons = failures.map { "\($0)" }.joined(separator: "; ")
             if let rejection = MeshOutage.rejection(in: failures) {

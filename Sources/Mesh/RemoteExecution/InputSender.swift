@@ -25,16 +25,14 @@ struct InputSender {
         self.build = build
     }
 
-    func send(_ wanted: [BlobDigest], of shipment: RequestFiles, isFramed: Bool) async throws {
+    func send(_ wanted: [BlobDigest], of shipment: RequestFiles) async throws {
         let connection = try await build.links.stream(to: address)
         let body = Body()
-        var head = HTTPRequest.peer(.post, PeerPath.files)
-        if isFramed { head.headerFields[.contentEncoding] = FileFrames.encoding }
-        async let answer = connection.exchange(head, body: body)
+        async let answer = connection.request(.peer(.post, PeerPath.files), body: body)
         do {
             try await withTaskExecutorPreference(build.threads) {
                 for reading in shipment.readings(of: wanted) {
-                    var sink = FileStreamSink(body, reading.digests, isFramed: isFramed) {
+                    var sink = FileStreamSink(body, reading.digests) {
                         try Task.checkCancellation()
                         BlockingThreads.pause()
                     }
@@ -84,7 +82,7 @@ struct InputSender {
         var head = HTTPRequest.peer(.put, PeerPath.blob(blob))
         head.headerFields[.weftSize] = String(byteCount)
         let body = Body()
-        async let answer = connection.exchange(head, body: body)
+        async let answer = connection.request(head, body: body)
         do {
             try await BlobSender(store: build.store, threads: build.threads).send(blob, byteCount, into: body) {
                 report(

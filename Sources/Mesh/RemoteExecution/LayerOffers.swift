@@ -41,7 +41,7 @@ struct LayerOffers {
     }
 
     /// Returns a blob of the layer, or logs the reason and returns nil. The blob is gzip if the query names no
-    /// compression, because older clients publish it as gzip, and also if this node cannot produce the requested one.
+    /// compression, and also if this node cannot produce the requested one.
     private func blob(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
         if let blob = query.preferred, store.layers.contains(diffID, as: blob) {
             try? store.pins.leaseBlobs([blob])

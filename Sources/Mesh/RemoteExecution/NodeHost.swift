@@ -208,17 +208,16 @@ package final class NodeHost: NodeServices {
 
     package func card() -> NodeInfo {
         let counts = admission.counts
-        let fault = health.history.fault
         var card = NodeInfo(
             name: facts.name, version: facts.version, zone: facts.zone, peerAddress: facts.peerAddress,
             registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
             memoryBytes: facts.memoryBytes, isDraining: drainState.isDraining, isFull: store.isFull,
             running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
-            classSlots: surroundings.classSlots(isHealthy: fault == nil), locksAddress: facts.locksAddress)
+            classSlots: surroundings.classSlots(), locksAddress: facts.locksAddress)
         card.interpreters = interpreters
         card.platforms = facts.platforms
         card.successor = clients.successorForCaller()
-        card.fault = fault ?? ""
+        card.fault = health.history.fault ?? ""
         card.dashboardURL = facts.dashboardURL
         card.hasRemoteCache = surroundings.remoteCache != nil
         card.unenforced = facts.unenforced
@@ -275,12 +274,5 @@ package final class NodeHost: NodeServices {
 
     @concurrent package func remembered(_ query: StepQuery) async -> CachedSteps {
         await StepQueries(host: self).answer(query, from: IncomingCall.current?.peer)
-    }
-}
-
-extension NodeHost.Surroundings {
-    /// An unhealthy node offers none, since clients of earlier releases do not read `NodeInfo.fault`.
-    fileprivate func classSlots(isHealthy: Bool) -> [ClassSlots] {
-        classSlots().map { isHealthy ? $0 : ClassSlots(buildClass: $0.buildClass, slots: 0) }
     }
 }

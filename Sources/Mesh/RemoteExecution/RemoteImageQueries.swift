@@ -37,7 +37,7 @@ package struct RemoteImageQueries: Sendable {
         async throws -> ImportChecksum?
     {
         let query = ImportQuery(build: build, partition: partition, layers: layers, selection: selection)
-        return try await ask("checksum of the import of \(selection.add)", layers, selection.protocolVersion, provide) {
+        return try await ask("checksum of the import of \(selection.add)", layers, provide) {
             switch try await $0.importChecksum(query) {
             case .checksum(let md5, let exact): return ImportChecksum(werf: md5, exact: exact)
             case .invalid(let message): throw InvalidImport(message)
@@ -52,7 +52,7 @@ package struct RemoteImageQueries: Sendable {
         async throws -> Int??
     {
         let query = PatchQuery(build: build, partition: partition, layers: layers, check: check)
-        return try await ask("conflicts of a git patch", layers, PatchQuery.protocolVersion, provide) { desk -> Int? in
+        return try await ask("conflicts of a git patch", layers, provide) { desk -> Int? in
             switch try await desk.patchConflict(query) {
             case .checked(let number) where number.map(check.conflicts.indices.contains) ?? true: return number
             case .checked: throw BuildingError("it names a conflict that it was not asked about")
@@ -62,17 +62,14 @@ package struct RemoteImageQueries: Sendable {
     }
 
     private func ask<Answer>(
-        _ subject: String, _ layers: [BlobDigest], _ version: UInt32, _ provide: Provider?,
+        _ subject: String, _ layers: [BlobDigest], _ provide: Provider?,
         _ call: (NodeService) async throws -> Answer
     ) async throws -> Answer? {
         guard let top = layers.last else { return nil }
         var reasons = ""
         for node in await candidates(top) {
             do {
-                let (name, desk) = try await links.node(at: node.address)
-                guard links.system.protocolVersion(of: name) ?? 0 >= version else {
-                    throw BuildingError("it lacks version \(version) of the mesh protocol")
-                }
+                let desk = try await links.node(at: node.address).desk
                 if let provide {
                     if let reason = try await desk.card().refusal(of: CachePartition(name: partition).buildClass) {
                         throw BuildingError(reason)

@@ -17,10 +17,6 @@ import Transport
 extension RemoteWorker {
     var sender: InputSender { InputSender(to: address, for: build) }
 
-    func takesShortRequests(_ desk: NodeService) -> Bool {
-        build.links.system.protocolVersion(of: desk.id.node) ?? 0 >= ProtocolVersion.shortRequests
-    }
-
     /// Replaces the request's stages of the repo by base images, because the node may not be able to read the repo. It
     /// also returns every layer that no registry has. Changes to the image's config are left out, since no node reads
     /// them.
@@ -64,7 +60,7 @@ extension RemoteWorker {
         for part in shipment.files.parts(of: Self.queryMax) {
             try await supply(try await lacking(part), mayBeSent: { !build.claims.takers(of: $0).isEmpty }, lacking) {
                 wanted in
-                try await sender.send(wanted, of: shipment, isFramed: takesShortRequests(desk))
+                try await sender.send(wanted, of: shipment)
                 build.claims.note(wanted, wereSentTo: try await build.links.node(at: address).name)
             }
         }

@@ -32,7 +32,6 @@ extension RemoteWorker {
             var returns = 0
             while let open = progress.open {
                 do {
-                    try requireVersion(of: open, at: node)
                     try await bases.sendLayouts(to: self, desk, report)
                     let (order, earlier) = try await prepared(open, desk, tell, report)
                     let outcome = try await hand(order, after: earlier, progress, desk, report)
@@ -68,16 +67,6 @@ extension RemoteWorker {
         }
     }
 
-    /// The scheduler places work by version, but the node may have been restarted with an older one since.
-    private func requireVersion(of orders: [ExecRequest], at node: String) throws {
-        let version = build.links.system.protocolVersion(of: node)
-        guard let order = orders.first(where: { $0.protocolVersion > version ?? ProtocolVersion.oldest }) else {
-            return
-        }
-        guard version != nil else { throw TransientNodeError("the connection to \(node) was lost") }
-        throw NodeRefusal(description: "\(order.title) needs version \(order.protocolVersion) of the mesh protocol")
-    }
-
     /// Waits for the link to be restored. The node meanwhile continues its stage (`LastingStages`).
     private func waitForReturn() async throws {
         try await Task.sleep(for: PeerLinks.noticeTime)
@@ -97,7 +86,7 @@ extension RemoteWorker {
         let watcher = build.newName()
         let (first, shipment) = try await shipped(open[0], watcher)
         tell(.inputTransfer(isUnderWay: true))
-        let earlier = takesShortRequests(desk) ? build.requests.nearest(to: first, at: address) : nil
+        let earlier = build.requests.nearest(to: first, at: address)
         let further = Array(first.layers.dropFirst(earlier?.shared(with: first).shippedCount ?? 0))
         async let layers: Void = provide(further, desk, report)
         try await provide(shipment, desk)
@@ -183,7 +172,6 @@ extension RemoteWorker.Build {
         record.createdAt = result.record?.createdAt
         record.keys = result.record?.keys ?? []
         record.taint = result.record?.taint ?? StepTaint()
-        // A node of 0.3.0 does not say when it refreshed the step.
         record.refreshedAt = result.record?.refreshedAt ?? order.refreshedAt
         signedSteps?.note(record, as: digest, for: partition)
         return nil

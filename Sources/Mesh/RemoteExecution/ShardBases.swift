@@ -34,8 +34,8 @@ final class ShardBases: Sendable {
         sent.withLock { $0[order.stage] = .some(source) }
     }
 
-    /// Sends the images of OCI layouts once, before the first request. An older node would otherwise wait for their
-    /// registry.
+    /// Sends the images of OCI layouts once, before the first request. No registry has them, so a node gets them from its
+    /// peers or from this host.
     func sendLayouts(to worker: RemoteWorker, _ desk: NodeService, _ report: @escaping @Sendable (BuildEvent) -> Void)
         async throws
     {

@@ -27,8 +27,9 @@ package enum CertificateFiles {
     }
 
     /// Nil when there is no file.
-    package static func readIfPresent(_ path: FilePath) throws(AuthorityError) -> String? {
-        try text(path, isKey: false)
+    package static func readIfPresent(_ path: FilePath, atMost limit: Int = bytesMax) throws(AuthorityError) -> String?
+    {
+        try text(path, isKey: false, limit)
     }
 
     /// A private key's text; refused when everybody may open the file.
@@ -135,11 +136,12 @@ package enum CertificateFiles {
 
     package static func remove(_ path: FilePath) { _ = unsafe unlink(path.string) }
 
-    private static func text(_ path: FilePath, isKey: Bool) throws(AuthorityError) -> String? {
-        try bytes(path, isKey: isKey).map { String(decoding: $0, as: UTF8.self) }
+    private static func text(_ path: FilePath, isKey: Bool, _ limit: Int = bytesMax) throws(AuthorityError) -> String? {
+        try bytes(path, isKey: isKey, limit).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    private static func bytes(_ path: FilePath, isKey: Bool) throws(AuthorityError) -> [UInt8]? {
+    private static func bytes(_ path: FilePath, isKey: Bool, _ limit: Int = bytesMax) throws(AuthorityError) -> [UInt8]?
+    {
         do {
             let file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec])
             return try file.closeAfter {
@@ -148,7 +150,7 @@ package enum CertificateFiles {
                 guard !isKey || status.st_mode & others == 0 else {
                     throw AuthorityError.openKey(path: path.string, mode: status.st_mode)
                 }
-                return try all(of: file, path)
+                return try all(of: file, path, limit)
             }
         } catch {
             if error as? Errno == .noSuchFileOrDirectory { return nil }
@@ -156,16 +158,14 @@ package enum CertificateFiles {
         }
     }
 
-    private static func all(of file: FileDescriptor, _ path: FilePath) throws -> [UInt8] {
+    private static func all(of file: FileDescriptor, _ path: FilePath, _ limit: Int) throws -> [UInt8] {
         var bytes: [UInt8] = []
         var part = [UInt8](repeating: 0, count: 1 << 14)
         while true {
             let count = try unsafe part.withUnsafeMutableBytes { try unsafe file.read(into: $0) }
             if count == 0 { return bytes }
             bytes += part[..<count]
-            guard bytes.count <= bytesMax else {
-                throw AuthorityError.tooLarge(path: path.string, bytesMax: bytesMax)
-            }
+            guard bytes.count <= limit else { throw AuthorityError.tooLarge(path: path.string, bytesMax: limit) }
         }
     }
 

@@ -2,7 +2,7 @@
 
 import Digests
 
-/// In a certificate it is the URI `weft-scope:ID:REPOSITORY`, the latter in hexadecimal. Hosts before protocol version 12 skip it.
+/// In a certificate it is the URI `weft-scope:ID:REPOSITORY`, the latter in hexadecimal.
 package struct CertifiedScope: Hashable, Sendable {
     private static let scheme = "weft-scope:"
     private static let repositoryBytesMax = 255

@@ -15,7 +15,7 @@ package final class CallCounts: Sendable {
         package var lateAnswers = 0
         /// Links that were ended because the peer made no sense.
         package var violations = 0
-        /// Links that never came up: versions or names didn't fit, or no hello came.
+        /// Links that never came up: the name didn't fit, or no hello came.
         package var unfitLinks = 0
     }
 

@@ -96,7 +96,6 @@ struct CallFailure: Message, Error {
 
     init(from fields: inout FieldReader) throws(MessageError) {
         let id = try fields.number(1, "id")
-        // A kind that only a newer version knows is a failure, too.
         let kind = UInt8(exactly: try fields.number(2, "kind")).flatMap(Kind.init(rawValue:)) ?? .failed
         self.init(id: id, kind, try fields.text(3, "text"))
     }

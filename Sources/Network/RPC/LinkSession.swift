@@ -37,8 +37,6 @@ final class LinkSession: Sendable {
 
     let link: any PeerLink
     let peer: PeerIdentity
-    /// The newest version of the protocol that both ends speak.
-    let version: UInt32
     let limits: CallLimits
     let clock: MeshClock
     let counts: CallCounts
@@ -49,12 +47,11 @@ final class LinkSession: Sendable {
     let state: Mutex<State>
 
     init(
-        _ link: any PeerLink, with peer: PeerIdentity, version: UInt32, limits: CallLimits, clock: MeshClock,
+        _ link: any PeerLink, with peer: PeerIdentity, limits: CallLimits, clock: MeshClock,
         counts: CallCounts, unfinished: UnfinishedBytes, isDenied: @escaping @Sendable () -> Bool
     ) {
         self.link = link
         self.peer = peer
-        self.version = version
         self.limits = limits
         self.clock = clock
         self.counts = counts

@@ -5,11 +5,10 @@ extension MeshSystem {
     /// Runs a link until it ends, and closes it. Returns when nothing runs for it any more.
     ///
     /// - Parameters:
-    ///   - isReady: called when the two have said hello, with the peer's version of weft; from then on calls go over the
-    ///     link.
+    ///   - isReady: called when the two have said hello; from then on calls go over the link.
     ///   - isDenied: whether the peer counts no more: nothing of what it asked for goes on without the link then.
     package func serve(
-        _ link: any PeerLink, isReady: @Sendable (_ program: String) -> Void = { _ in },
+        _ link: any PeerLink, isReady: @Sendable () -> Void = {},
         isDenied: @escaping @Sendable () -> Bool = { false }
     ) async -> LinkEnd {
         await withTaskCancellationHandler {
@@ -33,17 +32,16 @@ extension MeshSystem {
     }
 
     private func greetAndRun(
-        _ link: any PeerLink, _ isReady: @Sendable (String) -> Void, _ isDenied: @escaping @Sendable () -> Bool
+        _ link: any PeerLink, _ isReady: @Sendable () -> Void, _ isDenied: @escaping @Sendable () -> Bool
     ) async -> LinkEnd {
         do throws(Unfit) {
             let hello = try await greet(link)
             let session = LinkSession(
-                link, with: link.peer.calling(itself: hello.name) ?? link.peer,
-                version: min(hello.versions.upperBound, self.hello.versions.upperBound), limits: limits, clock: clock,
+                link, with: link.peer.calling(itself: hello.name) ?? link.peer, limits: limits, clock: clock,
                 counts: counts, unfinished: unfinished, isDenied: isDenied)
             state.withLock { $0.sessions.append(session) }
             defer { state.withLock { $0.sessions.removeAll { $0 === session } } }
-            isReady(hello.program)
+            isReady()
             return await run(session)
         } catch {
             counts.add(\.unfitLinks)
@@ -85,10 +83,11 @@ extension MeshSystem {
 
     private func exchange(_ link: any PeerLink) async -> Result<Hello, Unfit> {
         do {
-            try await link.send(CallFrame.hello(hello).bytes)
+            try await link.send(CallFrame.hello(Hello(name: name)).bytes)
             guard let bytes = try await link.next() else { return .failure(Unfit(end: .closed)) }
             let theirs = try hello(in: bytes)
-            guard let reason = refusal(of: theirs, link.peer) else { return .success(theirs) }
+            guard link.peer.calling(itself: theirs.name) == nil else { return .success(theirs) }
+            let reason = "it identifies as \(theirs.name), but its certificate is for \(link.peer.name)"
             try await link.send(CallFrame.goodbye(reason: reason).bytes)
             // The peer does the same, and has read our hello when its goodbye is here.
             _ = try await link.next()
@@ -103,14 +102,5 @@ extension MeshSystem {
     private func hello(in bytes: [UInt8]) throws(MessageError) -> Hello {
         guard case .hello(let hello) = try CallFrame(bytes) else { throw MessageError("hello", .missing) }
         return hello
-    }
-
-    /// Why there is nothing to talk about; nil when there is.
-    private func refusal(of theirs: Hello, _ peer: PeerIdentity) -> String? {
-        guard peer.calling(itself: theirs.name) != nil else {
-            return "it identifies as \(theirs.name), but its certificate is for \(peer.name)"
-        }
-        guard hello.version(with: theirs) == nil else { return nil }
-        return hello.mismatch(with: theirs)
     }
 }

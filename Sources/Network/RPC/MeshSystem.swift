@@ -27,7 +27,6 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
     /// This node's, or client's, name: as in its certificate.
     package let name: String
     package let counts = CallCounts()
-    let hello: Hello
     let table: CallTable
     let limits: CallLimits
     package let clock: MeshClock
@@ -35,13 +34,10 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
     let unfinished = UnfinishedBytes()
     let state = Mutex(State())
 
-    /// - Parameters:
-    ///   - program: the version of weft, for people.
-    ///   - refused: hears of callers whose role may not do what they ask for.
-    ///   - protocols: versions of the protocol that are spoken.
+    /// - Parameter refused: hears of callers whose role may not do what they ask for.
     package init(
-        name: String, program: String, clock: MeshClock, limits: CallLimits = CallLimits(),
-        targets: [CallTarget], protocols: ClosedRange<UInt32>,
+        name: String, clock: MeshClock, limits: CallLimits = CallLimits(),
+        targets: [CallTarget],
         refused: @escaping @Sendable (_ peer: PeerIdentity, _ reason: String) -> Void = { _, _ in }
     ) {
         self.name = name
@@ -49,7 +45,6 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
         self.limits = limits
         self.refused = refused
         table = CallTable(targets)
-        hello = Hello(versions: protocols, program: program, name: name)
     }
 
     // MARK: Actors
@@ -95,13 +90,6 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
     package var linkedNodes: Set<String> {
         state.withLock { state in
             Set(state.sessions.filter { $0.peer.role == .node && $0.ended == nil }.map(\.peer.name))
-        }
-    }
-
-    /// The version of the protocol on the newest link to a node; nil without a link.
-    package func protocolVersion(of node: String) -> UInt32? {
-        state.withLock { state in
-            state.sessions.last { $0.peer.role == .node && $0.peer.name == node && $0.ended == nil }?.version
         }
     }
 

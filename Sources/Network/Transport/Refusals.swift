@@ -14,6 +14,8 @@ package final class Refusals: Sendable {
         case certificateForeign = "foreign_certificate"
         case handshakeFailed = "handshake"
         case denied = "denied"
+        /// The caller has another version of the mesh protocol.
+        case version = "version"
         /// A join token that was never issued, or was revoked.
         case tokenUnknown = "unknown_token"
         case tokenUsedUp = "used_token"

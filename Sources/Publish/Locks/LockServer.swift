@@ -55,7 +55,7 @@ package struct LockServer: Sendable {
         }
         switch (LockRefusal(rawValue: answer.err), answer.lockHandle) {
         case (.shouldWait?, _):
-            // A voter of an earlier release that is cut off from the others says the same, whoever holds the lock.
+            // The next try goes to another voter, in case this one is behind the others.
             addresses.postpone(address)
             return nil
         case (nil, let handle?) where answer.err.isEmpty && handle.lockName == name && !handle.uuid.isEmpty:

@@ -9,7 +9,7 @@ struct ShardOffer: Sendable {
     var cost: Int64 = 0
     var isMovable = true
     /// Of all its stages together.
-    var requirements = Scheduler.Requirements(version: 0, capabilities: 0)
+    var requirements = Scheduler.Requirements(capabilities: 0)
 }
 
 extension BuildGraph {
@@ -32,7 +32,6 @@ extension BuildGraph {
             let stage = Int(shard[position].raw)
             offer.cost = offer.cost.clampedSum(stages[stage].cost)
             if stages[head].slot == .run { offer.memory = max(offer.memory, works[stage].memory) }
-            offer.requirements.version = max(offer.requirements.version, works[stage].version)
             offer.requirements.capabilities |= works[stage].capabilities
             offer.requirements.platforms |= works[stage].platforms
             if !works[stage].movable { offer.isMovable = false }
@@ -63,7 +62,7 @@ extension BuildGraph {
             edge = edges[Int(edge)].next
             let record = stages[child]
             guard record.phase == .waiting, record.pending <= Self.chainedParentsMax, record.slot == stages[head].slot,
-                works[child].chainable, works[child].version <= works[head].version,
+                works[child].chainable,
                 works[child].capabilities & ~works[head].capabilities == 0, works[child].platforms & ~platforms == 0,
                 parentRange(of: child).count == 1 || parents(of: child).allSatisfy(shard.contains),
                 record.bound < 0 || record.bound == stages[head].bound || record.followsParent

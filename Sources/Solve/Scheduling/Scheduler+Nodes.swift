@@ -11,9 +11,9 @@ extension Scheduler {
 
     mutating func join(_ id: NodeID, _ capacity: NodeCapacity) {
         let node = slot(of: id)
-        let hasOtherVersions = nodes[node].capacity.versions != capacity.versions
+        let changesStandby = nodes[node].capacity.isStandby != capacity.isStandby
         nodes[node].capacity = capacity
-        if hasOtherVersions { commonVersions = nodes.commonVersions }
+        if changesStandby { hasStandby = nodes.contains(where: \.capacity.isStandby) }
         countPlatforms()
         nodes[node].runByOthers = capacity.busy > 0 ? max(capacity.busy - shards.runs(at: node), 0) : 0
         if nodes[node].runByOthers > 0 { sharesNodes = true }

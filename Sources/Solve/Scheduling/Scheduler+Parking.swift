@@ -44,7 +44,6 @@ extension Scheduler {
 
     package struct UnsupportedStage: Sendable, Hashable {
         package let stage: StageIndex
-        package let version: UInt32
         /// Its platform is a cause: no node runs it, or none of those that would take the stage otherwise.
         package let lacksPlatform: Bool
     }
@@ -58,10 +57,10 @@ extension Scheduler {
             let ready = parked.stages.sorted.first { builds[build].graph.stages[$0].phase == .ready }
             guard let ready else { continue }
             let needs = parked.needs
-            let platform = Requirements(version: 0, capabilities: 0, platforms: needs.platforms)
-            let rest = Requirements(version: needs.version, capabilities: needs.capabilities)
+            let platform = Requirements(capabilities: 0, platforms: needs.platforms)
+            let rest = Requirements(capabilities: needs.capabilities)
             return UnsupportedStage(
-                stage: StageIndex(Int32(ready)), version: needs.version,
+                stage: StageIndex(Int32(ready)),
                 lacksPlatform: workers.contains { $0.meets(rest) } || !workers.contains { $0.isEquipped(for: platform) }
             )
         }

@@ -91,7 +91,7 @@ extension Scheduler {
         others.set(assignment.node, to: false)
         let needs = builds[build].graph.works[Int(assignment.shard[0].raw)].requirements
         let closed = closedNodes(to: needs, assignment.slot, of: build)
-        guard dependsOnPlatform(needs) || !commonVersions.contains(UInt64(needs.version)) else {
+        guard dependsOnPlatform(needs) || hasStandby else {
             return others.first(from: 0, notIn: closed) != nil
         }
         // The idle slots that the caller counted may all be on nodes that do not take it.

@@ -34,8 +34,8 @@ package struct Scheduler: Sendable {
     /// Nodes that can take a shard, by class.
     var openNodes = [NodeBits(), NodeBits()]
     var reservedNodes = NodeBits()
-    /// Versions of work that all nodes take.
-    var commonVersions: Range<UInt64> = 0..<UInt64.max
+    /// Without a node on standby, all nodes take the work that needs no capability.
+    var hasStandby = false
     /// Platforms that all nodes with slots run natively: work for these needs no look at platforms.
     var commonPlatforms = UInt32.max
     /// Cache of `hosts(for:)`, emptied when a node changes.

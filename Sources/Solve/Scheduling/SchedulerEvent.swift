@@ -73,33 +73,29 @@ extension Scheduler {
         package var memory: Int64?
         /// Shards of class `run` that run or wait there now, whoever gave them; 0 where nobody else does.
         package var busy: Int
-        /// Of the work of class `run` that it takes.
-        package var versions: ClosedRange<UInt32>
+        /// It takes only the work of class `run` that `fallbackCapabilities` or `isPlatformFallback` gives it.
+        package var isStandby = false
         /// Bits, whose meaning is the caller's: it takes no work that needs another one.
         package var capabilities: UInt32
-        /// It takes work that needs one of these bits whatever its version.
+        /// Even on standby it takes work that needs one of these bits.
         package var fallbackCapabilities: UInt32 = 0
         /// Bits, whose meaning is the caller's, of the platforms that its processor runs and of those that it emulates.
         package var nativePlatforms: UInt32 = .max
         package var emulatedPlatforms: UInt32 = 0
-        /// Whatever the version, it takes work for a platform that no other node can take it for.
+        /// Even on standby it takes work for a platform that no other node can take it for.
         package var isPlatformFallback = false
-        /// The node reports `waiting` and `offered`. For other nodes, the scheduler guesses both from `busy` and timeouts.
+        /// The node reports `waiting` and `offered`. The client's own process does not, so its free slots are counted.
         package var offersSlots = false
-
-        /// `versions` of a node that takes work for its `fallbackCapabilities` only.
-        package static let noVersions: ClosedRange<UInt32> = 0...0
 
         package init(
             run: Int, transfer: Int, queued: Int = 0, memory: Int64? = nil, busy: Int = 0,
-            versions: ClosedRange<UInt32> = 1...UInt32.max, capabilities: UInt32 = .max
+            capabilities: UInt32 = .max
         ) {
             self.run = run
             self.transfer = transfer
             self.queued = queued
             self.memory = memory
             self.busy = busy
-            self.versions = versions
             self.capabilities = capabilities
         }
     }

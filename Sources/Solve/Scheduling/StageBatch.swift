@@ -24,15 +24,13 @@ extension Scheduler {
         package var movable: Bool
         /// False where `expected` is good enough for its rank, but not for running it twice.
         package var isCopiedWhenOverdue = true
-        /// Only nodes whose `versions` hold it may run it.
-        package var version: UInt32
         /// Bits that a node's `capabilities` must have.
         package var capabilities: UInt32
         /// Bits that a node's `nativePlatforms` or `emulatedPlatforms` must have.
         package var platforms: UInt32 = 0
 
         var requirements: Requirements {
-            Requirements(version: version, capabilities: capabilities, platforms: platforms)
+            Requirements(capabilities: capabilities, platforms: platforms)
         }
 
         /// Nanoseconds that emulation adds; nil unless both durations were learned.
@@ -41,7 +39,7 @@ extension Scheduler {
         package init(
             slot: SlotClass = .run, expected: Int64 = 0, after: Int64 = 0, bytes: Int64 = 0, memory: Int64 = 0,
             place: Place = .anywhere, home: NodeID? = nil, chainable: Bool = false, movable: Bool = true,
-            version: UInt32 = 1, capabilities: UInt32 = 0
+            capabilities: UInt32 = 0
         ) {
             self.expected = expected
             self.after = after
@@ -52,7 +50,6 @@ extension Scheduler {
             self.slot = slot
             self.chainable = chainable
             self.movable = movable
-            self.version = version
             self.capabilities = capabilities
         }
     }

@@ -12,10 +12,10 @@ extension BuildMachine {
 
     /// Warns or fails, after stages were ready and none ran for `waited` nanoseconds.
     mutating func checkPlacement(after waited: Int64) -> [Effect] {
-        let problem = waited > Self.versionWaitMax ? placementFailure(isOverdue: waited > Self.workWaitMax) : nil
+        let problem = waited > Self.capableNodeWaitMax ? placementFailure(isOverdue: waited > Self.workWaitMax) : nil
         guard let wait = request.workerWait else { return problem.map { fail($0) } ?? [] }
         // Without any worker so far, the client has said that it waits, and no requirement of a stage is the cause.
-        let hadWorker = newestVersion > 0
+        let hadWorker = !seenCapabilities.isEmpty
         if .nanoseconds(waited) > wait.limit, let cause = hadWorker ? problem : Self.noWorker {
             return fail("\(wait.timeout): \(cause)")
         }
@@ -30,20 +30,13 @@ extension BuildMachine {
     private func placementFailure(isOverdue: Bool) -> String? {
         if let waiting = scheduler.unsupportedStage(of: Self.build), case .run(let index) = vertices[waiting.stage] {
             let stage = images[index.image].stages[index.number]
-            let version = waiting.version
-            if waiting.lacksPlatform {
-                return isOverdue || !platforms.hadWorker(for: platforms.needs(of: stage))
-                    ? missingPlatform(for: index) : nil
+            if waiting.lacksPlatform, let platform = stage.programPlatform {
+                return isOverdue || !platforms.hadWorker(for: platform) ? missing(platform, for: index) : nil
             }
             let needs = capabilities(for: stage.work, in: index.image)
-            if !needs.isEmpty, needs.contains(.client) || version <= newestVersion {
+            if !needs.isEmpty {
                 return isOverdue || !seenCapabilities.contains { $0.isSuperset(of: needs) }
                     ? missingPackages(needs, for: index) : nil
-            }
-            if isOverdue || version > newestVersion {
-                return "\(title(of: index)) needs version \(version) of the mesh protocol, which no node that accepts "
-                    + "work supports: upgrade a node (see `weft mesh status`), or allow local builds with `work.here`"
-                    + (needs.isEmpty ? "" : " and install \(needs.packages.joined(separator: " and ")) on this host")
             }
         }
         return isOverdue ? Self.noWorker : nil

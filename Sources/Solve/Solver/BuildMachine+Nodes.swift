@@ -8,10 +8,7 @@ extension BuildMachine {
     mutating func join(_ node: NodeArrival) -> [Effect] {
         let isNew = nodeNames.updateValue(node.name, forKey: node.id) == nil && node.capacity.run > 0
         homes.note(node)
-        if node.capacity.sharesWork {
-            newestVersion = max(newestVersion, node.capacity.versions.upperBound)
-            seenCapabilities.insert(Capabilities(rawValue: node.capacity.capabilities))
-        }
+        if node.capacity.sharesWork { seenCapabilities.insert(Capabilities(rawValue: node.capacity.capabilities)) }
         let capacity = platforms.note(node)
         let effects = schedule(.nodeJoined(node.id, capacity))
         return isNew && !node.name.isEmpty ? [.report(.detail("node \(node.name) accepts work"))] + effects : effects
@@ -129,8 +126,8 @@ extension BuildMachine {
 
     /// Nanoseconds that stages wait for a node before the build gives up.
     static let workWaitMax: Int64 = 60_000_000_000
-    /// The same for a node that is new enough, where the build has seen none: one may only be slow to answer.
-    static let versionWaitMax: Int64 = 5_000_000_000
+    /// The same for a node that can run them, where the build has seen none: one may only be slow to answer.
+    static let capableNodeWaitMax: Int64 = 5_000_000_000
 
     mutating func tick() -> [Effect] {
         let effects = restartStrandedImages() + schedule(.tick)

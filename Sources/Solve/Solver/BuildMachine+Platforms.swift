@@ -7,44 +7,36 @@ import Stages
 extension BuildMachine {
     /// `StageWork.platforms` of a stage. Notes in `platformFailure` when no host will ever run it.
     mutating func platformBits(of index: StageIndex) -> UInt32 {
-        let needs = platforms.needs(of: images[index.image].stages[index.number])
-        if carryover.hasFixedNodes, platformFailure == nil, !needs.isEmpty, !platforms.hadWorker(for: needs) {
-            platformFailure = missingPlatform(for: index)
+        guard platforms.client != nil, let platform = images[index.image].stages[index.number].programPlatform else {
+            return 0
         }
-        var bits: UInt32 = 0
-        for need in needs {
-            guard let (bit, news) = platforms.bit(of: need) else {
-                platformFailure =
-                    "\(title(of: index)): one build runs programs of at most \(PlatformTable.platformsMax) platforms: "
-                    + "split the platforms between several builds"
-                return .max
-            }
-            // This event has no effects.
-            if let news { _ = scheduler.step(news, now: now) }
-            bits |= bit
+        if carryover.hasFixedNodes, platformFailure == nil, !platforms.hadWorker(for: platform) {
+            platformFailure = missing(platform, for: index)
         }
-        return bits
+        guard let (bit, news) = platforms.bit(of: platform) else {
+            platformFailure =
+                "\(title(of: index)): one build runs programs of at most \(PlatformTable.platformsMax) platforms: "
+                + "split the platforms between several builds"
+            return .max
+        }
+        // This event has no effects.
+        if let news { _ = scheduler.step(news, now: now) }
+        return bit
     }
 
     func isEmulated(_ index: StageIndex, on node: Scheduler.NodeID) -> Bool {
-        platforms.mode(of: platforms.needs(of: images[index.image].stages[index.number]), on: node) == .emulated
+        platforms.mode(of: images[index.image].stages[index.number].programPlatform, on: node) == .emulated
     }
 
-    func missingPlatform(for index: StageIndex) -> String {
+    func missing(_ platform: Platform, for index: StageIndex) -> String {
         let stage = images[index.image].stages[index.number]
-        let title = title(of: index)
-        let platform = stage.platform?.description ?? "another platform"
-        guard stage.work.process != nil else {
-            return "\(title) is for \(platform), and no node that accepts work announces its platforms: upgrade a node "
-                + "(see `weft mesh status`), or allow local builds with `work.here`"
-        }
-        let problem = "\(title) runs programs for \(platform), which "
+        let problem = "\(title(of: index)) runs programs for \(platform), which "
         let isLocal = carryover.hasFixedNodes || capabilities(for: stage.work, in: index.image).contains(.client)
         guard !isLocal else {
             return problem + "this host can neither run nor emulate: install the package qemu-user-static"
                 + (carryover.hasFixedNodes ? "" : ", and check `work.emulate` in the mesh config")
         }
-        return problem + "no host that accepts this stage runs or may emulate: " + Self.nodeAdvice(for: platform)
+        return problem + "no host that accepts this stage runs or may emulate: " + Self.nodeAdvice(for: "\(platform)")
     }
 
     /// What to do when no host of a mesh runs the platform.

@@ -58,9 +58,7 @@ package struct BuildMachine: Sendable {
     var upNext: [Job: Job] = [:]
     /// Why the latest try of a vertex came to nothing.
     var troubles: [Scheduler.StageIndex: String] = [:]
-    /// Of the mesh protocol, among the nodes that have taken work.
-    var newestVersion: UInt32 = 0
-    /// Of each of those nodes.
+    /// The set has the capabilities of each node that has taken work.
     var seenCapabilities: Set<Capabilities> = []
     var platforms: PlatformTable
     /// Why a stage that was just planned will never run.

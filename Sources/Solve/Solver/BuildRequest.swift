@@ -36,8 +36,6 @@ package struct BuildRequest: Sendable {
     /// failure, which ends all publications, would cost the stages below it, too.
     package let runsAhead: Bool
     package var workerWait: WorkerWait?
-    /// False for a server's builds on older nodes: a chain that has begun cannot leave such a node, however long its queue is.
-    package var chainsSteps = true
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
     package let durations: [UInt8]
     /// The books of nodes, for the stages that `durations` lacks.

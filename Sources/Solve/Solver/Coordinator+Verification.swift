@@ -92,16 +92,12 @@ struct CopyPlaces {
     func hasHost(for stage: BuiltStage) -> Bool { free.contains { mode(of: stage, on: $0.node) != nil } }
 
     private func mode(of stage: BuiltStage, on node: NodeArrival) -> PlatformSupport.Mode? {
-        guard let client else { return .native }
-        let platform = Platform(nameInDigests: stage.order.origins?.platform)
-        return PlatformNeed.of(platform, runsProgram: stage.order.work.process != nil, client: client)
-            .mode(on: node.platforms, client: client)
+        PlatformTable.mode(of: stage.order.programPlatform, on: node.platforms, client: client)
     }
 
     /// Nil: one has to be given back first.
     mutating func take(for stage: BuiltStage) -> NodeArrival? {
-        let needs = Scheduler.Requirements(
-            version: stage.order.unnamed.protocolVersion, capabilities: stage.order.work.requiredCapabilities.rawValue)
+        let needs = Scheduler.Requirements(capabilities: stage.order.work.requiredCapabilities.rawValue)
         let hosts = free.indices.filter { mode(of: stage, on: free[$0].node) != nil }
         let able = hosts.filter { free[$0].node.capacity.meets(needs) }
         var untried = able.filter { !stage.failedAt.contains(free[$0].node.id) }

@@ -108,9 +108,8 @@ struct ExpectedDurations: Sendable {
         }
         if let duration = books.first?.expected(key) { return duration }
         let meshKey = dockerImage.map { DurationKey.renamed(key, from: $0, to: DurationKey.anyImage) } ?? key
-        // Older clients store the image under its own name.
         for book in books.dropFirst() {
-            if let duration = book.expected(meshKey) ?? book.expected(key) { return duration }
+            if let duration = book.expected(meshKey) { return duration }
         }
         return nil
     }
@@ -123,7 +122,7 @@ extension BuildMachine {
         let (expected, emulated) = expectedRun(index)
         // A node that goes on by itself saves a round trip; it also keeps its slot, which a long stage should not.
         let isChained =
-            hasOtherNodes && request.chainsSteps && stage.publicity == .step
+            hasOtherNodes && stage.publicity == .step
             && (expected > 0 ? expected : emulated) <= Self.chainedMax
         var work = Scheduler.StageWork(
             slot: .run, expected: expected, bytes: ground(below: index).bytes,
@@ -131,7 +130,6 @@ extension BuildMachine {
             home: images[index.image].caches.warmest ?? home(of: index),
             chainable: isChained,
             movable: !stage.work.hasSecrets && !stage.work.isStateful && request.introspection == nil,
-            version: stage.protocolVersion,
             capabilities: capabilities(for: stage.work, in: index.image).rawValue)
         work.platforms = platformBits(of: index)
         work.expectedEmulated = emulated

@@ -11,7 +11,7 @@ package struct NodeArrival: Sendable {
     package let name: String
     package var capacity: Scheduler.NodeCapacity
     package let worker: any WorkerLink
-    /// Nil for a node that announces none: it is only given steps of the client's platform.
+    /// Nil stands for the client's platform alone.
     package var platforms: PlatformSupport?
 
     package init(

@@ -3,43 +3,15 @@ import Images
 import Scheduling
 import Stages
 
-/// What a stage asks of the platforms of its host.
-enum PlatformNeed: Hashable, Sendable {
-    /// Its files are for another platform than the client's, which a node that announces none does not expect.
-    case foreignFiles
-    case program(Platform)
-
-    static func of(_ platform: Platform?, runsProgram: Bool, client: Platform) -> [PlatformNeed] {
-        guard let platform else { return [] }
-        return (platform == client ? [] : [.foreignFiles]) + (runsProgram ? [.program(platform)] : [])
-    }
-
-    /// Nil when a host that announces `support` does not meet it.
-    func mode(on support: PlatformSupport?, client: Platform) -> PlatformSupport.Mode? {
-        switch (self, support) {
-        case (.foreignFiles, _): support == nil ? nil : .native
-        case (.program(let platform), let support?): support.mode(for: platform)
-        case (.program(let platform), nil): platform == client ? .native : nil
-        }
-    }
-}
-
-extension [PlatformNeed] {
-    /// Of all of them together.
-    func mode(on support: PlatformSupport?, client: Platform) -> PlatformSupport.Mode? {
-        let modes = map { $0.mode(on: support, client: client) }
-        return modes.contains(nil) ? nil : modes.contains(.emulated) ? .emulated : .native
-    }
-}
-
 struct PlatformTable: Sendable {
-    /// Platforms whose programs one build may run: the scheduler's bits, less the one for `foreignFiles`.
+    /// One build may run the programs of so many platforms. Each takes one of the scheduler's bits, and all bits together
+    /// stand for a stage that never runs.
     static let platformsMax = UInt32.bitWidth - 1
 
     /// Nil where the coordinator's own process announces none: then every node takes every platform.
     let client: Platform?
-    /// Need `n` is bit `n`.
-    private var needs: [PlatformNeed] = []
+    /// Platform `n` is bit `n`.
+    private var needs: [Platform] = []
     /// What each node announced last, also one that has left.
     private var announced: [Scheduler.NodeID: PlatformSupport?] = [:]
     /// Nodes that have taken work in this build.
@@ -47,20 +19,22 @@ struct PlatformTable: Sendable {
 
     init(client: Platform?) { self.client = client }
 
-    func needs(of stage: Stage) -> [PlatformNeed] {
-        client.map { PlatformNeed.of(stage.platform, runsProgram: stage.work.process != nil, client: $0) } ?? []
+    /// Returns how a host runs programs of `platform`, or nil if it can't. Any host takes a stage without a program.
+    static func mode(of platform: Platform?, on support: PlatformSupport?, client: Platform?) -> PlatformSupport.Mode? {
+        guard let platform, let client else { return .native }
+        return (support ?? PlatformSupport(host: client)).mode(for: platform)
     }
 
     /// - Returns: its capacity with the bits of its platforms.
     mutating func note(_ node: NodeArrival) -> Scheduler.NodeCapacity {
-        guard let client else { return node.capacity }
+        guard client != nil else { return node.capacity }
         announced[node.id] = .some(node.platforms)
         if node.takesWork { workers.insert(node.id) }
         var capacity = node.capacity
         capacity.nativePlatforms = 0
         capacity.emulatedPlatforms = 0
         for (bit, need) in needs.enumerated() {
-            switch need.mode(on: node.platforms, client: client) {
+            switch mode(of: need, on: node.id) {
             case .native: capacity.nativePlatforms |= 1 << bit
             case .emulated: capacity.emulatedPlatforms |= 1 << bit
             case nil: break
@@ -69,24 +43,22 @@ struct PlatformTable: Sendable {
         return capacity
     }
 
-    /// The bit of a need and, the first time, what the scheduler must be told. Nil beyond `platformsMax`.
-    mutating func bit(of need: PlatformNeed) -> (bit: UInt32, news: Scheduler.Event?)? {
+    /// The bit of a platform and, the first time, what the scheduler must be told. Nil beyond `platformsMax`.
+    mutating func bit(of need: Platform) -> (bit: UInt32, news: Scheduler.Event?)? {
         if let known = needs.firstIndex(of: need) { return (1 << known, nil) }
-        guard need == .foreignFiles || needs.count(where: { $0 != .foreignFiles }) < Self.platformsMax else {
-            return nil
-        }
+        guard needs.count < Self.platformsMax else { return nil }
         let bit: UInt32 = 1 << needs.count
         needs.append(need)
         func nodes(_ wanted: PlatformSupport.Mode) -> [Scheduler.NodeID] {
-            announced.keys.filter { mode(of: [need], on: $0) == wanted }
+            announced.keys.filter { mode(of: need, on: $0) == wanted }
         }
         return (bit, .platformsAdded(bit, native: nodes(.native), emulated: nodes(.emulated)))
     }
 
-    func mode(of needs: [PlatformNeed], on node: Scheduler.NodeID) -> PlatformSupport.Mode? {
-        client.map { needs.mode(on: announced[node] ?? nil, client: $0) } ?? .native
+    func mode(of platform: Platform?, on node: Scheduler.NodeID) -> PlatformSupport.Mode? {
+        Self.mode(of: platform, on: announced[node] ?? nil, client: client)
     }
 
-    /// Whether a node that meets them has taken work in this build; it may have left since.
-    func hadWorker(for needs: [PlatformNeed]) -> Bool { workers.contains { mode(of: needs, on: $0) != nil } }
+    /// Whether a node that runs the platform has taken work in this build; it may have left since.
+    func hadWorker(for platform: Platform) -> Bool { workers.contains { mode(of: platform, on: $0) != nil } }
 }

@@ -1,5 +1,6 @@
 // What speaks for a node when a stage is placed: bytes that it need not fetch, and whether it is the stage's home.
 import Digests
+import Images
 import Scheduling
 import Stages
 
@@ -7,7 +8,7 @@ import Stages
 struct StageHomes: Sendable {
     private var weights: [String: (id: Scheduler.NodeID, slots: Int, platforms: PlatformSupport?)] = [:]
     /// By what stages need, homes among the nodes that take them; emptied when a node changes.
-    private var homes: [[PlatformNeed]: (nodes: [Scheduler.NodeID], hash: RendezvousHash)] = [:]
+    private var homes: [Platform?: (nodes: [Scheduler.NodeID], hash: RendezvousHash)] = [:]
 
     mutating func note(_ node: NodeArrival) {
         // The coordinator's own process has no name, and is no member.
@@ -24,7 +25,7 @@ struct StageHomes: Sendable {
     }
 
     /// One of the native nodes; without any, one of those that emulate.
-    mutating func home(of digest: StageDigest, _ needs: [PlatformNeed], _ table: PlatformTable) -> Scheduler.NodeID? {
+    mutating func home(of digest: StageDigest, _ needs: Platform?, _ table: PlatformTable) -> Scheduler.NodeID? {
         if homes[needs] == nil {
             let hosts = [PlatformSupport.Mode.native, .emulated].map { mode in
                 weights.filter { $0.value.slots > 0 && table.mode(of: needs, on: $0.value.id) == mode }
@@ -40,7 +41,7 @@ struct StageHomes: Sendable {
 extension BuildMachine {
     mutating func home(of index: StageIndex) -> Scheduler.NodeID? {
         guard let digest = images[index.image].states[index.number].digest else { return nil }
-        return homes.home(of: digest, platforms.needs(of: images[index.image].stages[index.number]), platforms)
+        return homes.home(of: digest, images[index.image].stages[index.number].programPlatform, platforms)
     }
 
     /// Of a layer that was never made: nobody knows before it is.

@@ -22,14 +22,12 @@ package struct StageShell: Sendable {
     /// - Parameter image: the config that `content` comes to.
     package func open(_ image: ImageConfig) async throws {
         let order = order(image)
-        let able = nodes.filter { node in
-            guard let client = nodes.clientPlatform else { return true }
-            let need = PlatformNeed.of(order.programPlatform, runsProgram: true, client: client)
-            return need.mode(on: node.platforms, client: client) != nil
+        let able = nodes.filter {
+            PlatformTable.mode(of: order.programPlatform, on: $0.platforms, client: nodes.clientPlatform) != nil
         }
         var failure: any Error = NoHost(
-            description: "no host of this version of weft accepts work for its platform: see `weft mesh status`")
-        for node in able where node.takesWork && node.capacity.versions.contains(Introspection.version) {
+            description: "no host accepts work for its platform: see `weft mesh status`")
+        for node in able where node.capacity.sharesWork {
             do {
                 return try await node.perform([order], introspecting: .stage, on: world.terminal, report: world.report)
                 { _ in }

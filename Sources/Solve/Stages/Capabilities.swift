@@ -1,4 +1,4 @@
-// What a host must have for a stage, besides the protocol version.
+// What a host must have for a stage.
 
 package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Part of the mesh protocol: a bit keeps its meaning.

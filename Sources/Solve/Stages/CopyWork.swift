@@ -53,13 +53,10 @@ package struct CopyWork: Sendable {
     package let unpacksArchives: Bool
     /// Archives from the web are unpacked only on demand.
     package let unpacksRemoteFiles: Bool
-    /// Nodes before protocol version 5 may give it other files, so it has another key (Digests.md#revised-instructions).
+    /// weft 0.1.0 could give it other files, so it has another key (Digests.md#revised-instructions).
     package var isRevised = false
     /// The kind of each source as written; empty for `groupedOrder`. Heredocs come after all of them, as in BuildKit.
     package var sourceOrder: [SourceKind] = []
-    /// A repository comes with empty directories in place of its submodules, which nodes before protocol version 6 can't
-    /// take. Only the client needs to know, so it is not on the wire.
-    package var omitsSubmodules = false
 
     /// The kind of each source, sorted.
     package var groupedOrder: [SourceKind] {

@@ -33,7 +33,7 @@ package struct ExecRequest: Sendable {
     package var skipsRemoteCache = false
     /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
     package var existingDirectories: [String] = []
-    /// One for each of its caches. None from a client before protocol version 7, whose steps' writes are not tracked.
+    /// One for each of its caches.
     package var cacheNeeds: [CacheMountNeed] = []
     /// Stands for the writes to its caches in its content key: equal layers below it do not mean equal files there.
     package var cacheSalt: BlobDigest?
@@ -66,7 +66,7 @@ package struct ExecRequest: Sendable {
         self.awaited = awaited
     }
 
-    /// As `Stage.programPlatform`. It travels in `origins`, where clients of every protocol version put it.
+    /// As `Stage.programPlatform`. It travels in `origins`.
     package var programPlatform: Platform? {
         work.process == nil ? nil : origins.flatMap { Platform(nameInDigests: $0.platform) }
     }
@@ -74,10 +74,5 @@ package struct ExecRequest: Sendable {
     /// The partition in which equal steps wait for each other: the whole class if it gets the result.
     package func sharer(in partition: String) -> String {
         taint.audience == .buildClass ? CachePartition(name: partition).buildClass : partition
-    }
-
-    /// The oldest version of the mesh protocol whose nodes can build it.
-    package var protocolVersion: UInt32 {
-        ProtocolVersion.required(for: work, origins: origins, ignoresCache: ignoresCache)
     }
 }

@@ -7,9 +7,6 @@ package enum Introspection: UInt8, Sendable {
     case beforeError = 2
     /// In place of the command. The request has no result.
     case stage = 3
-
-    /// The first version of the mesh protocol that has it.
-    package static let version: UInt32 = 5
 }
 
 package enum TerminalRequest: Hashable, Sendable {

@@ -15,11 +15,6 @@ package struct StapelWork: Sendable {
         self.imports = imports
         self.commands = commands
     }
-
-    var protocolVersion: UInt32 {
-        let keepsMore = git.contains { !$0.edited.isEmpty } || commands?.keptMountPoints.isEmpty == false
-        return imports.map(\.selection.protocolVersion).reduce(keepsMore ? 5 : 4, max)
-    }
 }
 
 /// The archive or the patch of one git mapping: paths are removed first, then files are written.
@@ -60,10 +55,9 @@ package struct ImportSelection: Hashable, Sendable {
     /// Globs relative to `add`.
     package var includes: [String]
     package var excludes: [String]
-    /// Clients before protocol version 5 read the globs as those of a git mapping, and keep checksums of that selection.
-    package var hasRsyncGlobs = false
 
-    package var protocolVersion: UInt32 { hasRsyncGlobs ? 5 : 4 }
+    /// Keys and stored checksums of a selection with globs carry a mark, since weft 0.1.0 selected other files for them.
+    package var hasRsyncGlobs: Bool { !includes.isEmpty || !excludes.isEmpty }
 
     package init(add: String, includes: [String] = [], excludes: [String] = []) {
         self.add = add
@@ -108,7 +102,7 @@ package struct StapelCommands: Sendable {
     package var wantsHostNetwork: Bool
     /// Targets of `mounts` that stay in the image, with their parents.
     package var keptMountPoints: [String]
-    /// As `RunWork.proxies`. Older nodes ignore them.
+    /// As `RunWork.proxies`.
     package var proxies: [String]
 
     package init(

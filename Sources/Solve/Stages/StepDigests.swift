@@ -25,8 +25,8 @@ package struct StepOrigins: Hashable, Sendable {
         cacheVersion.isEmpty ? nil : BlobDigest(of: Array("weft-cache-version \(cacheVersion)".utf8))
     }
 
-    /// The salt counts as the last word of what is below, where a node of protocol version 1 hashes it, too.
-    package var saltedBelow: [DigestWord] { below + (salt.map { [.text($0.description)] } ?? []) }
+    /// The salt counts as the last word of what is below.
+    var saltedBelow: [DigestWord] { below + (salt.map { [.text($0.description)] } ?? []) }
 
     /// With every word as a text.
     package func resolved(_ text: (DigestWord) -> String) -> StepOrigins {
@@ -42,7 +42,7 @@ package enum StepDigests {
     /// Takes the place of a published stage's instruction, so that a step's key never equals a stage's digest.
     static let keyword = "weft-step"
     /// Changes when the same inputs begin to give other files, or to have other names. Nodes recompute keys, so a change
-    /// needs a new `ProtocolVersion`, and the old formula stays for the requests of older clients.
+    /// needs a new `MeshVersion.current`.
     static let version = "3"
 
     /// - Parameter files: gives the `ContextDigest` of the files of a key.

@@ -8,8 +8,6 @@ import MeshAccess
 import MeshProtocol
 import NodeState
 import Reports
-import Tasks
-import VoterSupervisor
 
 struct MeshCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -72,53 +70,6 @@ struct MeshFlags: ParsableArguments, MeshOption {
     }
 
     func show(_ rows: some Encodable) throws { Output.line(try JSONText.of(rows)) }
-}
-
-struct MeshStatusCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "status", abstract: "Show node status and load.")
-
-    @OptionGroup var flags: MeshFlags
-
-    /// Nodes that are asked at the same time.
-    private static let asksMax = 32
-
-    func run() async throws {
-        let rows = try await flags.ask { client, desk in
-            try await mapBounded(try await desk.members().rows, atOnce: Self.asksMax) { await Self.row($0, client) }
-        }
-        if rows.contains(where: \.ledgerShort) { Failure.note("Warning: " + LowLedgerSpace.warning) }
-        guard !flags.json else { return try flags.show(rows) }
-        let table = rows.map { row in
-            [
-                row.name, row.summary, "\(row.running)/\(row.slots)",
-                "\(row.waiting)",
-                row.ledger, row.address, row.registry, row.zone, row.version,
-                row.protocolVersion == 0 ? "" : "\(row.protocolVersion)", row.platform,
-                row.emulatedPlatforms.map { $0.trimmingPrefix("linux/") }.joined(separator: ","),
-            ]
-        }
-        let heads = [
-            "NODE", "STATE", "RUNNING", "WAITING", "LEDGER", "PEERS", "REGISTRY", "ZONE", "VERSION", "PROTOCOL",
-            "PLATFORM", "EMULATES",
-        ]
-        Output.line(TextTable.lines([heads] + table).joined(separator: "\n"))
-        for row in rows where !row.fault.isEmpty { Failure.note("Warning: \(row.name) is unhealthy: \(row.fault)") }
-        for row in rows where !row.unenforced.isEmpty {
-            Failure.note("Note: \(row.name) cannot limit \(row.unenforced.joined(separator: " and ")).")
-        }
-    }
-
-    private static func row(_ member: MemberRow, _ client: MeshClient) async -> NodeStatus {
-        var card: NodeInfo?
-        var voter: VoterStatus?
-        if let address = NodePlace(member)?.address {
-            card = await client.card(at: address)
-            if card?.ledger.isEmpty == false { voter = await client.voterStatus(at: address) }
-        }
-        return NodeStatus(
-            member, card, isLedgerShort: voter?.isShort ?? false,
-            protocolVersion: client.protocolVersion(of: member.name))
-    }
 }
 
 private struct MembershipRow: Encodable {

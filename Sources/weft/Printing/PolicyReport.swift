@@ -64,7 +64,6 @@ struct PolicyReport: Encodable, Sendable {
         for node in nodes {
             let texts =
                 switch node.state {
-                case .unsupported: ["its release has no policies, so it keeps its config until you upgrade it"]
                 case .unreachable: node.problems.map { "it did not answer (\($0)), and gets the policy from its peers" }
                 case .stale: ["it has an older policy, and gets the newest from its peers"] + node.problems
                 case .current, .config, .ignored, .refused: node.problems

@@ -23,11 +23,10 @@ func checkCalls(_ bytes: [UInt8]) throws(BrokenProperty) {
     try require(outcome.running == 0, "\(outcome.running) calls run on after the link: \(outcome.end)")
 }
 
-/// Versions 1 to 1, `9`, `peer`.
-private let hello: [UInt8] = [1, 0x08, 1, 0x10, 1, 0x1a, 1] + Array("9".utf8) + [0x22, 4] + Array("peer".utf8)
+private let hello: [UInt8] = [1, 0x0a, 4] + Array("peer".utf8)
 
 private func listen(to peer: TalkingPeer, _ clock: SimulatedClock) async -> (end: LinkEnd, running: Int) {
-    let system = MeshSystem(name: "node", program: "1", clock: MeshClock(clock))
+    let system = MeshSystem(name: "node", clock: MeshClock(clock))
     let services = QuickServices(clock)
     let desk = NodeService.open(services, on: system)
     let end = await withTaskGroup(of: LinkEnd?.self) { group in

@@ -60,7 +60,7 @@ struct Propose: AsyncParsableCommand {
         let denied = DeniedPeers(try AuthorityCertificate(file: FilePath(authority)), memory: nil, logger: logger)
         return PeerLinks(
             system: MeshSystem(
-                name: try CertificateFile(FilePath(certificate)).leaf.name, program: "weft-test",
+                name: try CertificateFile(FilePath(certificate)).leaf.name,
                 clock: MeshClock(ContinuousClock())),
             context: try CurrentTLSContext(settings), denied: denied, logger: logger)
     }

@@ -236,7 +236,7 @@ import Testing
         let client = try MeshClient(settings, Logger(label: "test")) { _ in }
         #expect(try client.isCurrent(for: settings))
         var other = settings
-        other.servesScopes.toggle()
+        other.buildClass = "other"
         #expect(try !client.isCurrent(for: other))
         _ = try folder.issue("b")
         #expect(try !client.isCurrent(for: settings))

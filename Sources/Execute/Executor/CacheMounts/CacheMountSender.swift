@@ -30,9 +30,6 @@ package final class FrozenCopy: Sendable {
     /// The encoded `CopyHeader`, which `CacheMountReceiver` takes.
     package var header: [UInt8] { CopyHeader(of: entry, in: folder).encoded }
 
-    /// For a receiver of release 0.3.0.
-    package var shortHeader: [UInt8] { entry.encoded }
-
     /// - Parameter request: `CacheMountReceiver.request`.
     package func contents(_ request: [UInt8]) throws -> ContentReader {
         try ContentReader(listing, at: Directory(duplicating: lease.descriptor), request: request)

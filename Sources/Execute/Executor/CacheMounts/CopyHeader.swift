@@ -6,7 +6,7 @@ import Stages
 import Wire
 
 /// `CopyHeader` is encoded as the entry, followed by its log, its inventory and its inputs, each of these with its
-/// length in front. Release 0.3.0 writes and reads only the entry.
+/// length in front. In remote caches of format 1 it is the entry alone.
 struct CopyHeader {
     var entry: CacheMountCopies.Entry
     private var inventory: [UInt8] = []

@@ -1,11 +1,9 @@
 // The files that a Stapel import selects in its source image: one walk serves the checksum and the copy.
-import FileTrees
 import Glibc
 import GoCompat
 import Linux
 
-/// Receives the selected entries in the byte order of their paths. A directory is entered only if it is selected itself
-/// or holds something that is.
+/// Receives the selected entries in the byte order of their paths.
 protocol ImportVisitor {
     mutating func enter(_ directory: ImportTree.Directory) throws
     mutating func leave(_ directory: ImportTree.Directory) throws
@@ -39,23 +37,17 @@ package struct ImportTree {
     let add: String
     let checkpoint: () throws -> Void
     private let start: RootDirectory.Location
-    /// One of the two has the globs, and the other selects everything.
     private let filter: ImportFilter
-    private let matcher: AllOf
 
     /// A link at the end of `add` is followed if it leads to a directory, and is the selected file otherwise.
-    ///
-    /// - Parameter hasRsyncGlobs: otherwise they are read as those of a git mapping.
     package init(
-        in root: RootDirectory, add: String, includes: [String], excludes: [String], hasRsyncGlobs: Bool = false,
+        in root: RootDirectory, add: String, includes: [String], excludes: [String],
         checkpoint: @escaping () throws -> Void = {}
     ) throws {
         self.add = GoPath.clean("/" + add)
         self.checkpoint = checkpoint
         do {
-            filter = try ImportFilter(
-                add: self.add, includes: hasRsyncGlobs ? includes : [], excludes: hasRsyncGlobs ? excludes : [])
-            matcher = try AllOf(includes: hasRsyncGlobs ? [] : includes, excludes: hasRsyncGlobs ? [] : excludes)
+            filter = try ImportFilter(add: self.add, includes: includes, excludes: excludes)
         } catch { throw SandboxError.request("cannot import \(add): \(error)") }
         start = try Self.locate(try FileName(self.add), in: root)
         if let top = start.parts.first, Self.systemDirectories.contains(top) {
@@ -90,16 +82,13 @@ package struct ImportTree {
         let top = Directory(
             path: [], name: "", handle: start.deepest, status: try Kernel.status(of: start.deepest),
             isImageRoot: start.names.isEmpty)
-        var pending: [Directory] = []
         try visitor.enter(top)
-        try walk(in: top, filter.top, depth: 0, &pending, &visitor)
+        try walk(in: top, filter.top, depth: 0, &visitor)
         try visitor.leave(top)
     }
 
-    /// `pending`: the directories down to this one that the visitor has not entered yet.
     private func walk(
-        in directory: Directory, _ position: ImportFilter.Position, depth: Int, _ pending: inout [Directory],
-        _ visitor: inout some ImportVisitor
+        in directory: Directory, _ position: ImportFilter.Position, depth: Int, _ visitor: inout some ImportVisitor
     ) throws {
         guard depth < FileCopier.depthMax else {
             throw SandboxError.request(
@@ -109,26 +98,16 @@ package struct ImportTree {
             try checkpoint()
             guard filter.selects(name.content, isDirectory: status.kind == .directory, at: position) else { continue }
             let path = directory.path.isEmpty ? name.content : directory.path + [GoPath.slash] + name.content
-            let isMatched = matcher.isMatched(path)
             guard status.kind == .directory else {
-                guard isMatched else { continue }
-                try enter(&pending, &visitor)
                 try visitor.visit(File(path: path, name: name, parent: directory.handle, status: status))
                 continue
             }
-            guard isMatched || matcher.shouldGoThrough(path) else { continue }
             let below = Directory(
                 path: path, name: name, handle: try Kernel.openDirectory(name, at: directory.handle), status: status)
-            pending.append(below)
-            if isMatched { try enter(&pending, &visitor) }
-            try walk(in: below, filter.enter(name.content, from: position), depth: depth + 1, &pending, &visitor)
-            if pending.popLast() == nil { try visitor.leave(below) }
+            try visitor.enter(below)
+            try walk(in: below, filter.enter(name.content, from: position), depth: depth + 1, &visitor)
+            try visitor.leave(below)
         }
-    }
-
-    private func enter(_ pending: inout [Directory], _ visitor: inout some ImportVisitor) throws {
-        for directory in pending { try visitor.enter(directory) }
-        pending.removeAll()
     }
 
     /// A directory sorts as its name and a slash, which puts whole paths in byte order. Sockets are left out: only the

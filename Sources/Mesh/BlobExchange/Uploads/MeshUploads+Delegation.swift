@@ -48,12 +48,9 @@ extension MeshUploads {
         let name = holder.name
         defer { answers.finish() }
         let (head, body) = try await layers.links.connection(to: holder.address)
-            .exchange(request.head(PeerPath.uploads), body: answers)
+            .request(request.head(PeerPath.uploads), body: answers)
         var isComplete = false
         defer { if !isComplete { body.abandon() } }
-        guard head.status != .notFound else {
-            throw Obstacle(reason: "\(name) runs a version of weft that cannot upload them. Upgrade it")
-        }
         guard head.status == .ok else { throw TransientNodeError(await PeerLinks.text(of: body, head)) }
         let lines = LineReader(body)
         var tokenCount = 0

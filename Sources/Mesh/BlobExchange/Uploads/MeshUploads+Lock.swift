@@ -12,7 +12,7 @@ extension MeshUploads {
     /// A client waits so long for another's upload, and a second more for every `awaitedBytesPerSecondMin`.
     private static let lockWaitBase = Duration.seconds(30)
     private static let awaitedBytesPerSecondMin: Int64 = 256 << 10
-    /// Nodes that are asked for one lock: those of older versions have none.
+    /// At most so many nodes are asked for one lock, each when the one before it has failed.
     private static let lockNodesMax = 8
 
     private struct LockTimeout: Error {}
@@ -40,7 +40,7 @@ extension MeshUploads {
             let open = Body()
             do {
                 let (head, body) = try await layers.links.connection(to: node.address)
-                    .exchange(request.head(PeerPath.uploadLocks), body: open)
+                    .request(request.head(PeerPath.uploadLocks), body: open)
                 let lines = LineReader(body)
                 if head.status == .ok, try await lines.next().flatMap({ UploadEvent($0) }) == .locked {
                     return (open, lines)

@@ -83,36 +83,16 @@ package final class MeshUploads: LayerUploads {
         try Task.checkCancellation()
         guard let found else { return nil }
         if let blob = wanted { return blob.digest == found.blob && blob.size == found.byteCount ? blob : nil }
-        if found.compression == nil, setting == .standard {
-            // An older node answers with any blob that it has of the layer, such as a zstd one that it pulled.
-            guard try await format(of: found.blob, at: holder) == .gzip else { return nil }
-        } else if found.compression != setting.description {
+        if found.compression != setting.description {
             if !isCompressionHinted.exchange(true, ordering: .relaxed) {
                 report(
                     .warning(
                         "layers are fetched and compressed on this host: \(holder.name) can't compress with "
-                            + "\(setting.format) at level \(setting.level). Upgrade it, or see its log"))
+                            + "\(setting.format) at level \(setting.level): see its log"))
             }
             return nil
         }
         return Descriptor(mediaType: setting.format.mediaType, digest: found.blob, size: found.byteCount)
-    }
-
-    /// By the blob's first bytes; nil when it is not compressed, or the holder does not send them.
-    private func format(of blob: BlobDigest, at holder: NodePlace) async throws -> CompressionSetting.Format? {
-        let count = CompressionSetting.Format.headBytes
-        var head = HTTPRequest.peer(.get, PeerPath.blob(blob))
-        head.headerFields[.range] = "bytes=0-\(count - 1)"
-        do {
-            let (answer, body) = try await layers.links.stream(to: holder.address)
-                .exchange(head, pace: PeerTimeouts.bytes)
-            defer { body.abandon() }
-            guard answer.status == .partialContent else { return nil }
-            return CompressionSetting.Format(head: try await body.bytes(atMost: count))
-        } catch {
-            try Task.checkCancellation()
-            return nil
-        }
     }
 
     private func push(

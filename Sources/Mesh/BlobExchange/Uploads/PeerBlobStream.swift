@@ -55,7 +55,7 @@ actor PeerBlobStream {
         }
         var head = HTTPRequest.peer(.get, PeerPath.blob(blob))
         if position > 0 { head.headerFields[.range] = "bytes=\(position)-" }
-        let (answer, opened) = try await links.stream(to: holder.address).exchange(head, pace: PeerTimeouts.bytes)
+        let (answer, opened) = try await links.stream(to: holder.address).request(head, pace: PeerTimeouts.bytes)
         guard answer.status == (position > 0 ? .partialContent : .ok), let piece = try await opened.next() else {
             throw TransientNodeError("\(holder.name) does not serve \(blob) from byte \(position)")
         }

@@ -89,7 +89,7 @@ package struct PeerRegistries: MissingContents {
     ) async throws {
         var head = HTTPRequest.peer(.get, path)
         if offset > 0 { head.headerFields[.range] = "bytes=\(offset)-" }
-        let (answer, body) = try await links.stream(to: holder.address).exchange(head, pace: PeerTimeouts.bytes)
+        let (answer, body) = try await links.stream(to: holder.address).request(head, pace: PeerTimeouts.bytes)
         guard answer.status.kind == .successful else {
             throw Unreachable(description: "\(holder.name) returned HTTP \(answer.status.code)")
         }
@@ -104,7 +104,7 @@ package struct PeerRegistries: MissingContents {
     }
 
     private func list(of holder: PeerLayers.Holder, _ path: String, bytesMax: Int) async throws -> ListAnswer? {
-        let (head, body) = try await links.stream(to: holder.address).exchange(
+        let (head, body) = try await links.stream(to: holder.address).request(
             .peer(.get, path), deadline: PeerTimeouts.registryTimeMax)
         defer { body.abandon() }
         switch head.status {
@@ -134,7 +134,7 @@ package struct PeerRegistries: MissingContents {
         do {
             var head = HTTPRequest.peer(method, path)
             head.headerFields[.accept] = "*/*"
-            return try await links.stream(to: holder.address).exchange(head, deadline: PeerTimeouts.registryTimeMax)
+            return try await links.stream(to: holder.address).request(head, deadline: PeerTimeouts.registryTimeMax)
         } catch is CancellationError {
             throw CancellationError()
         } catch { return nil }

@@ -31,9 +31,8 @@ function nodeRow({ status, health, diskBytes, freeBytes = 0 }) {
         status.emulatedPlatforms.length ? ` + ${status.emulatedPlatforms.length} emulated` : "",
     );
     emulated.title = status.emulatedPlatforms.join(", ");
-    // An older version has neither the call for its disk nor that for a viewer's records.
     const isPartial = status.version && diskBytes === undefined;
-    const fault = plain(status.fault) || (isPartial ? "Too old or too slow: its builds may be missing here." : "");
+    const fault = plain(status.fault) || (isPartial ? "Too slow: its builds may be missing here." : "");
     const load = `${status.running} of ${status.slots}${status.waiting ? `, ${status.waiting} waiting` : ""}`;
     return row(status.name, [
         [element("b", "", status.name), element("span", "muted", ` ${plain(status.address)}`)],

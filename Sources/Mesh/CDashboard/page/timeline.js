@@ -116,7 +116,7 @@ export class Timeline {
     /** @returns {string} */
     get #whyEmpty() {
         if ([...this.#model.stages.values()].some((stage) => stage.run + stage.publish > 0))
-            return "This build's client is too old to record a timeline.";
+            return "The record of this build has no timeline.";
         return this.#model.isRunning ? "No stage has started yet." : "No stage was run or published.";
     }
 

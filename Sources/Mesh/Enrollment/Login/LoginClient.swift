@@ -108,6 +108,8 @@ package struct LoginClient: Sendable {
             throw unconfigured
         } catch let failure as TransportFailure {
             throw TransientError("\(node): \(failure)")
+        } catch let mismatch as TransientNodeError {
+            throw UsageError("\(node): \(mismatch)")
         } catch let refusal as UsageError where "\(refusal)".hasSuffix(JoinService.unknownPathText) {
             throw unconfigured
         }

@@ -30,12 +30,11 @@ package enum AvailabilityPacket: Sendable {
         static let version: UInt8 = 6
     }
 
-    /// Whether `bytes` claim to be one: packets of membership are told from these by their second byte.
-    package static func isOne(_ bytes: [UInt8]) -> Bool { bytes.count > 1 && Kind(rawValue: bytes[1]) != nil }
+    /// Whether `bytes` claim to be one: packets of membership are told from these by their first byte.
+    package static func isOne(_ bytes: [UInt8]) -> Bool { bytes.first.flatMap(Kind.init) != nil }
 
     package func encoded() -> [UInt8] {
         var writer = PacketWriter()
-        writer.byte(Packet.version)
         switch self {
         case .hash(let hash):
             writer.byte(Kind.hash.rawValue)
@@ -58,8 +57,6 @@ package enum AvailabilityPacket: Sendable {
     package init(_ bytes: [UInt8]) throws(Unreadable) {
         guard bytes.count <= Packet.bytesMax else { throw .tooMuch(.packet, limit: Packet.bytesMax) }
         var reader = PacketReader(bytes)
-        let version = try reader.byte()
-        guard version == Packet.version else { throw .otherVersion(version) }
         let code = try reader.byte()
         guard let kind = Kind(rawValue: code) else { throw .unknownKind(code) }
         var fields = Fields()

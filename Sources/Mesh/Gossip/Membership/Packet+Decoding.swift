@@ -37,8 +37,6 @@ extension Packet {
     package init(_ bytes: [UInt8]) throws(Unreadable) {
         guard bytes.count <= Self.bytesMax else { throw .tooMuch(.packet, limit: Self.bytesMax) }
         var reader = PacketReader(bytes)
-        let version = try reader.byte()
-        guard version == Self.version else { throw .otherVersion(version) }
         let code = try reader.byte()
         guard let kind = Kind(rawValue: code) else { throw .unknownKind(code) }
         var fields = Fields()

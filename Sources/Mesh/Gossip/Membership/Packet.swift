@@ -49,8 +49,6 @@ package struct Packet: Sendable {
         self.news = news
     }
 
-    /// The first byte of every packet.
-    package static let version: UInt8 = 1
     /// Bytes of a packet.
     package static let bytesMax = 256 * 1024
     /// Items of news in a packet.
@@ -75,7 +73,6 @@ package struct Packet: Sendable {
 
     package func encoded() -> [UInt8] {
         var writer = PacketWriter()
-        writer.byte(Self.version)
         writeBody(to: &writer)
         for item in news {
             switch item {
@@ -90,7 +87,7 @@ package struct Packet: Sendable {
     package var encodedCount: Int {
         var writer = PacketWriter()
         writeBody(to: &writer)
-        return news.reduce(1 + writer.bytes.count) { $0 + $1.encodedCount }
+        return news.reduce(writer.bytes.count) { $0 + $1.encodedCount }
     }
 
     private func writeBody(to writer: inout PacketWriter) {

@@ -6,8 +6,6 @@ package enum Unreadable: Error, Hashable, Sendable, CustomStringConvertible {
     case cutShort
     /// More than `limit` of what is named.
     case tooMuch(StaticName, limit: Int)
-    case otherVersion(UInt8)
-    /// A kind of packet that this release does not know: from a newer one.
     case unknownKind(UInt8)
     case missing(StaticName)
     case wrong(StaticName)
@@ -28,7 +26,6 @@ package enum Unreadable: Error, Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .cutShort: "it is truncated"
         case .tooMuch(let name, let limit): "`\(name.rawValue)` exceeds the limit of \(limit)"
-        case .otherVersion(let version): "unsupported version \(version)"
         case .unknownKind(let kind): "unsupported packet type \(kind)"
         case .missing(let name): "`\(name.rawValue)` is missing"
         case .wrong(let name): "`\(name.rawValue)` is invalid"

@@ -2,7 +2,7 @@
 import Wire
 
 /// A field is a key byte (tag * 2 + form), then a number (form 0, LEB128) or a length and so many bytes (form 1).
-/// A reader passes over tags that it doesn't know, so that newer peers may add some.
+/// A reader passes over tags that it doesn't know.
 package struct PacketWriter {
     package private(set) var bytes: [UInt8] = []
 

@@ -10,7 +10,7 @@ package protocol RecordSigner: Sendable {
     func isGenuine(_ signature: [UInt8], of message: [UInt8], by name: NodeName, key: [UInt8]) -> Bool
 }
 
-/// Bytes as their author signed them. Kept and passed on unchanged, with fields that only newer releases know.
+/// Bytes as their author signed them. Kept and passed on unchanged.
 package struct SignedBytes: Hashable, Sendable {
     /// Bytes of a signature.
     package static let signatureBytesMax = 128

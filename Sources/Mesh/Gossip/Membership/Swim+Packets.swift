@@ -6,13 +6,7 @@ extension Swim {
             receive(try Packet(bytes), from: peer)
         } catch {
             counts.unreadablePackets += 1
-            if case .otherVersion(let version) = error {
-                warn(
-                    .otherVersion, peer, "uses membership protocol version \(version); this node uses \(Packet.version)"
-                )
-            } else {
-                warn(.unreadablePacket, peer, "sent a malformed packet: \(error)")
-            }
+            warn(.unreadablePacket, peer, "sent a malformed packet: \(error)")
         }
     }
 

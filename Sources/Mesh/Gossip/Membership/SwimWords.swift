@@ -65,7 +65,7 @@ extension Swim {
     package struct Warning: Hashable, Sendable {
         /// Each kind is told once in a `Timing.retryInterval`; `counts` has them all.
         package enum Kind: Hashable, Sendable {
-            case wrongSignature, unreadablePacket, otherVersion, tooManyMembers, standstill
+            case wrongSignature, unreadablePacket, tooManyMembers, standstill
             /// Told when it begins and when it ends.
             case clock
         }

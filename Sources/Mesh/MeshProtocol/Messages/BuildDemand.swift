@@ -3,9 +3,6 @@ package import RPC
 import Scheduling
 
 package struct BuildDemand: Hashable, Sendable {
-    /// The first version of the mesh protocol that has the call.
-    package static let version: UInt32 = 5
-
     package let build: String
     /// This node's share of the ready stages that wait in the client.
     package let backlog: Int

@@ -38,7 +38,7 @@ package struct BuildSummary: Hashable, Sendable {
     /// At this moment: stages that run or are being published, and those that are ready and have no slot.
     package var activeStages: UInt32 = 0
     package var queuedStages: UInt32 = 0
-    /// As `CertifiedJob` has them; empty without an OIDC login. Older nodes drop them.
+    /// As `CertifiedJob` has them; empty without an OIDC login.
     package var job = ""
     package var branch = ""
     /// `CachePartition.scope`, and the repository's path at the login's issuer. Both are empty without a scope.
@@ -50,7 +50,7 @@ package struct BuildSummary: Hashable, Sendable {
     package var source = ""
     /// The first of the images that were asked for.
     package var images: [String] = []
-    /// Nil unless a server built it. Older nodes drop it.
+    /// Nil unless a server built it.
     package private(set) var origin: BuildOrigin?
     /// Equal for the targets of one bake, and hashed as `id` is. Without an origin it is `id`.
     package private(set) var groupID: String
@@ -91,7 +91,7 @@ package struct BuildCounts: Hashable, Sendable {
     package var slotMilliseconds: UInt64 = 0
     /// Of the uncompressed layers of the steps in `built`.
     package var builtBytes: UInt64 = 0
-    /// False if an older client or node left out the two numbers above.
+    /// False in records of weft 0.3.0 and earlier, which lack the two numbers above.
     package var hasUsage = false
 
     package init() {}

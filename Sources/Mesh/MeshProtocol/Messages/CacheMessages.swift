@@ -187,8 +187,6 @@ package struct CacheMountTransfer: Message, Hashable, Sendable {
     package let need: CacheMountNeed
     /// In an offer: when steps used the cache and how long they took, as the store has it.
     package let history: [UInt8]
-    /// In a request: the receiver reads what follows the entry in a copy's header, which 0.3.0 has no room for.
-    package var wantsState = false
 
     package static let bytesMax = 256 << 10
 
@@ -204,7 +202,6 @@ package struct CacheMountTransfer: Message, Hashable, Sendable {
         fields.digest(2, directory)
         fields.message(3, need)
         fields.data(4, history)
-        fields.flag(5, wantsState)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -212,6 +209,5 @@ package struct CacheMountTransfer: Message, Hashable, Sendable {
             partition: try fields.text(1, "partition", max: CachePartition.bytesMax),
             directory: try fields.blobDigest(2, "directory"), need: try fields.message(3, "need"),
             history: try fields.data(4, "history", max: Self.bytesMax))
-        wantsState = try fields.flag(5, "wantsState")
     }
 }

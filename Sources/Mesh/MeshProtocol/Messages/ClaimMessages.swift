@@ -23,7 +23,7 @@ package struct ClaimQuery: Hashable, Sendable {
 
 package struct ClaimAnswers: Hashable, Sendable {
     package let answers: [ClaimAnswer]
-    /// Others wait for a stage that the claimant makes. An older home does not say it.
+    /// Others wait for a stage that the claimant makes.
     package let isAwaited: Bool
 
     package init(answers: [ClaimAnswer], isAwaited: Bool = false) {

@@ -3,8 +3,6 @@ package import RPC
 import Stages
 
 package struct DurationQuery: Hashable, Sendable {
-    /// The first version of the mesh protocol that has the call.
-    package static let version: UInt32 = 8
     /// Bytes of an encoded `DurationBook` on a node or in a message: about 20,000 entries.
     package static let bookBytesMax = 1 << 20
 

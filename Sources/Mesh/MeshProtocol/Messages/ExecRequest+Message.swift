@@ -78,14 +78,14 @@ extension AwaitedLayer: Message {
 extension StepOrigins: Message {
     package func write(to fields: inout FieldWriter) {
         fields.text(1, present: platform)
-        fields.texts(2, saltedBelow.map(\.messageText))
+        fields.texts(2, below.map(\.messageText))
         fields.messages(3, sources.sorted { $0.key < $1.key }.map { SourceWords($0.key, $0.value) })
         fields.digest(4, salt)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         let platform = try fields.optionalText(1, "platform", max: WireName.nodeBytesMax)
-        var below = try fields.texts(2, "below").map(DigestWord.text)
+        let below = try fields.texts(2, "below").map(DigestWord.text)
         var sources: [StageIndex: [DigestWord]] = [:]
         for source in try fields.messages(3, "sources", as: SourceWords.self) {
             guard sources.updateValue(source.words, forKey: source.stage) == nil else {
@@ -93,9 +93,6 @@ extension StepOrigins: Message {
             }
         }
         let salt = try fields.optionalBlobDigest(4, "salt")
-        if let salt, below.popLast() != .text(salt.description) {
-            throw MessageError("salt", .invalid("is not the last word of what is below"))
-        }
         self.init(platform: platform, below: below, sources: sources, salt: salt)
         guard isWellFormed else { throw MessageError("origins", .invalid("include an invalid digest")) }
     }
@@ -161,7 +158,6 @@ extension StageResult: Message {
         let layer: LayerID? = try fields.optionalMessage(1, "layer")
         let source = try fields.optionalText(2, "pulledFrom", max: WireName.nodeBytesMax)
         let nanoseconds: Int64 = try fields.count(3, "duration")
-        // Where the bytes came from is only told to people: a source that only a newer version knows is none.
         self.init(
             layer: layer, pulledFrom: source.flatMap(BaseSource.init(rawValue:)), duration: .nanoseconds(nanoseconds),
             statement: try fields.optionalMessage(4, "statement"), isCached: try fields.flag(5, "isCached"))

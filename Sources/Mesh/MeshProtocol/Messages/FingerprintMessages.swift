@@ -5,9 +5,6 @@ package import RPC
 import Stages
 
 package struct FingerprintQuery: Hashable, Sendable {
-    /// The first version of the mesh protocol that has the call.
-    package static let version: UInt32 = 10
-
     package let partition: String
     /// A hash of what identifies the image.
     package let image: BlobDigest

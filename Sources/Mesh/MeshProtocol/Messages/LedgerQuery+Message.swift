@@ -22,12 +22,7 @@ extension LedgerQuery.Question: Message {
     package func write(to fields: inout FieldWriter) {
         switch self {
         case .voters: fields.group(1) { _ in }
-        case .publications(let digest):
-            fields.group(2) { fields in
-                fields.digest(1, digest)
-                // Without it a voter of an earlier version answers from a copy that may be old.
-                fields.flag(2, true)
-            }
+        case .publications(let digest): fields.group(2) { $0.digest(1, digest) }
         case .propose(let record, let version):
             fields.group(3) { fields in
                 fields.message(1, record)

@@ -8,7 +8,7 @@ package struct NeedsQuery: Hashable, Sendable {
     package let layers: [ShippedLayer]
     /// Names of nodes that have some of the objects, as the one who asks has sent them there.
     package let takers: [String]
-    /// The build that is going to send the objects that the node lacks. Empty from nodes and from older clients.
+    /// The build that is going to send the objects that the node lacks. It is empty from nodes.
     package let sender: String
     /// From a node: the answer has those of `objects` that are in none of these access lists, whatever the store has.
     package var accessLists: [String] = []

@@ -29,7 +29,6 @@ package struct NodeInfo: Hashable, Sendable {
     package let locksAddress: String
     /// Those that it has for Stapel stages.
     package var interpreters: Capabilities = []
-    /// Nil from a node that is too old to announce them.
     package var platforms: PlatformSupport?
     /// Of a stopping node: the peer that has taken over the results of its running builds; "" before that.
     package var successor = ""

@@ -5,9 +5,6 @@ package import RPC
 package import Stages
 
 package struct PatchQuery: Hashable, Sendable {
-    /// The oldest version of the mesh protocol that has this RPC.
-    package static let protocolVersion: UInt32 = 5
-
     package let build: String
     package let partition: String
     /// Diff ids of the image, lowest first.

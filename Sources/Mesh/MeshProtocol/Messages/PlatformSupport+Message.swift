@@ -23,7 +23,7 @@ extension PlatformSupport: Message {
 }
 
 extension FieldReader {
-    /// Skips names that this version cannot parse: no step of it can be for such a platform.
+    /// Skips a name that is no platform, since no step can be for it.
     fileprivate mutating func platforms(_ tag: Int, _ name: String) throws(MessageError) -> [Platform] {
         let names = try texts(tag, name)
         guard names.count <= PlatformSupport.platformsMax else {

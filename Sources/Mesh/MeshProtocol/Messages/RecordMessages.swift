@@ -30,16 +30,13 @@ package struct BuildFilter: Hashable, Sendable {
     package var isRunning = false
     /// Unix milliseconds.
     package var startedSince: Int64 = 0
-    /// `limit` counts groups, and `idPrefix` also matches their IDs. Older nodes ignore it, and have no groups.
+    /// `limit` counts groups, and `idPrefix` also matches their IDs.
     package var isByGroup = false
 
     package init(limit: Int) { self.limit = limit }
 }
 
 package enum RecordQuery: Hashable, Sendable {
-    /// The first version of the mesh protocol that has the call.
-    package static let version: UInt32 = 5
-
     /// Idempotent. Only the primary replica counts the build in its metrics.
     case append(BuildSummary, [RecordChunk], isPrimary: Bool)
     case list(BuildFilter)
@@ -54,7 +51,7 @@ package struct RecordAnswer: Hashable, Sendable {
     package let builds: [BuildSummary]
     /// After `read`, the bytes. After `append`, the end of each stream that accepts more.
     package let chunks: [RecordChunk]
-    /// After `list`, in Unix milliseconds: the node has deleted no record that was written later. 0 from older nodes.
+    /// After `list`, in Unix milliseconds: the node has deleted no record that was written later.
     package var deletedUntil: Int64 = 0
 
     package init(builds: [BuildSummary] = [], chunks: [RecordChunk] = []) {

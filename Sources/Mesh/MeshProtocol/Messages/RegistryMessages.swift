@@ -57,7 +57,6 @@ extension RegistryFinding: Message {
         let host = try fields.text(1, "host")
         let isMirror = try fields.flag(2, "isMirror")
         let step = try fields.text(3, "step")
-        // A step that only a newer version knows is still a failure.
         self.init(
             host: host, isMirror: isMirror, failedStep: step.isEmpty ? nil : Step(rawValue: step) ?? .connection,
             detail: try fields.text(4, "detail"), fix: try fields.text(5, "fix"))

@@ -26,7 +26,7 @@ package struct LayerQuery: Hashable, Sendable {
     package let diffIDs: [BlobDigest]
     /// What the node gave before was damaged: it looks at its disk first.
     package let isDoubted: Bool
-    /// Format and level, such as `zstd:3`; nil for the standard gzip. Older nodes ignore it.
+    /// Format and level, such as `zstd:3`; nil for the standard gzip.
     package let compression: String?
     /// The blob to answer with if the node has the layer in it, whatever its compression.
     package let preferred: BlobDigest?
@@ -50,8 +50,7 @@ package struct LayerBlob: Hashable, Sendable {
     package let diffID: BlobDigest
     package let blob: BlobDigest
     package let byteCount: Int64
-    /// The setting that the blob satisfies, as in the query. Nil for a preferred blob, and from older nodes, whose blob
-    /// may have any format.
+    /// The setting that the blob satisfies, as in the query. Nil for a preferred blob.
     package let compression: String?
     /// An encoded `LayerList`. With it, `blob` and `byteCount` describe the layer's tar, which the node does not serve.
     package var list: [UInt8]?
@@ -108,7 +107,6 @@ extension LayerQuery: Message {
         fields.flag(2, isDoubted)
         fields.text(3, present: compression)
         fields.digest(4, preferred)
-        // Nodes of 0.3.0 ask for a delta layer with field 5, and get the whole one.
         fields.flag(6, acceptsList)
     }
 
@@ -127,7 +125,6 @@ extension LayerBlob: Message {
         fields.digest(2, blob)
         fields.count(3, byteCount)
         fields.text(4, present: compression)
-        // Nodes of 0.3.0 name the base of a delta layer in field 5.
         fields.data(6, present: list)
         fields.messages(7, largeContents)
     }

@@ -19,14 +19,12 @@ package struct ShippedRequest: Sendable {
     package internal(set) var partition: String
     /// From a server, `CertifiedPeer.actor` of the caller that it builds for. Otherwise empty.
     package var caller = ""
-    /// The rest of the shard: the node makes them after this one, on what it made. A node of a version that does not know of
-    /// them makes this one only, and is asked again.
+    /// The rest of the shard: the node makes them after this one, on what it made.
     package internal(set) var following: [ShippedRequest]
-    /// The groups whose builds share slots as one, the widest first: a server's caller, and that caller's command. Older nodes
-    /// ignore them.
+    /// The groups whose builds share slots as one, the widest first: a server's caller, and that caller's command.
     package internal(set) var groups: [String]
 
-    /// The mirrors from which the client reads the order's bases. Older nodes ignore them, and ask the registries.
+    /// The mirrors from which the client reads the order's bases.
     package var mirrors: ClientMirrors = [:]
     /// With it, `order.parent` and `layers` lack their lowest layers.
     package internal(set) var earlier: EarlierLayers?
@@ -65,12 +63,12 @@ package struct ShardOutcome: Sendable {
 package enum StageOutcome: Sendable {
     case made(StageResult)
     case failed(message: String, isRetryable: Bool)
-    /// All of the node's memory, so many bytes, was not enough. Older clients read it as a failure without a retry.
+    /// All of the node's memory, so many bytes, was not enough.
     case outOfMemory(message: String, memory: Int64)
     case stopped
     /// The node could not fetch a base: whoever may can send it, and ask again.
     case unsupplied(message: String)
-    /// As `CacheMountUnavailable`. Only a step that states needs ends so, and older clients state none.
+    /// As `CacheMountUnavailable`. Only a step that states needs ends so.
     case lacksCache(message: String)
     /// The node drains or is full: give the order to another.
     case refused(reason: String)

@@ -58,7 +58,7 @@ extension Transfer: Message {
     }
 }
 
-/// Nil: an event of a newer version, which this one can't show.
+/// An event of a kind that nodes do not send is read as nil.
 private struct SentEvent: Message {
     let event: BuildEvent?
 

@@ -61,14 +61,12 @@ extension ImportSelection: Message {
         fields.text(1, add)
         fields.texts(2, includes)
         fields.texts(3, excludes)
-        fields.flag(4, hasRsyncGlobs)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             add: try fields.imagePath(1, "add"), includes: try fields.texts(2, "includes"),
             excludes: try fields.texts(3, "excludes"))
-        hasRsyncGlobs = try fields.flag(4, "hasRsyncGlobs")
     }
 }
 

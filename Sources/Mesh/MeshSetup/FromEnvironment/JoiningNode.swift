@@ -88,7 +88,7 @@ struct JoiningNode {
         try ClientConfig(issued: enrolled.issued, key: enrolled.key, authority: client.authority)
             .writeCertificates(to: node.directory)
         let membership = SetupState.Membership(
-            name: name, host: node.host.description, isVoter: isVoter, isPool: response.isPool == true,
+            name: name, host: node.host.description, isVoter: isVoter, isPool: response.isPool,
             nodes: response.nodes, config: response.config.filter { SharedConfig.keys.contains($0.key) })
         try SetupState(membership).write(to: node.directory)
         logger.notice("joined the mesh as \(name)", metadata: ["address": "\(node.address)"])

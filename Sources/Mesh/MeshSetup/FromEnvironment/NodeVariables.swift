@@ -82,7 +82,7 @@ struct NodeVariables: Sendable {
         return try NodeInstallation(options, host: host)
     }
 
-    /// YAML by key path. The extra config cannot have `ledger`, and an older release does not start with `policy` there.
+    /// YAML by key path. The extra config cannot have `ledger`.
     func configValues(isVoter: Bool) -> [String: String] {
         [
             "ledger.quota": isVoter ? self["LEDGER_QUOTA"] : nil, "ledger.repos": self["LEDGER_REPOS"],

@@ -65,7 +65,7 @@ package final class CacheMountExchange: Sendable {
                 try await withTaskExecutorPreference(threads) {
                     try await Deadline.within(CacheMountFetcher.transferTimeMax, otherwise: CacheMountFetcher.timeout) {
                         guard let copy = held.take() else { return }
-                        try await body.write(frame: transfer.wantsState ? copy.header : copy.shortHeader)
+                        try await body.write(frame: copy.header)
                         try await Self.send(copy, incoming, into: body)
                     }
                 }
@@ -146,12 +146,12 @@ package final class CacheMountExchange: Sendable {
         }
     }
 
-    /// False when the peer declines. A node before protocol version 7 does not know the route.
+    /// False when the peer declines.
     private func offer(_ request: CacheMountRequest, to peer: NodePlace) async throws -> Bool {
         let outgoing = Body()
         try await outgoing.write(frame: CacheMountTransfer(request, history: caches.history(of: request)).encoded)
         outgoing.finish()
-        let (head, body) = try await links.stream(to: peer.address).exchange(
+        let (head, body) = try await links.stream(to: peer.address).request(
             .peer(.post, PeerPath.cacheOffers), body: outgoing)
         let text = await PeerLinks.text(of: body, head)
         if head.status != .ok {

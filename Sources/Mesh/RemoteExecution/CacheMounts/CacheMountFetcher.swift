@@ -54,10 +54,9 @@ package struct CacheMountFetcher: CacheMountPeers {
         }
         let outgoing = Body()
         defer { outgoing.finish() }
-        var transfer = CacheMountTransfer(request)
-        transfer.wantsState = true
+        let transfer = CacheMountTransfer(request)
         try await outgoing.write(frame: transfer.encoded)
-        let (head, body) = try await links.stream(to: address).exchange(.peer(.post, PeerPath.caches), body: outgoing)
+        let (head, body) = try await links.stream(to: address).request(.peer(.post, PeerPath.caches), body: outgoing)
         defer { body.abandon() }
         guard head.status == .ok else { throw CacheMountUnavailable(await PeerLinks.text(of: body, head)) }
         var incoming = FrameReader(body)

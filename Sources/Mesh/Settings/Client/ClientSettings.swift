@@ -13,8 +13,6 @@ package struct ClientSettings: Equatable, Sendable {
     /// At least one.
     package var join: [Endpoint]
     package var buildClass: String
-    /// A server sets it for the builds of callers with a scope.
-    package var servesScopes = false
     package let workHere: Work
     /// Stages at once on this host.
     package let slots: Int

@@ -60,18 +60,13 @@ struct CacheMountLocations: Sendable {
     /// By cache and write, the newest generations in which a node ever reported it at all, and with intact files.
     private var reported: [BlobDigest: [BlobDigest: (any: Int64, intact: Int64)]] = [:]
 
-    mutating func note(
-        _ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery, _ writers: CacheMountWriters
-    ) {
+    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery) {
         for item in query.items {
             asked[item.cache, default: []].append(Set(item.writes))
             for (node, report) in reports.sorted(by: { $0.key.raw < $1.key.raw }) {
-                var copies = report.items.filter { $0.cache == item.cache }.flatMap(\.copies)
-                if !writers.tracksWrites(node), report.warmth.keys.contains(where: { $0.cache == item.cache }) {
-                    copies = [CacheMountCopy()]
-                    copies[0].untrackedUntil = .max
+                for copy in report.items.filter({ $0.cache == item.cache }).flatMap(\.copies) {
+                    add(copy, at: node, in: item.cache)
                 }
-                for copy in copies { add(copy, at: node, in: item.cache) }
             }
         }
     }
@@ -95,10 +90,7 @@ struct CacheMountLocations: Sendable {
             known[item.cache]?.removeAll { known in
                 let ids = known.copy.writes + known.copy.missing
                 let isAffected = ids.contains(where: item.writes.contains) || known.copy.untrackedUntil != nil
-                // An older node can't be asked, so what is known of it holds while it is there.
-                guard writers.nodes[known.node] == nil || isAffected && writers.tracksWrites(known.node) else {
-                    return false
-                }
+                guard writers.nodes[known.node] == nil || isAffected else { return false }
                 doubted.formUnion(ids)
                 return true
             }

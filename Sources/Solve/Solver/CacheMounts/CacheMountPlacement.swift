@@ -37,22 +37,20 @@ struct CacheMountPlacement {
         let workers = writers.workers
         var allowed = workers
         var savings = [Scheduler.NodeID: Int64]()
-        for need in all where need.writes.isEmpty ? renewals.generation(of: need.cache.id) > 0 : true {
-            var able = workers.filter(writers.tracksWrites)
-            if !need.writes.isEmpty, let holders = need.holders, !holders.nodes.isEmpty {
-                let own = workers.intersection(holders.nodes)
-                let mustWait = !own.isEmpty && (holders.senders.isEmpty || setbacks >= Self.setbacksBeforeWaiting)
-                able = mustWait ? own : own.union(workers.filter(writers.movesCopies))
-                let time = Self.moveTimeMin + holders.moveTime + (setbacks > 1 ? patience : 0)
-                let warmth = warmCaches.benefit(of: [need.cache.use])?.savings ?? [:]
-                let least = own.map { warmth[$0] ?? 0 }.min() ?? 0
-                for node in own {
-                    savings[node, default: 0] += (mustWait ? Self.hour : time) * 1_000_000 + (warmth[node] ?? 0) - least
-                }
+        for need in all where !need.writes.isEmpty {
+            guard let holders = need.holders, !holders.nodes.isEmpty else { continue }
+            let own = workers.intersection(holders.nodes)
+            let mustWait = !own.isEmpty && (holders.senders.isEmpty || setbacks >= Self.setbacksBeforeWaiting)
+            let able = mustWait ? own : own.union(workers.filter(writers.movesCopies))
+            let time = Self.moveTimeMin + holders.moveTime + (setbacks > 1 ? patience : 0)
+            let warmth = warmCaches.benefit(of: [need.cache.use])?.savings ?? [:]
+            let least = own.map { warmth[$0] ?? 0 }.min() ?? 0
+            for node in own {
+                savings[node, default: 0] += (mustWait ? Self.hour : time) * 1_000_000 + (warmth[node] ?? 0) - least
             }
             if !allowed.isDisjoint(with: able) { allowed.formIntersection(able) }
         }
-        guard allowed != workers || all.contains(where: { !$0.writes.isEmpty }) else { return warm }
+        guard all.contains(where: { !$0.writes.isEmpty }) else { return warm }
         var benefit = Scheduler.CacheBenefit(
             savings: (savings.isEmpty ? warm?.savings ?? [:] : savings).filter { allowed.contains($0.key) })
         benefit.needsData = true
@@ -67,8 +65,7 @@ struct CacheMountPlacement {
         stated.fallback = holders.isComplete ? .none : holders.nodes.isEmpty ? .empty : .standIn
         stated.holders = senders.compactMap { writers.nodes[$0]?.name }
         stated.patience = senders.contains(where: writers.hasSlots) ? patience : Self.patienceMax
-        let canStart =
-            holders.nodes.isEmpty ? writers.tracksWrites(node) : writers.movesCopies(node) && !senders.isEmpty
+        let canStart = holders.nodes.isEmpty || writers.movesCopies(node) && !senders.isEmpty
         return need.holders != nil && (canStart || holders.nodes.contains(node))
     }
 

@@ -35,7 +35,7 @@ struct CacheMountPlan: Sendable {
         -> CacheMountQuery?
     {
         table.note(reports, now: writers.now)
-        locations.note(reports, for: query, writers)
+        locations.note(reports, for: query)
         guard renewals.note(reports, for: query) else { return nil }
         var next = query
         for index in next.items.indices {
@@ -190,7 +190,7 @@ struct CacheMountPlan: Sendable {
         let stated = sent[job] ?? []
         let query = CacheMountQuery(refreshing: stated)
         locations.forget(query, writers)
-        locations.note(reports, for: query, writers)
+        locations.note(reports, for: query)
         let isHard =
             misplaced.remove(job) != nil ? wasKnown : stated.allSatisfy { $0.writes.isEmpty || $0.holders.isEmpty }
         return readers.noteSetback(of: index, isHard: isHard)

@@ -190,13 +190,8 @@ struct CacheMountWriters {
 
     // MARK: Nodes
 
-    /// Nodes before protocol version 7 record no writes, and give each step their only copy.
-    func tracksWrites(_ node: Scheduler.NodeID) -> Bool {
-        node == BuildMachine.ownNode || nodes[node]?.capacity.versions.upperBound ?? 0 >= ProtocolVersion.cacheCopies
-    }
-
     /// The client neither sends nor fetches copies.
-    func movesCopies(_ node: Scheduler.NodeID) -> Bool { node != BuildMachine.ownNode && tracksWrites(node) }
+    func movesCopies(_ node: Scheduler.NodeID) -> Bool { node != BuildMachine.ownNode && nodes[node] != nil }
 
     func hasSlots(_ node: Scheduler.NodeID) -> Bool { nodes[node]?.capacity.run ?? 0 > 0 }
 

@@ -16,7 +16,6 @@ struct CacheRuleStory {
     private let capacity: Scheduler.NodeCapacity
     /// Nothing is lost in it, so no step may miss a file.
     private let isLossless: Bool
-    private let hasOlderNode: Bool
     private let hasWorkingClient: Bool
     private var random: SeededGenerator
     private var projects: [MountProject]
@@ -35,24 +34,20 @@ struct CacheRuleStory {
         world = SimulatedWorld(seed: seed, clock: clock, faults: .none)
         nodeCount = 2 + random.below(3)
         isLossless = random.chance(40)
-        hasOlderNode = random.chance(25)
         hasWorkingClient = !isLossless && random.chance(25)
-        let older = ignoresNeeds ? (0...nodeCount).map { $0 == 0 ? "" : "n\($0)" } : hasOlderNode ? ["n1"] : []
-        caches = SimulatedCaches(world, older: Set(older))
+        let careless = ignoresNeeds ? (0...nodeCount).map { $0 == 0 ? "" : "n\($0)" } : []
+        caches = SimulatedCaches(world, older: Set(careless))
         capacity = Scheduler.NodeCapacity(run: 1 + random.below(2), transfer: 2)
-        // Which published stage an older node's copy belongs to is judged by times, which fails when a newer copy is lost.
-        let mayBeStaged = isLossless || !hasOlderNode
-        // An older node records no overwrites.
-        let overwrites = !hasOlderNode && random.chance(50)
-        projects = ["a", "b"].map { MountProject($0, mayBeStaged: mayBeStaged, overwrites: overwrites, &random) }
+        let overwrites = random.chance(50)
+        projects = ["a", "b"].map { MountProject($0, overwrites: overwrites, &random) }
         self.random = random
     }
 
     /// A build may fail when files are lost during its one retry. The next one, on a calm mesh, must not.
     private mutating func commit() async {
         for index in projects.indices { projects[index].edit(&random) }
-        // The first node stays. An older one can't fetch, so beside it the second stays, too.
-        let happenings = (1...nodeCount).dropFirst(hasOlderNode ? 2 : 1).filter { _ in random.chance(50) }.map { node in
+        // The first node stays.
+        let happenings = (1...nodeCount).dropFirst().filter { _ in random.chance(50) }.map { node in
             (
                 node, Duration.milliseconds(random.below(6_000)),
                 isLossless ? .drain : [Happening.drain, .kill, .evict][random.below(3)]
@@ -102,10 +97,7 @@ struct CacheRuleStory {
     private func arriving(_ arrival: NodeArrival) -> NodeArrival {
         var arrival = arrival
         if arrival.id == BuildMachine.ownNode, !hasWorkingClient { arrival.capacity.run = 0 }
-        if arrival.name == "n1", hasOlderNode { arrival.capacity.versions = 1...ProtocolVersion.cacheCopies - 1 }
-        guard arrival.id != BuildMachine.ownNode, arrival.capacity.versions.contains(ProtocolVersion.slotOffers) else {
-            return arrival
-        }
+        guard arrival.id != BuildMachine.ownNode else { return arrival }
         arrival.capacity.offersSlots = true
         return NodeArrival(
             id: arrival.id, name: arrival.name, capacity: arrival.capacity,
@@ -140,10 +132,10 @@ private struct MountProject {
     private let overwrites: Bool
     private var earlier: [[Int]] = []
 
-    init(_ name: String, mayBeStaged: Bool, overwrites: Bool, _ random: inout SeededGenerator) {
+    init(_ name: String, overwrites: Bool, _ random: inout SeededGenerator) {
         self.overwrites = overwrites
         self.name = name
-        isStaged = random.chance(40) && mayBeStaged
+        isStaged = random.chance(40)
         cache = random.chance(70) ? "shared" : name
         verb = random.chance(80) ? "read" : "try"
         // Branches, which COPYs then join, and a last RUN.

@@ -32,11 +32,10 @@ struct CrowdStory: Sendable {
         return DrawnImage(name: name, isStaged: false, stages: stages)
     }
 
-    /// - Parameter protocols: what the nodes speak; nil for all versions.
-    func told(protocols: ClosedRange<UInt32>? = nil) throws -> SimulatedWorld {
+    func told(reportsWaits: Bool = true) throws -> SimulatedWorld {
         try Simulation.run(seed: seed, jobsMax: 5 * Simulation.jobsMax) { clock in
             let mesh = WholeMesh(
-                seed: seed, clock, nodes: nodeCount, faults: .none, checksSlots: true, protocols: protocols)
+                seed: seed, clock, nodes: nodeCount, faults: .none, checksSlots: true, reportsWaits: reportsWaits)
             await mesh.run {
                 await withDiscardingTaskGroup { group in
                     group.addTask { await mesh.slotRules?.watch(mesh.nodes) }

@@ -28,14 +28,13 @@ package final class DialledLinks: NodeLinks {
     private let state = Mutex(State())
 
     package init(
-        _ identity: PeerIdentity, in network: SimulatedNetwork, _ clock: MeshClock,
-        protocols: ClosedRange<UInt32>? = nil
+        _ identity: PeerIdentity, in network: SimulatedNetwork, _ clock: MeshClock
     ) {
         // As the sockets below the real ones: who says nothing for so long is gone.
         var limits = CallLimits()
         limits.aliveInterval = .seconds(2)
         limits.silenceMax = .seconds(6)
-        system = MeshSystem(name: identity.name, program: "1", clock: clock, limits: limits, protocols: protocols)
+        system = MeshSystem(name: identity.name, clock: clock, limits: limits)
         self.identity = identity
         self.network = network
         accepted = network.listen(identity)

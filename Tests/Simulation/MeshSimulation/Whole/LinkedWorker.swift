@@ -83,8 +83,7 @@ struct LinkedWorker: WorkerLink {
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         let name = client.newName()
-        // A simulated node of an older version runs today's code, so the fields that it would not know are dropped here.
-        let offersSlots = client.links.system.protocolVersion(of: address.host) ?? 0 >= ProtocolVersion.slotOffers
+        let offersSlots = client.slotRules?.reportsWaits ?? true
         let shipped = orders.map { order in
             var rooted = order.rooted
             rooted.isFinal = order.isFinal && offersSlots

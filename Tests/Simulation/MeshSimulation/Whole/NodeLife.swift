@@ -33,8 +33,7 @@ final class NodeLife: NodeServices {
     init(_ node: HostedNode, number: UInt64) {
         let (clock, name, world) = (node.clock, node.name, node.mesh.world)
         let links = DialledLinks(
-            PeerIdentity(name: name.text, role: .node, classes: []), in: node.mesh.network, MeshClock(clock),
-            protocols: node.mesh.protocols)
+            PeerIdentity(name: name.text, role: .node, classes: []), in: node.mesh.network, MeshClock(clock))
         let view = MeshView(own: name.text)
         let gossip = GossipLinks(links)
         self.node = node

@@ -93,10 +93,8 @@ extension SeededStory {
     /// More builds than slots: none of those is idle while a step waits.
     package static let crowdedMesh = SeededStory { try CrowdStory(seed: $0).told() }
 
-    /// The same on nodes that offer no slots, which breaks that rule.
-    package static let crowdedOlderMesh = SeededStory {
-        try CrowdStory(seed: $0).told(protocols: ProtocolVersion.oldest...ProtocolVersion.slotOffers - 1)
-    }
+    /// The same on nodes that report no queued steps, so that no offer moves one, which breaks that rule.
+    package static let crowdedMeshWithoutOffers = SeededStory { try CrowdStory(seed: $0).told(reportsWaits: false) }
 
     /// Of fifty nodes; as long as hundreds of the others.
     package static let greatMesh = SeededStory { seed in

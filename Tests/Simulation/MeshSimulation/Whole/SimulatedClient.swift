@@ -23,7 +23,7 @@ package final class SimulatedClient: Sendable {
     let platforms: MeshPlatforms?
     private let join: [PeerAddress]
     private let publisher: (any Publisher)?
-    private let slotRules: SlotRules?
+    let slotRules: SlotRules?
     private let names = Mutex(0)
 
     init(

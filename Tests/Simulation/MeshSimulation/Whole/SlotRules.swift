@@ -20,7 +20,13 @@ final class SlotRules: Sendable {
     private let world: SimulatedWorld
     private let state = Mutex(State())
 
-    init(_ world: SimulatedWorld) { self.world = world }
+    /// False where a story is to find idle slots: clients then do not hear that a step is queued.
+    let reportsWaits: Bool
+
+    init(_ world: SimulatedWorld, reportsWaits: Bool) {
+        self.world = world
+        self.reportsWaits = reportsWaits
+    }
 
     private var now: Duration { world.clock.now.elapsed }
 

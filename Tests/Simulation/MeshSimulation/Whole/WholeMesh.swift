@@ -10,8 +10,6 @@ package final class WholeMesh: Sendable {
     let starts: StartRules
     /// Nil where idle slots are not checked.
     let slotRules: SlotRules?
-    /// What the nodes speak; nil for all versions.
-    let protocols: ClosedRange<UInt32>?
     let claimLimits: ClaimLimits
     /// Nil: no host announces any.
     let platforms: MeshPlatforms?
@@ -27,13 +25,12 @@ package final class WholeMesh: Sendable {
     init(
         seed: UInt64, _ clock: SimulatedClock, nodes: Int, faults: Faults, claimLimits: ClaimLimits = ClaimLimits(),
         publisher: PublisherMaker? = nil, platforms: MeshPlatforms? = nil, checksSlots: Bool = false,
-        protocols: ClosedRange<UInt32>? = nil
+        reportsWaits: Bool = true
     ) {
         world = SimulatedWorld(seed: seed, clock: clock, faults: faults)
         network = SimulatedNetwork(seed: ~seed, clock)
         starts = StartRules(world)
-        slotRules = checksSlots ? SlotRules(world) : nil
-        self.protocols = protocols
+        slotRules = checksSlots ? SlotRules(world, reportsWaits: reportsWaits) : nil
         self.claimLimits = claimLimits
         self.publisher = publisher
         self.platforms = platforms

@@ -47,10 +47,9 @@ import Testing
         #expect(problem.hasPrefix("Dockerfile:2:1: ") && !problem.contains("token"))
     }
 
-    @Test func `is no pattern of the context, and needs a node that knows it`() throws {
+    @Test func `is no pattern of the context`() throws {
         let work = try #require(try copy("ADD a git://h/r /d/"))
         let id = try source("git://h/r").id
         #expect(work.patterns == ["a"] && work.repositories == [id])
-        #expect(ProtocolVersion.required(for: .copy(work), origins: nil, ignoresCache: false) == 4)
     }
 }

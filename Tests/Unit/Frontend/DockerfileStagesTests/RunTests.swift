@@ -114,14 +114,10 @@ import Testing
         #expect(rule.inputs.flatMap(\.words) == [.text(entry), .text("base")])
     }
 
-    @Test(arguments: [true, false]) func `only a RUN with host-gateway needs protocol version 3`(staged: Bool) throws {
-        for (entry, line, version) in [
-            ("h=host-gateway", "h:host-gateway", 3), ("host-gateway=[::1]", "host-gateway:::1", 1),
-        ] {
+    @Test(arguments: [true, false]) func `host-gateway is a word only as an address`(staged: Bool) throws {
+        for (entry, line) in [("h=host-gateway", "h:host-gateway"), ("host-gateway=[::1]", "host-gateway:::1")] {
             let image = try lower(recipe("FROM scratch\nCOPY a /\nRUN x\n", staged: staged, addHost: [entry]))
             #expect(image.runs()[0].hosts == [line])
-            let versions = image.stages.filter(\.work.changesFiles).map(\.protocolVersion)
-            #expect(versions == [1, UInt32(version)])
         }
     }
 

@@ -41,15 +41,4 @@ import Testing
         let stage = try lower(recipe("FROM base\nRUN x\n", staged: true, cacheVersion: "1")).stages.last
         #expect(stage?.origins?.salt == StepOrigins.salt(cacheVersion: "1") && stage?.origins?.salt != nil)
     }
-
-    @Test func `need protocol version 2 only where version 1 would get them wrong`() throws {
-        func stages(_ cacheVersion: String) throws -> [Stage] {
-            try lower(recipe("FROM scratch\nRUN x\nCOPY --link a /a\n", cacheVersion: cacheVersion)).stages
-        }
-        #expect(try stages("").map(\.protocolVersion) == [1, 1])
-        #expect(try stages("1").map(\.protocolVersion) == [1, 2])
-        var stage = try stages("")[0]
-        stage.ignoresCache = true
-        #expect(stage.protocolVersion == 2)
-    }
 }

@@ -105,21 +105,15 @@ import Testing
 
     @Test func `counts each of more builds than a node holds once, and names a node that fails`() async throws {
         let all: [BuildSummary] = (0..<12_000).map { measured($0, slotTime: 2) }
-        // An older node drops the usage.
-        let stripped: [BuildSummary] = all.prefix(100).map { summary in
-            var summary = summary
-            summary.counts.hasUsage = false
-            return summary
-        }
         let held: [String: [BuildSummary]] = [
-            "old": stripped, "a": Array(all.prefix(10_000)), "b": Array(all.suffix(10_000)),
+            "a": Array(all.prefix(10_000)), "b": Array(all.suffix(10_000)),
         ]
         let call: RecordCall = { node, query in
             guard let builds = held[node.name], case .list(let filter) = query else { throw TransientNodeError("down") }
             return RecordAnswer(builds: Array(builds.prefix(filter.limit)))
         }
         let address = PeerAddress(host: "localhost", port: 1)
-        let nodes = ["old", "a", "b", "c"].map { NodePlace(name: $0, address: address) }
+        let nodes = ["a", "b", "c"].map { NodePlace(name: $0, address: address) }
         let reader = RecordReader(nodes, call: call, clock: MeshClock(StoppedClock())) { _ in }
         let report = try await reader.usage(since: 0)
         #expect(report.total.builds == 12_000)

@@ -6,6 +6,7 @@ import HTTPTypes
 import Logging
 import NodeState
 import PKI
+import PeerConnections
 import Synchronization
 import TLS
 import TestSupport
@@ -49,7 +50,8 @@ import Transport
         let tls = TLSSettings.peers(.server, identity: identity, authorities: Array(signer.certificate.pem.utf8))
         let server = Server(claiming: claimed)
         let listener = try await Listener.bind(
-            address: "127.0.0.1", port: 0, tls: CurrentTLSContext(tls.acceptingTokens(true)), service: server,
+            address: "127.0.0.1", port: 0, tls: CurrentTLSContext(tls.acceptingTokens(true)),
+            service: VersionGate(before: server, of: "a", noting: IncompatibleHosts(), nil),
             limits: .peers, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let token = JoinToken(role: .client, fingerprint: pinned.certificate.fingerprint)
         var text = ""

@@ -138,12 +138,12 @@ struct DeskPair: Sendable {
 
     init(
         _ clock: SimulatedClock, seed: UInt64, leftRole: PeerIdentity.Role = .node, limits: CallLimits = CallLimits(),
-        time: Duration = .seconds(1), lines: Int = 0, rightProtocols: ClosedRange<UInt32>? = nil,
+        time: Duration = .seconds(1), lines: Int = 0,
         rightCard: NodeInfo = Drawn.card
     ) {
-        left = MeshSystem(name: "left", program: "1.0", clock: MeshClock(clock), limits: limits)
+        left = MeshSystem(name: "left", clock: MeshClock(clock), limits: limits)
         right = MeshSystem(
-            name: "right", program: "2.0", clock: MeshClock(clock), limits: limits, protocols: rightProtocols)
+            name: "right", clock: MeshClock(clock), limits: limits)
         (leftLink, rightLink) = SimulatedLink.pair(
             PeerIdentity(name: "left", role: leftRole, classes: []),
             PeerIdentity(name: "right", role: .node, classes: []), clock: clock, seed: seed)

@@ -1,4 +1,4 @@
-// The first and the last words on a link: versions, names, nonsense.
+// The first and the last words on a link: names, nonsense.
 import MeshProtocol
 import MeshSimulation
 import RPC
@@ -7,21 +7,6 @@ import TestSupport
 import Testing
 
 @Suite struct `A link between systems` {
-    @Test func `that share no version says at both ends who must be upgraded`() throws {
-        for seed in Seeds.first(20) {
-            let ends = try Simulation.run(seed: seed) { clock in
-                let pair = DeskPair(clock, seed: seed, rightProtocols: 13...14)
-                async let left = pair.left.serve(pair.leftLink)
-                async let right = pair.right.serve(pair.rightLink)
-                return [await left, await right]
-            }
-            let words =
-                "left (weft 1.0) supports versions 1 to 12 of the mesh protocol and right (weft 2.0) supports versions "
-                + "13 to 14 of the mesh protocol: upgrade left"
-            #expect(ends == [.unfit(words), .unfit(words)])
-        }
-    }
-
     @Test(arguments: [
         ("impostor", PeerIdentity.Role.node), (PeerIdentity.guest(of: "left"), PeerIdentity.Role.node),
         (PeerIdentity.guest(of: "right"), PeerIdentity.Role.client),
@@ -31,8 +16,8 @@ import Testing
             let (left, right) = SimulatedLink.pair(
                 PeerIdentity(name: "left", role: .node, classes: []),
                 PeerIdentity(name: "right", role: role, classes: []), clock: clock, seed: 1)
-            let one = MeshSystem(name: "left", program: "1", clock: MeshClock(clock))
-            let other = MeshSystem(name: name, program: "1", clock: MeshClock(clock))
+            let one = MeshSystem(name: "left", clock: MeshClock(clock))
+            let other = MeshSystem(name: name, clock: MeshClock(clock))
             async let end = one.serve(left)
             async let ignored = other.serve(right)
             return (await end, await ignored).0
@@ -47,11 +32,11 @@ import Testing
             let (ownLink, nodeLink) = SimulatedLink.pair(
                 PeerIdentity(name: name, role: .node, classes: ["default"]),
                 PeerIdentity(name: name, role: .node, classes: ["default"]), clock: clock, seed: 1)
-            let build = MeshSystem(name: PeerIdentity.guest(of: name), program: "1", clock: MeshClock(clock))
-            let node = MeshSystem(name: name, program: "1", clock: MeshClock(clock))
+            let build = MeshSystem(name: PeerIdentity.guest(of: name), clock: MeshClock(clock))
+            let node = MeshSystem(name: name, clock: MeshClock(clock))
             let desk = NodeService.open(DeskServices(clock, lines: 2), on: node)
             let (diary, ready) = (Diary(), Ready())
-            async let buildEnd = build.serve(ownLink) { _ in ready.set() }
+            async let buildEnd = build.serve(ownLink) { ready.set() }
             async let nodeEnd = node.serve(nodeLink)
             await ready.wait()
             await Self.order(from: build, at: name, diary)
@@ -122,8 +107,7 @@ import Testing
         #expect(most <= 4)
     }
 
-    /// Versions 1 to 1, program 1, name left.
-    private static let hello: [UInt8] = [1, 0x08, 1, 0x10, 1, 0x1a, 1, 0x31, 0x22, 4] + Array("left".utf8)
+    private static let hello: [UInt8] = [1, 0x0a, 4] + Array("left".utf8)
     /// All of a call but its number: node.card/1 at node, with 1 s left.
     private static let cardCall: [UInt8] =
         [0x12, 11] + Array("node.card/1".utf8) + [0x1a, 4] + Array("node".utf8) + [0x20, 0x80, 0x94, 0xeb, 0xdc, 3]

@@ -11,14 +11,13 @@ import Testing
     /// Runs a story between two desks, and gives what it wrote down.
     static func tell(
         seed: UInt64 = 1, leftRole: PeerIdentity.Role = .node, limits: CallLimits = CallLimits(),
-        time: Duration = .seconds(1), lines: Int = 0, rightProtocols: ClosedRange<UInt32>? = nil,
+        time: Duration = .seconds(1), lines: Int = 0,
         rightCard: NodeInfo = Drawn.card,
         _ story: @escaping @Sendable (DeskPair, SimulatedClock, Diary) async throws -> Void
     ) throws -> (lines: [String], ends: (left: LinkEnd, right: LinkEnd), pair: DeskPair) {
         try Simulation.run(seed: seed) { clock in
             let pair = DeskPair(
-                clock, seed: seed, leftRole: leftRole, limits: limits, time: time, lines: lines,
-                rightProtocols: rightProtocols, rightCard: rightCard)
+                clock, seed: seed, leftRole: leftRole, limits: limits, time: time, lines: lines, rightCard: rightCard)
             let diary = Diary()
             let ends = await pair.run { pair in
                 do { try await story(pair, clock, diary) } catch { diary.write("\(error)") }

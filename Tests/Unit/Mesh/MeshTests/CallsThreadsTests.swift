@@ -75,7 +75,7 @@ import Testing
 
     private static func pair() -> (systems: [MeshSystem], links: (left: SimulatedLink, right: SimulatedLink)) {
         let systems = ["left", "right"].map {
-            MeshSystem(name: $0, program: "1", clock: MeshClock(ContinuousClock()))
+            MeshSystem(name: $0, clock: MeshClock(ContinuousClock()))
         }
         let identities = systems.map { PeerIdentity(name: $0.name, role: .node, classes: []) }
         let links = SimulatedLink.pair(

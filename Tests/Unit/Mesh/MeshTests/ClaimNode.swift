@@ -42,7 +42,7 @@ final class ClaimNode: NodeServices {
     var isDown: Bool { state.withLock { $0.isDown } }
 
     init(_ number: Int, members: [Int], _ clock: SimulatedClock) {
-        let system = MeshSystem(name: "n\(number)", program: "1", clock: MeshClock(clock))
+        let system = MeshSystem(name: "n\(number)", clock: MeshClock(clock))
         let (seen, jumping) = (Seen(members), JumpingClock(source: clock))
         self.number = number
         self.system = system

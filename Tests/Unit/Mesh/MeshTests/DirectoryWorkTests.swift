@@ -1,41 +1,15 @@
-// What version 6 of the mesh protocol adds: contexts with Docker's rules.
+// Contexts with Docker's rules in messages.
 import Digests
 import MeshProtocol
 import RPC
 import Stages
 import Testing
 
-@Suite struct `Work of protocol version 6` {
+@Suite struct `A directory context in a message` {
     private let entry = ContextEntry(path: [0x61], kind: .file, digest: BlobDigest(of: [1]))
-
-    private func version(_ work: StageWork) -> UInt32 {
-        ProtocolVersion.required(for: work, origins: nil, ignoresCache: false)
-    }
 
     private func name(_ entries: [ContextEntry], _ folders: [ContextDirectory] = []) -> String {
         ShippedContext(key: .sources([]), entries: entries, folders: folders).name
-    }
-
-    @Test func `is any that reads a directory`() {
-        let source = ContentSource.directory("")
-        var copy = CopyWork(
-            source: source, patterns: ["a"], destination: "/", destinationIsDirectory: true, owner: nil, mode: nil,
-            excludes: [], keepsParents: false, isLinked: false, unpacksArchives: false)
-        copy.isRevised = true
-        let mounts: [RunMount] = [
-            .bind(from: source, source: "/", target: "/m", writable: false),
-            .cache(
-                id: "c", from: source, source: "/", target: "/m", sharing: .shared, readOnly: false, mode: nil,
-                uid: nil,
-                gid: nil),
-        ]
-        let runs = mounts.map {
-            StageWork.run(
-                RunWork(
-                    arguments: ["x"], environment: [], workingDirectory: "/", user: "", mounts: [$0], network: .host,
-                    hosts: [], script: nil, scriptName: nil))
-        }
-        #expect(([.copy(copy)] + runs).map(version) == [6, 6, 6])
     }
 
     @Test func `has these bytes`() throws {

@@ -7,8 +7,7 @@ import Synchronization
 import Testing
 
 @Suite struct `Golden frames` {
-    private static let hello: [UInt8] =
-        [1, 0x08, 1, 0x10, 1, 0x1a, 1] + Array("9".utf8) + [0x22, 4] + Array("left".utf8)
+    private static let hello: [UInt8] = [1, 0x0a, 4] + Array("left".utf8)
     private static let cardName: [UInt8] = [0x12, 11] + Array("node.card/1".utf8) + [0x1a, 4] + Array("node".utf8)
     private static let gossipName: [UInt8] = [0x12, 13] + Array("node.gossip/1".utf8) + [0x1a, 4] + Array("node".utf8)
 
@@ -36,9 +35,7 @@ import Testing
 
     private static func text(_ bytes: [UInt8]) -> String { Hexadecimal.text(bytes) }
 
-    /// Of versions 1 to 10, to a peer that speaks version 1 only.
-    private static let ownHello = text(
-        [1, 0x08, 1, 0x10, 12, 0x1a, 3] + Array("2.0".utf8) + [0x22, 5] + Array("right".utf8))
+    private static let ownHello = text([1, 0x0a, 5] + Array("right".utf8))
 
     @Test func `of a call that is answered`() throws {
         let (frames, end) = try Self.heard { link, _, _ in

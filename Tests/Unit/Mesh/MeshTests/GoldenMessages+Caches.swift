@@ -55,8 +55,7 @@ extension GoldenMessages {
         need.onOverwrite = .stop
         need.saving = 4
         need.hasPartners = true
-        var transfer = CacheMountTransfer(partition: "ci", directory: blob, need: need)
-        transfer.wantsState = true
+        let transfer = CacheMountTransfer(partition: "ci", directory: blob, need: need)
         var item = CacheMountQuery.Item(cache: blob, writes: [])
         item.job = need.job
         item.endsReservations = true

@@ -29,12 +29,6 @@ extension GoldenMessages {
         return StapelWork(git: [git], commands: commands)
     }
 
-    static var rsyncImportQuery: ImportQuery {
-        var selection = ImportSelection(add: "/a")
-        selection.hasRsyncGlobs = true
-        return ImportQuery(build: "b", partition: "ci", layers: [], selection: selection)
-    }
-
     static let patchQuery = PatchQuery(
         build: "b", partition: "ci", layers: [blob],
         check: PatchCheck(before: 1, after: 2, owner: "u", group: "g", conflicts: [[PathProbe([97], .metadataSet)]]))

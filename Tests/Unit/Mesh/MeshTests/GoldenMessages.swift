@@ -204,7 +204,7 @@ enum GoldenMessages {
 
     /// What the frames of a link are made of.
     static let frames: [(String, any Message)] = [
-        ("frame.hello", Hello(versions: 1...1, program: "9", name: "left")),
+        ("frame.hello", Hello(name: "left")),
         (
             "frame.call",
             CallRequest(
@@ -279,7 +279,6 @@ enum GoldenMessages {
             ("query", LayerQuery(diffIDs: [blob])),
             ("blobs", LayerBlobs(blobs: [LayerBlob(diffID: blob, blob: BlobDigest(of: [2]), byteCount: 9)])),
             ("import.query", importQuery),
-            ("import.rsync", rsyncImportQuery),
             ("work.stapel.keeping", StageWork.stapel(keepingStapel)),
             ("patch.query", patchQuery),
             ("patch.conflict", PatchAnswer.checked(conflict: 0)),

@@ -1,4 +1,4 @@
-// The bytes of every message as they were when a version was released: they never change, and are always read.
+// The bytes of every message as they are now. A change after a release needs a new `MeshVersion.current`.
 import Digests
 import Foundation
 import FuzzTargets
@@ -35,13 +35,7 @@ import Testing
         for (name, message) in Self.messages {
             #expect(bytes[name] == message.encoded, "\(name) \(Hexadecimal.text(message.encoded))")
         }
-        #expect(bytes.count == Self.messages.count + 2)
-    }
-
-    @Test func `about delta layers are read as those about whole layers`() throws {
-        let (bytes, blob) = (Dictionary(uniqueKeysWithValues: try Self.lines()), GoldenMessages.blob)
-        #expect(try LayerQuery(encoded: bytes["delta.query"] ?? []) == LayerQuery(diffIDs: [blob]))
-        #expect(try LayerBlob(encoded: bytes["delta.blob"] ?? []) == LayerBlob(diffID: blob, blob: blob, byteCount: 9))
+        #expect(bytes.count == Self.messages.count)
     }
 
     @Test func `are read, and are written again as they were`() throws {

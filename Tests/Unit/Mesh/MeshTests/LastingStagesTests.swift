@@ -31,7 +31,7 @@ import Testing
         func linked(
             as name: String = "client", _ body: @escaping @Sendable (MeshSystem, SimulatedLink) async -> Void
         ) async {
-            let client = MeshSystem(name: name, program: "1", clock: MeshClock(clock))
+            let client = MeshSystem(name: name, clock: MeshClock(clock))
             let ends = SimulatedLink.pair(
                 PeerIdentity(name: name, role: .client, classes: ["default"]),
                 PeerIdentity(name: node.name, role: .node, classes: []), clock: clock, seed: 1)
@@ -85,7 +85,7 @@ import Testing
     ) throws -> [String] {
         try Simulation.run(seed: 1) { clock in
             let lasting = LastingStages(MeshClock(clock)) { _ in isAwaited }
-            let node = MeshSystem(name: "node", program: "1", clock: MeshClock(clock))
+            let node = MeshSystem(name: "node", clock: MeshClock(clock))
             let services = DeskServices(clock, time: time, lines: lines, lasting: lasting)
             let desk = NodeService.open(services, on: node)
             let story = Story(clock: clock, node: node, services: services, lasting: lasting)

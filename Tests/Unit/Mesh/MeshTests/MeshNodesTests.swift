@@ -64,17 +64,11 @@ import Testing
         #expect(try busy(Drawn.card, for: "") == ["\(Drawn.card.running + Drawn.card.waiting)"])
     }
 
-    @Test(arguments: [
-        (1, "node 1...1, own 2...12"), (2, "node 1...2, own 3...12"), (3, "node 1...3, own 4...12"),
-        (4, "node 1...4, own 5...12"), (5, "node 1...5, own 6...12"), (6, "node 1...6, own 7...12"),
-        (7, "node 1...7, own 8...12"), (8, "node 1...8, own 9...12"), (9, "node 1...9, own 10...12"),
-        (10, "node 1...10, own 11...12"), (11, "node 1...11, own 12...12"), (12, "node 1...12, own none"),
-    ])
-    func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
+    @Test func `offer their slots, and leave the client no work`() throws {
         let card = NodeInfo(
             name: "right", version: "1", zone: "", peerAddress: "right:7", registryAddress: "", slots: 4, transfers: 1,
             memoryBytes: nil, isDraining: false, running: 0, waiting: 0)
-        let told = try `Calls between nodes`.tell(rightProtocols: 1...version, rightCard: card) { pair, clock, diary in
+        let told = try `Calls between nodes`.tell(rightCard: card) { pair, clock, diary in
             let join = [PeerAddress(host: "right", port: 7)]
             let nodes = MeshNodes(MadeLinks(system: pair.left), join: join, buildClass: "") {
                 try await clock.sleep(for: $0)
@@ -86,12 +80,10 @@ import Testing
             let workers = BuildNodes(nodes, build: "b")
             workers.whenAlone((alone: here(2), withOthers: here(0)))
             for node in workers.start({ _ in NoWorker() }) {
-                #expect(node.capacity.offersSlots == (version >= 8) && nodes.hasOlderNodes == (version < 8))
-                let own = workers.own.flatMap { $0.capacity.run > 0 ? "\($0.capacity.versions)" : nil }
-                diary.write("node \(node.capacity.versions), own \(own ?? "none")")
+                diary.write("offers \(node.capacity.offersSlots), own slots \(workers.own?.capacity.run ?? -1)")
             }
         }
-        #expect(told.lines == [expected])
+        #expect(told.lines == ["offers true, own slots 0"])
     }
 
     /// Of a class whose stages need much memory few fit beside each other: others may have the rest of the slots.
@@ -109,7 +101,7 @@ import Testing
     @Test func `are looked for at all their addresses, however many there are`() throws {
         let join = (0..<100).map { PeerAddress(host: "n\($0)", port: 7) }
         let asked = try Simulation.run(seed: 1) { clock in
-            let links = SilentLinks(system: MeshSystem(name: "c", program: "1", clock: MeshClock(clock)))
+            let links = SilentLinks(system: MeshSystem(name: "c", clock: MeshClock(clock)))
             let nodes = MeshNodes(links, join: join, buildClass: "") { try await clock.sleep(for: $0) }
             _ = try? await nodes.watched { try await clock.sleep(for: .seconds(10)) }
             return links.asked
@@ -122,7 +114,7 @@ import Testing
             name: "a", version: "1", zone: "", peerAddress: "a:7", registryAddress: "", slots: 4, transfers: 1,
             memoryBytes: nil, isDraining: false, running: 0, waiting: 0)
         let (arrivals, holders) = try Simulation.run(seed: 1) { clock in
-            let system = MeshSystem(name: "c", program: "1", clock: MeshClock(clock))
+            let system = MeshSystem(name: "c", clock: MeshClock(clock))
             let desk = NodeService.open(DeskServices(clock, card: card), on: system)
             let nodes = MeshNodes(
                 EndedLinks(system: system, desk: desk), join: [PeerAddress(host: "a", port: 7)], buildClass: ""

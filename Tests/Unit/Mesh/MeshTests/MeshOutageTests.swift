@@ -6,7 +6,7 @@ import Testing
     private let down = (address: PeerAddress(host: "a", port: 7), error: TransientNodeError("timed out") as any Error)
     private let revoked = (
         address: PeerAddress(host: "b", port: 7),
-        error: TransientNodeError("403", rejection: "ann is revoked") as any Error
+        error: TransientNodeError("403", rejection: .rejected("ann is revoked")) as any Error
     )
 
     private func outage(_ nodes: (refusal: String?, classes: [String])...) -> MeshOutage? {
@@ -17,6 +17,25 @@ import Testing
     @Test func `is a rejection when no node answers and one rejects the certificate`() {
         #expect(MeshOutage(nodes: [], failures: [down, revoked], buildClass: "ci") == .rejected("ann is revoked"))
         #expect(outage() == .unreachable(["a:7: timed out"]))
+    }
+
+    @Test func `names every node of another version, and both versions`() throws {
+        let failures = [("d", "14 0.6.0"), ("c", nil), ("c", nil)].map { name, header in
+            let node = IncompatibleHost(.node, name: name, version: MeshVersion(header: header))
+            return (
+                address: down.address, error: TransientNodeError("403", rejection: .incompatible([node])) as any Error
+            )
+        }
+        let outage = try #require(MeshOutage(nodes: [], failures: [down, revoked] + failures, buildClass: "ci"))
+        #expect(outage.isRejection)
+        #expect(
+            outage.summary + outage.details == """
+                weft versions differ
+                  this host has \(MeshVersion.current)
+                  node c has weft 0.4.0 or older (mesh protocol 12 or older)
+                  node d has weft 0.6.0 (mesh protocol 14)
+                  install the same version on all hosts of the mesh
+                """)
     }
 
     @Test func `is none while one node accepts work`() {

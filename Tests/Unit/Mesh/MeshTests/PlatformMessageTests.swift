@@ -1,4 +1,4 @@
-// The platforms in a node's card: what older nodes send, and what is not a platform.
+// The platforms in a node's card: how they travel, and what is not a platform.
 import Images
 import MeshProtocol
 import RPC
@@ -33,7 +33,7 @@ extension GoldenMessages {
         }
     }
 
-    @Test func `travel in the card, and are absent from that of an older node`() throws {
+    @Test func `travel in the card`() throws {
         let card = GoldenMessages.platformsCard
         #expect(try NodeInfo(encoded: card.encoded) == card)
         #expect(try NodeInfo(encoded: GoldenMessages.lockingCard.encoded).platforms == nil)

@@ -53,7 +53,6 @@ import Testing
         pinned.existingDirectories = ["t"]
         #expect(pinned.encoded == order(pinned.work).encoded + [0x5a, 1, UInt8(ascii: "t")])
         #expect(try ExecRequest(encoded: pinned.encoded).existingDirectories == ["t"])
-        #expect(pinned.protocolVersion == 4)
     }
 
     @Test func `goes to no node that claims to be the client`() throws {

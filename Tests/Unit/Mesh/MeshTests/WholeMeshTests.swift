@@ -34,7 +34,7 @@ import Testing
 
     @Test func `are seen to leave slots idle where nodes offer none`() throws {
         let found = try (UInt64(0)..<5).contains { seed in
-            try SeededStory.crowdedOlderMesh.tell(seed).violations.contains { $0.contains("has been idle") }
+            try SeededStory.crowdedMeshWithoutOffers.tell(seed).violations.contains { $0.contains("has been idle") }
         }
         #expect(found)
     }

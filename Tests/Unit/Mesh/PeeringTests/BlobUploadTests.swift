@@ -17,7 +17,7 @@ import Transport
             var head = HTTPRequest.peer(.put, PeerPath.blob(blob.digest))
             head.headerFields[.weftSize] = String(blob.bytes.count)
             let (request, body) = (head, Body())
-            async let answer = connection.exchange(request, body: body)
+            async let answer = connection.request(request, body: body)
             for part in 0..<12 { try await body.write(blob.part(part)) }
             body.finish()
             let status = try await answer.0.status

@@ -77,6 +77,23 @@ import Transport
         #expect(peers(memory: memory).newest?.number == 10)
         #expect(peers(memory: memory).current.count == 1)
     }
+
+    @Test func `that 0.4.0 kept in two files are all in force, and move into one`() throws {
+        let memory = FilePath(FileManager.default.temporaryDirectory.path + "/weft-denied-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(atPath: memory.string) }
+        // Copies of a CA sign lists that know nothing of each other.
+        let lists = try zip(["b", "c", "d"], 10...).map { name, now in
+            try #require(
+                try Revocations().next(after: "", .revoke(name, reason: "lost"), by: makers.authority, now: now)
+            ).text
+        }
+        try lists[0].write(toFile: memory.string + ".earlier", atomically: true, encoding: .utf8)
+        try lists[1].write(toFile: memory.string, atomically: true, encoding: .utf8)
+        #expect(peers(memory: memory).current.count == 2)
+        peers(memory: memory).take(lists[2])
+        #expect(!FileManager.default.fileExists(atPath: memory.string + ".earlier"))
+        #expect(peers(memory: memory).current.count == 3)
+    }
 }
 
 @Suite(.tags(.io)) struct `A node that is denied` {

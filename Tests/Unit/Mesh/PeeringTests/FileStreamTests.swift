@@ -37,9 +37,10 @@ final class TemporaryStore {
         files.flatMap { FileStream.Head(digest: BlobDigest(of: $0), byteCount: Int64($0.count)).bytes + $0 }
     }
 
-    /// Feeds `bytes` in pieces of `step`.
+    /// Feeds the frames of `bytes` in pieces of `step`.
     private func read(_ bytes: [UInt8], step: Int, into store: Store) async throws -> Int {
-        let body = Body()
+        var frames = FileFrames()
+        let (body, bytes) = (Body(), try frames.encode(bytes))
         return try await withThrowingTaskGroup(of: Int?.self) { group in
             group.addTask {
                 for start in stride(from: 0, to: bytes.count, by: step) {
@@ -50,7 +51,7 @@ final class TemporaryStore {
             }
             group.addTask {
                 defer { body.abandon() }
-                return try await FileFrames.read(body, with: [:], into: store)
+                return try await FileFrames.read(body, into: store)
             }
             var count = 0
             while let result = try await group.next() { count = result ?? count }
@@ -70,7 +71,7 @@ final class TemporaryStore {
     }
 
     @Test func `is compressed at its start, and later only after the link made the sender wait`() throws {
-        var frames = FileFrames(isFramed: true)
+        var frames = FileFrames()
         let piece = [UInt8](repeating: 7, count: 1 << 20)
         func isCompressed() throws -> Bool { try frames.encode(piece).count < piece.count }
         #expect(try (0..<34).map { _ in try isCompressed() } == Array(repeating: true, count: 32) + [false, false])

@@ -100,7 +100,7 @@ import Transport
             var head = HTTPRequest.peer(.put, PeerPath.blob(blob.digest))
             head.headerFields[.weftSize] = String(blob.bytes.count)
             let (request, body) = (head, Body())
-            async let answer = connection.exchange(request, body: body)
+            async let answer = connection.request(request, body: body)
             try await waitUntil("the upload is open") { connection.traffic.openExchanges == 1 }
             try await closeIdle()
             #expect(caller.links.linkedAt(peer.address) == nil)
@@ -115,15 +115,6 @@ import Transport
             try await closeIdle()
             let next = try await caller.links.stream(to: peer.address)
             #expect(next !== connection)
-        }
-    }
-
-    @Test func `keeps the link to a peer with protocol 7`() async throws {
-        let peer = try await nodes.add("peer", protocols: 7...7)
-        try await nodes.running {
-            _ = try await caller.links.node(at: peer.address)
-            try await closeIdle()
-            #expect(caller.links.system.protocolVersion(of: "peer") == 7)
         }
     }
 }

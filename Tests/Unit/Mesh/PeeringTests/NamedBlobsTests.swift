@@ -44,31 +44,4 @@ import Testing
         #expect(maker.uplink.sentBytes == 0)
         withExtendedLifetime(desk) {}
     }
-
-    @Test func `of an older node is taken only for the standard compression, and only if it is gzip`() async throws {
-        let contents: [[UInt8]] = [
-            [0x1F, 0x8B, 8, 0, 0], [0x28, 0xB5, 0x2F, 0xFD, 0], Array("a tar".utf8), [0x1F, 0x8B, 8, 0, 1],
-        ]
-        let blobs = contents.map { BlobDigest(of: $0) }
-        let script = ScriptedNode(has: { $0.diffIDs.map { LayerBlob(diffID: $0, blob: $0, byteCount: 5) } })
-        let nodes = try TestNodes()
-        let maker = try await nodes.add("maker")
-        for bytes in contents.dropLast() { try maker.store.blobs.write { try $0.append(bytes) } }
-        let node = try await nodes.add("a")
-        let desk = NodeService.open(script, on: maker.links.system)
-        let uploads = MeshUploads(node.layers, buildClass: "default", tokenRegistries: [])
-        try await nodes.running {
-            for blob in blobs {
-                node.layers.note(["maker"], have: blob)
-                let holder = try #require(node.layers.workers(with: [blob]).first)
-                for text in ["gzip:1", "gzip:6", "zstd:3"] {
-                    let setting = try #require(CompressionSetting(text))
-                    let found = try await uploads.blob(of: blob, compression: setting, at: holder)
-                    let isTaken = blob == blobs[0] && setting == .standard
-                    #expect(found == (isTaken ? Descriptor(mediaType: .dockerLayerGzip, digest: blob, size: 5) : nil))
-                }
-            }
-        }
-        withExtendedLifetime(desk) {}
-    }
 }

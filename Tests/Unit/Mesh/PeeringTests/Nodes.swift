@@ -123,13 +123,13 @@ final class TestNode: Sendable {
 
     fileprivate init(
         _ name: String, _ nodes: TestNodes, holders: [String], partTime: Duration, atOnce: Int,
-        protocols: ClosedRange<UInt32>?, _ instead: @escaping Uplink.Instead
+        _ instead: @escaping Uplink.Instead
     ) async throws {
         self.name = name
         store = try Store(root: nodes.folder.appending(name)) { _ in }
         let threads = BlockingThreads(count: 4)
         let system = MeshSystem(
-            name: name, program: "weft-test", clock: MeshClock(ContinuousClock()), protocols: protocols)
+            name: name, clock: MeshClock(ContinuousClock()))
         let client = try CurrentTLSContext(nodes.settings(.client, name))
         denied = DeniedPeers(nodes.authority.certificate, memory: nil, logger: nodes.logger)
         distrust = PeerPenalties(logger: nodes.logger)
@@ -142,14 +142,16 @@ final class TestNode: Sendable {
             nodes: { [weak nodes] in nodes?.holders.filter { $0.name != name } ?? [] },
             beliefs: beliefs, distrust: distrust, atOnce: atOnce, logger: nodes.logger)
         let refusals = Refusals(at: name, logger: nodes.logger)
-        let service = PeerService(
+        var service = PeerService(
             system: system, blobs: BlobService(store: store, threads: threads, arriving: layers.arriving),
             access: ScopeAccess(
                 in: store, links: links, threads: threads, nodes: { [] }, scope: { StepScope(partition: $0) }),
             registry: nodes.registry, denied: denied, refusals: refusals, logger: nodes.logger)
+        service.incompatible = links.incompatible
         uplink = Uplink(service, partTime: partTime, instead)
         listener = try await Listener.bind(
-            address: "127.0.0.1", port: 0, tls: try CurrentTLSContext(nodes.settings(.server, name)), service: uplink,
+            address: "127.0.0.1", port: 0, tls: try CurrentTLSContext(nodes.settings(.server, name)),
+            service: VersionGate(before: uplink, of: name, noting: links.incompatible, refusals),
             limits: .peers, refusals: refusals, logger: nodes.logger)
         denied.hear { [denied, listener] in listener.close { denied.refusal(of: $0) != nil } }
     }
@@ -238,10 +240,10 @@ final class TestNodes: Sendable {
     ///   - atOnce: layers that it fetches side by side.
     func add(
         _ name: String, _ blobs: [TestBlob] = [], holders: [String] = ["maker"], partTime: Duration = .zero,
-        atOnce: Int = .max, protocols: ClosedRange<UInt32>? = nil, _ instead: @escaping Uplink.Instead = { _, _ in nil }
+        atOnce: Int = .max, _ instead: @escaping Uplink.Instead = { _, _ in nil }
     ) async throws -> TestNode {
         let node = try await TestNode(
-            name, self, holders: holders, partTime: partTime, atOnce: atOnce, protocols: protocols, instead)
+            name, self, holders: holders, partTime: partTime, atOnce: atOnce, instead)
         for blob in blobs { try node.store.blobs.write { try $0.append(blob.bytes) } }
         nodes.withLock { $0.append(node) }
         return node

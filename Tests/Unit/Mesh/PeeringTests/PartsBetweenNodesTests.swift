@@ -105,24 +105,26 @@ import Transport
         #expect(makers.reduce(0) { $0 + $1.uplink.sentBytes } <= Self.blob.size + 2 * BlobParts.byteCount)
     }
 
-    /// As nodes answer that know nothing of parts.
-    private static func older(_ request: ServedRequest, _ answer: ServedResponse) -> ServedResponse? {
+    /// Answers like a node that cannot list the parts.
+    private static func withoutParts(_ request: ServedRequest, _ answer: ServedResponse) -> ServedResponse? {
         request.path.hasPrefix("/weft/part") ? .text(.notFound, "there is no such thing here") : nil
     }
 
-    @Test func `comes from older nodes as it did`() async throws {
-        let maker = try await nodes.add("maker", [Self.blob]) { Self.older($0, $1) }
+    @Test func `comes whole from a node that lists no parts`() async throws {
+        let maker = try await nodes.add("maker", [Self.blob]) { Self.withoutParts($0, $1) }
         let fetchers = [try await nodes.add("a"), try await nodes.add("b")]
         try await nodes.running { try await fetchAll(fetchers) }
         #expect(maker.uplink.sentBytes == 2 * Self.blob.size)
     }
 
-    @Test func `comes from an older node, too, where another says what the parts are`() async throws {
-        let older = try await nodes.add("maker", [Self.blob], partTime: .milliseconds(20)) { Self.older($0, $1) }
-        let newer = try await nodes.add("newer", [Self.blob], partTime: .milliseconds(20))
-        let fetcher = try await nodes.add("a", holders: ["maker", "newer"])
+    @Test func `comes from a node that lists no parts, too, where another says what the parts are`() async throws {
+        let silent = try await nodes.add("maker", [Self.blob], partTime: .milliseconds(20)) {
+            Self.withoutParts($0, $1)
+        }
+        let other = try await nodes.add("other", [Self.blob], partTime: .milliseconds(20))
+        let fetcher = try await nodes.add("a", holders: ["maker", "other"])
         try await nodes.running { try await fetchAll([fetcher]) }
-        #expect(older.uplink.sentBytes > 0 && newer.uplink.sentBytes > 0)
+        #expect(silent.uplink.sentBytes > 0 && other.uplink.sentBytes > 0)
     }
 
     /// The answer with its last byte changed.

@@ -20,7 +20,8 @@ import Transport
         nodes = try TestNodes()
         connector = NodeConnector(
             context: try CurrentTLSContext(nodes.settings(.client, "caller")),
-            denied: DeniedPeers(nodes.authority.certificate, memory: nil, logger: nodes.logger), limits: .peers,
+            denied: DeniedPeers(nodes.authority.certificate, memory: nil, logger: nodes.logger),
+            incompatible: IncompatibleHosts(), limits: .peers,
             logger: nodes.logger)
     }
 
@@ -41,7 +42,7 @@ import Transport
         #expect(outside?.status == .notFound)
 
         let tunnel = try await connector.connect(to: target.address, through: relay)
-        let (_, body) = try await tunnel.connection.exchange(.peer(.get, PeerPath.blob(blob.digest)))
+        let (_, body) = try await tunnel.connection.request(.peer(.get, PeerPath.blob(blob.digest)))
         #expect(BlobDigest(of: try await body.bytes(atMost: blob.bytes.count)) == blob.digest)
         #expect(tunnel.peer.name == "target" && service.byteCount > blob.bytes.count)
 
@@ -59,7 +60,7 @@ import Transport
         let claimed = PeerAddress(host: host, port: 1)
         let entry = try await node(with: RelayService(own: claimed) { _ in false }).address
         let found = try await connector.enter(at: entry)
-        #expect(found.address == (isBelieved ? claimed : entry) && found.canRelay == isBelieved)
+        #expect(found.address == (isBelieved ? claimed : entry))
     }
 
     @Test(arguments: [(0, 0), (2, 2), (40, 32)])
@@ -71,11 +72,5 @@ import Transport
         let router = PeerRouter(connector, entries: [entry])
         _ = try await router.resolve(entry)
         #expect(router.announced == view.nearest[..<named].map(\.address))
-    }
-
-    @Test func `is not expected of an older node`() async throws {
-        let entry = try await nodes.add("old").address
-        let found = try await connector.enter(at: entry)
-        #expect(found.address == entry && !found.canRelay && found.members.isEmpty)
     }
 }

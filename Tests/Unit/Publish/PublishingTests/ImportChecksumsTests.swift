@@ -62,8 +62,7 @@ private final class ImportWorld: ImportTags {
             await Task.yield()
             return state.withLock { $0.files }
         }
-        var selection = ImportSelection(add: "/a")
-        selection.hasRsyncGlobs = hasRsyncGlobs
+        let selection = ImportSelection(add: "/a", includes: hasRsyncGlobs ? ["*"] : [])
         let source = ImportSource(
             image: image, stageID: stageID, id: "id", selection: selection,
             platform: Platform(os: "linux", architecture: "amd64"))

@@ -52,7 +52,7 @@ import Testing
     @Test func `take no stage that was just queued, has begun, or can't run there`() {
         var story = queued()
         #expect(story.offer(1, after: 0) == [])
-        story.join(2) { $0.versions = Scheduler.NodeCapacity.noVersions }
+        story.join(2) { $0.isStandby = true }
         for node: UInt32 in [0, 2, 9] { #expect(story.offer(node) == []) }
         story.wait(.nothing)
         #expect(story.offer(1) == [])
@@ -99,7 +99,7 @@ import Testing
         #expect(story.nodes == [0])
     }
 
-    @Test func `are assumed of an older node that looks idle`() {
+    @Test func `are assumed of the client's own idle slots`() {
         var story = queued()
         story.join(2) { $0.offersSlots = false }
         story.now = SteppedBuild.second

@@ -155,7 +155,7 @@ import Testing
 
     @Test func `a fallback node takes only platforms that no other node runs`() {
         var standby = node(amd64, emulates: arm64)
-        standby.versions = Scheduler.NodeCapacity.noVersions
+        standby.isStandby = true
         standby.isPlatformFallback = true
         var stepped = mesh(standby, node(amd64))
         let stages = [amd64, amd64, arm64].map { stepped.add(work($0)) }
@@ -169,7 +169,7 @@ import Testing
         stepped.tell()
         #expect(
             stepped.scheduler.unsupportedStage(of: stepped.build)
-                == .init(stage: stage, version: 1, lacksPlatform: true))
+                == .init(stage: stage, lacksPlatform: true))
         stepped.send(.nodeJoined(NodeID(1), node(amd64, emulates: arm64)))
         #expect(stepped.nodes == [1])
     }

@@ -167,9 +167,9 @@ import Testing
 
     @Test func `a warm node that cannot run the stage is not waited for`() {
         var story = SteppedBuild(nodes: 2, slots: 1)
-        story.send(.nodeJoined(NodeID(1), .init(run: 1, transfer: 1, versions: 1...1)))
+        story.send(.nodeJoined(NodeID(1), .init(run: 1, transfer: 1, capabilities: 0)))
         story.add(StageWork(place: .node(NodeID(1))))
-        story.add(StageWork(version: 2), benefit: Self.benefit([1: 10, 9: 10]))
+        story.add(StageWork(capabilities: 2), benefit: Self.benefit([1: 10, 9: 10]))
         story.tell()
         #expect(story.nodes == [1, 0])
     }

@@ -16,7 +16,7 @@ private struct ShellBuild {
 
     static func node(_ number: UInt32, _ capabilities: Capabilities = .bash) -> NodeArrival {
         let capacity = Scheduler.NodeCapacity(
-            run: number == 0 ? 0 : 1, transfer: number == 0 ? 1 : 0, versions: 1...4,
+            run: number == 0 ? 0 : 1, transfer: number == 0 ? 1 : 0,
             capabilities: capabilities.rawValue)
         return NodeArrival(
             id: .init(number), name: number == 0 ? "" : "n\(number)", capacity: capacity, worker: NoWorker())

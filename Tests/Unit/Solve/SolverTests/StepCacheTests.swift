@@ -30,30 +30,3 @@ import Testing
         #expect(story.shards.isEmpty && story.published.map(\.content.layers) == [[layers[winner]]])
     }
 }
-
-@Suite struct `A step that ignores the cache` {
-    /// Both nodes are of version 1.
-    private static func waiting() throws -> TwoNodes {
-        var image = DrawnImage.unstaged("app", .base("alpine"), .run("a"))
-        image.ignoresCache = true
-        let story = try TwoNodes(DrawnProject(image), steps: [], versions: 1...1)
-        #expect(story.shards.isEmpty)
-        return story
-    }
-
-    @Test func `waits for a node of version 2`() throws {
-        var story = try Self.waiting()
-        let node = Scheduler.NodeID(3)
-        let capacity = Scheduler.NodeCapacity(run: 1, transfer: 0, versions: 1...2)
-        story.send(.nodeJoined(NodeArrival(id: node, name: "n3", capacity: capacity, worker: NoWorker())))
-        #expect(story.shards.map { $0.map(\.node) } == [[node]])
-    }
-
-    @Test func `fails the build by name when none comes`() throws {
-        var story = try Self.waiting()
-        story.send(.tick, at: 1)
-        #expect(story.outcome == nil)
-        story.send(.tick, at: 10)
-        #expect(story.outcome?.failure?.contains("app/RUN1 needs version 2 of the mesh protocol") == true)
-    }
-}

@@ -22,10 +22,10 @@ struct TwoNodes {
     private(set) var outcome: BuildOutcome?
     private var layerCount = 0
 
-    private static func arrival(_ number: UInt32, run: Int, versions: ClosedRange<UInt32> = 1...2) -> NodeArrival {
+    private static func arrival(_ number: UInt32, run: Int) -> NodeArrival {
         NodeArrival(
             id: Scheduler.NodeID(number), name: number == 0 ? "" : "n\(number)",
-            capacity: .init(run: run, transfer: number == 0 ? 2 : 0, versions: versions), worker: NoWorker())
+            capacity: .init(run: run, transfer: number == 0 ? 2 : 0), worker: NoWorker())
     }
 
     /// - Parameters:
@@ -33,7 +33,6 @@ struct TwoNodes {
     ///   - memories: what the nodes remember of an image's steps.
     init(
         _ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000, retries: Int = 0,
-        versions: ClosedRange<UInt32> = 1...2,
         memories: @escaping ([StageDigest]) -> [StepCandidate] = { _ in [] },
         caches: @escaping ([CacheMountUse]) -> [Scheduler.NodeID: [CacheMountUse: CacheMountWarmth]] = { _ in [:] }
     ) throws {
@@ -44,7 +43,7 @@ struct TwoNodes {
         for step in steps { book.record("run \(step)", duration: learned) }
         machine = BuildMachine(
             project.request(durations: book.encode(), retries: retries),
-            nodes: [Self.arrival(0, run: 0)] + [1, 2].map { Self.arrival($0, run: 1, versions: versions) },
+            nodes: [Self.arrival(0, run: 0)] + [1, 2].map { Self.arrival($0, run: 1) },
             now: Scheduler.Moment(nanoseconds: 0))
         take(machine.start(), 0)
     }

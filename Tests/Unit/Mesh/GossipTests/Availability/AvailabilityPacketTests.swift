@@ -20,14 +20,14 @@ import Testing
         ]
     }
 
-    @Test func `have the bytes of version 1`() throws {
+    @Test func `have these bytes`() throws {
         let found = try samples().map { packet in
             packet.encoded().map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
         }
-        #expect(found[0] == "012003080807060504030201")
-        #expect(found[1] == "01230a090cac02")
-        #expect(found[2] == "01220924031803026e300409060008040b0901ab02d4fdffffff1f0d014d05082f9d2d1748996cea")
-        #expect(found[3] == "0121051801000000000000000200000000000000030000000000000006" + "01")
+        #expect(found[0] == "2003080807060504030201")
+        #expect(found[1] == "230a090cac02")
+        #expect(found[2] == "220924031803026e300409060008040b0901ab02d4fdffffff1f0d014d05082f9d2d1748996cea")
+        #expect(found[3] == "21051801000000000000000200000000000000030000000000000006" + "01")
         #expect(HeldDigest(.layer, [1, 2, 3]).fingerprint == 191_285_139_417_368)
     }
 
@@ -66,8 +66,7 @@ import Testing
         }
         let beyond = AvailabilityPacket.batches([try batch([1 << 48])]).encoded()
         #expect(throws: Unreadable.wrong(.names)) { try AvailabilityPacket(beyond) }
-        #expect(throws: Unreadable.unknownKind(3)) { try AvailabilityPacket([1, 3]) }
-        #expect(throws: Unreadable.otherVersion(2)) { try AvailabilityPacket([2, 32]) }
+        #expect(throws: Unreadable.unknownKind(3)) { try AvailabilityPacket([3]) }
     }
 
     @Test func `of any bytes never trap, and leave the machine within its bounds`() throws {

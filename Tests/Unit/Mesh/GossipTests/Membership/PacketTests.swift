@@ -1,4 +1,4 @@
-// Packets: the same bytes in every release, read back whole, and no bytes that harm.
+// Packets: their bytes, read back whole, and no bytes that harm.
 import Gossip
 import MembershipSimulation
 import TestSupport
@@ -32,16 +32,16 @@ import Testing
         ]
     }
 
-    @Test func `have the bytes of version 1`() throws {
+    @Test func `have these bytes`() throws {
         let found = try samples().map { $0.encoded().prefix(200) }.map { hex(Array($0)) }
-        #expect(found[0] == "01010207")
-        #expect(found[1] == "010202ac0204f6a1abfef962")
-        #expect(found[2] == "01030207070162")
-        #expect(found[3] == "01040207")
+        #expect(found[0] == "010207")
+        #expect(found[1] == "0202ac0204f6a1abfef962")
+        #expect(found[2] == "030207070162")
+        #expect(found[3] == "040207")
         #expect(
             found[4]
-                == "0105212c032003016104030703683a370b027a310c081080808080401708f8201448bfbdc00205082602f8678b5e0fc1")
-        #expect(found[6].hasPrefix("01070b2008000000000000000000000000000000000000000000000000000000000000800c01"))
+                == "05212c032003016104030703683a370b027a310c081080808080401708f8201448bfbdc00205082602f8678b5e0fc1")
+        #expect(found[6].hasPrefix("070b2008000000000000000000000000000000000000000000000000000000000000800c01"))
     }
 
     @Test func `are read as they were written`() throws {
@@ -55,9 +55,8 @@ import Testing
         #expect(read.incarnation == 3 && read.name.text == "a" && !read.hasLeft && !read.card.isDraining)
     }
 
-    @Test func `may have fields that only newer peers know`() throws {
+    @Test func `may have unknown fields`() throws {
         var writer = PacketWriter()
-        writer.byte(1)
         writer.byte(1)
         writer.data(99, [1, 2, 3])
         writer.number(1, 7)
@@ -75,20 +74,20 @@ import Testing
     }
 
     @Test func `that are wrong say why`() throws {
-        let ping: [UInt8] = [1, 1, 2, 7]
+        let ping: [UInt8] = [1, 2, 7]
         let cases: [([UInt8], Unreadable)] = [
-            ([], .cutShort), ([1], .cutShort), ([2, 1, 2, 7], .otherVersion(2)), ([1, 200], .unknownKind(200)),
-            ([1, 1], .missing(.sequence)), ([1, 1, 3, 1, 7], .wrong(.number)), (ping + [5, 9], .cutShort),
-            ([1, 3, 2, 7, 7, 1, 65], .wrong(.name)), ([1, 6], .missing(.hashes)), ([1, 6, 9, 1, 1], .wrong(.hashes)),
-            ([1, 1, 2] + [UInt8](repeating: 255, count: 10), .wrong(.number)), (ping + [33, 0], .missing(.signed)),
+            ([], .cutShort), ([200], .unknownKind(200)),
+            ([1], .missing(.sequence)), ([1, 3, 1, 7], .wrong(.number)), (ping + [5, 9], .cutShort),
+            ([3, 2, 7, 7, 1, 65], .wrong(.name)), ([6], .missing(.hashes)), ([6, 9, 1, 1], .wrong(.hashes)),
+            ([1, 2] + [UInt8](repeating: 255, count: 10), .wrong(.number)), (ping + [33, 0], .missing(.signed)),
         ]
         for (bytes, reason) in cases {
             #expect(throws: reason) { try Packet(bytes) }
         }
         let large = [UInt8](repeating: 0, count: Packet.bytesMax + 1)
         #expect(throws: Unreadable.tooMuch(.packet, limit: Packet.bytesMax)) { try Packet(large) }
-        let item = Packet(.gossip, news: [.record(try record("a"))]).encoded().dropFirst(2)
-        let many: [UInt8] = [1, 5] + (0...Packet.newsMax).flatMap { _ in item }
+        let item = Packet(.gossip, news: [.record(try record("a"))]).encoded().dropFirst()
+        let many: [UInt8] = [5] + (0...Packet.newsMax).flatMap { _ in item }
         #expect(throws: Unreadable.self) { try Packet(many) }
     }
 
