@@ -12,7 +12,8 @@ GENERATED = '<!-- Generated from here on. -->\n'
 
 
 def pages():
-    others = ('README.md', 'cluster-config/README.md', 'benchmarks/RESULTS.md', '.github/CONTRIBUTING.md', '.github/SECURITY.md')
+    others = ('README.md', 'cluster-config/README.md', 'benchmarks/RESULTS.md', '.github/CHANGELOG.md', '.github/CONTRIBUTING.md',
+              '.github/SECURITY.md')
     return sorted(MANUAL.glob('*.md')) + [ROOT / name for name in others]
 
 

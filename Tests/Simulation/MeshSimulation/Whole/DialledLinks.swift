@@ -64,7 +64,7 @@ package final class DialledLinks: NodeLinks {
 
     private func run(_ dialled: Dialled) async {
         let name = dialled.link.peer.name
-        let end = await system.serve(dialled.link) { _ in
+        let end = await system.serve(dialled.link) {
             state.withLock { _ = $0.linked.insert(name) }
             dialled.greeted.yield(nil)
         }

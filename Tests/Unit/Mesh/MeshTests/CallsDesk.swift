@@ -156,7 +156,7 @@ struct DeskPair: Sendable {
     /// Runs `story` while the link lives, then leaves; how the link ended for each.
     func run(_ story: @escaping @Sendable (DeskPair) async -> Void) async -> (left: LinkEnd, right: LinkEnd) {
         let ready = Ready()
-        async let leftEnd = left.serve(leftLink) { _ in ready.set() }
+        async let leftEnd = left.serve(leftLink) { ready.set() }
         async let rightEnd = right.serve(rightLink)
         await ready.wait()
         await story(self)

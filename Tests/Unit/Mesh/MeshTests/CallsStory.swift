@@ -68,7 +68,7 @@ final class CallsStory: Sendable {
     }
 
     private func serve(_ system: MeshSystem, _ link: SimulatedLink, _ services: DeskServices, _ ready: Ready) async {
-        let end = await system.serve(link) { _ in ready.set() }
+        let end = await system.serve(link) { ready.set() }
         say("\(system.name): \(end)")
         require(services.values.running == 0, "\(services.values.running) calls run at \(system.name) without a link")
         require(system.linkedNodes.isEmpty, "\(system.name) keeps a link that ended")

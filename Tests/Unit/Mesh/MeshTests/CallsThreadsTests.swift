@@ -88,7 +88,7 @@ import Testing
         let (places, ready) = (Diary(), Ready())
         let served = NodeService.open(Echo(places: places), on: systems[1])
         try await withThrowingDiscardingTaskGroup { group in
-            group.addTask { _ = await systems[0].serve(links.left) { _ in ready.set() } }
+            group.addTask { _ = await systems[0].serve(links.left) { ready.set() } }
             group.addTask { _ = await systems[1].serve(ThreadedLink(link: links.right)) }
             await ready.wait()
             let desk = try NodeService.at("right", from: systems[0])
@@ -107,7 +107,7 @@ import Testing
             let (systems, links) = Self.pair()
             let ready = Ready()
             await withDiscardingTaskGroup { group in
-                group.addTask { _ = await systems[0].serve(links.left) { _ in ready.set() } }
+                group.addTask { _ = await systems[0].serve(links.left) { ready.set() } }
                 group.addTask { _ = await systems[1].serve(links.right) }
                 await ready.wait()
                 let session = try? systems[0].session(to: "right")
@@ -128,8 +128,8 @@ import Testing
             let ends = [links.left, links.right].map { link -> any PeerLink in
                 if hasThread { ThreadedLink(link: link) } else { link }
             }
-            group.addTask { _ = await systems[0].serve(ends[0]) { _ in ready.0.set() } }
-            group.addTask { _ = await systems[1].serve(ends[1]) { _ in ready.1.set() } }
+            group.addTask { _ = await systems[0].serve(ends[0]) { ready.0.set() } }
+            group.addTask { _ = await systems[1].serve(ends[1]) { ready.1.set() } }
             await ready.0.wait()
             await ready.1.wait()
             await withDiscardingTaskGroup { callers in

@@ -36,7 +36,7 @@ import Testing
                 PeerIdentity(name: name, role: .client, classes: ["default"]),
                 PeerIdentity(name: node.name, role: .node, classes: []), clock: clock, seed: 1)
             let ready = Ready()
-            async let near = client.serve(ends.left) { _ in ready.set() }
+            async let near = client.serve(ends.left) { ready.set() }
             async let far = node.serve(ends.right, isDenied: { [denial] in denial.isSet })
             await ready.wait()
             await body(client, ends.left)
