@@ -91,7 +91,6 @@ package struct TagDirectory: Sendable {
     package func list(_ project: String) throws -> [String] {
         let folder = try folder(of: project)
         guard Disk.isDirectory(folder) else { return [] }
-        // Earlier stores kept tag files directly in this directory. Those are ignored.
         let folders = try names(in: folder).map(folder.appending).filter(Disk.isDirectory)
         return try folders.flatMap(names).sorted()
     }

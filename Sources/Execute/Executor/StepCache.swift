@@ -119,7 +119,7 @@ package final class StepCache: Sendable {
     func record(of layer: LayerID?, on base: StepBase, more: [StageDigest] = []) -> StepRecord {
         let seen = state.withLock { $0.seen }
         var record = StepRecord(layer: layer, on: base, reading: order.sourceChains ?? [])
-        // A staged image, or a client of 0.3.0, leaves the time of a refresh to this host.
+        // A staged image leaves the time of a refresh to this host.
         let requested = floor == 0 ? requestedAt : floor
         record.refreshedAt =
             order.ignoresCache

@@ -104,7 +104,7 @@ package struct StepStore: StepSource {
         onUse(record, key, scope)
     }
 
-    /// A node ignores an unsigned record: releases before signatures took results from anybody.
+    /// A node ignores an unsigned record: another process on its store may have taken it from anybody.
     private func read(_ storeKey: StageDigest, for scope: StepScope) -> StepRecord? {
         guard let record = store.steps.read(storeKey).flatMap({ StepRecord(stored: $0) }) else { return nil }
         guard let witness else { return record }

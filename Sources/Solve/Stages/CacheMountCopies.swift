@@ -58,8 +58,8 @@ package struct CacheMountCopies: Hashable, Sendable {
             log.ends[id] = writes.map { source.log.ends[$0] ?? source.log.checkpoint }.max()
         }
 
-        /// Called before the first checkpoint of a copy that 0.3.0 or an earlier release wrote to. Its last step may have
-        /// overwritten the files of any other.
+        /// Called before the first checkpoint of a copy without a log. Its last step may have overwritten
+        /// the files of any other.
         package mutating func distrustEarlierWrites() {
             for write in copy.writes { log.ends[write] = log.checkpoint + 1 }
             for write in copy.writes.prefix(while: { $0 != head }) { copy.noteOverwritten(write, by: nil) }
@@ -90,7 +90,7 @@ package struct CacheMountCopies: Hashable, Sendable {
 
     /// The copies that a step may use, the best first.
     ///
-    /// - Parameter step: nil for a client that states no needs: all of its steps must meet in one copy.
+    /// - Parameter step: nil for a request that states no needs, such as that of a shell.
     package func candidates(for need: CacheMountNeed, in directory: BlobDigest, step: BlobDigest?) -> [Entry] {
         let own = entries.filter { $0.place.directory == directory && $0.copy.generation >= need.generation }
         func fitness(_ entry: Entry) -> (Int, Int, Int64) {

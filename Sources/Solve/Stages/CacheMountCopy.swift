@@ -6,7 +6,7 @@ package import Digests
 package struct CacheMountWrite: Hashable, Sendable {
     /// Random for each run of a step; for a published stage, its image ID.
     package let id: BlobDigest
-    /// Unix milliseconds. Set when the writer may have run under a release that recorded no writes.
+    /// Unix milliseconds. Set when the writer recorded no write.
     package var untrackedAt: Int64?
 
     package init(id: BlobDigest, untrackedAt: Int64? = nil) {
@@ -61,7 +61,7 @@ package struct CacheMountCopy: Hashable, Sendable {
         needed.allSatisfy { contains($0) || missing.contains($0.id) }
     }
 
-    /// Whether one of the writes is no longer as the job would find it in a clean build. A client of 0.3.0 would not run
+    /// Whether one of the writes is no longer as the job would find it in a clean build. Without a job nobody would run
     /// the writers again, so it gets the copy as it is.
     package func hasOverwritten(_ needed: [CacheMountWrite], for job: CacheMountJob) -> Bool {
         job != .unknown && needed.contains { overwritten[$0.id].map { !job.ids.contains($0) } ?? false }

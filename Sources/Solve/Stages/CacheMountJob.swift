@@ -26,7 +26,7 @@ package struct CacheMountJob: Hashable, Sendable {
     package var hasReaders = false
     package var protection = Protection.none
 
-    /// Stands for all clients of 0.3.0 and earlier, which say nothing.
+    /// Stands for all uses outside a build's plan, such as a shell, an export or a handover.
     package static let unknown = CacheMountJob(build: unknownID, image: unknownID, platform: "")
     private static let unknownID = BlobDigest(of: Array("weft-unknown-job".utf8))
 

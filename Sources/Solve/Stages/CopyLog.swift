@@ -60,7 +60,7 @@ package struct CopyLog: Hashable, Sendable {
     /// For the steps between a writer and its next reader. A build that fails before that reader leaves the copy reserved.
     private static let reservationTime: Int64 = 600_000
 
-    /// Counts the checkpoints. 0 for a copy of 0.3.0 or earlier, until its first.
+    /// Counts the checkpoints. A copy that was adopted, migrated or restored without a log has 0 until its first.
     package var checkpoint: Int64 = 0
     /// By write, the checkpoint after it. The write has left all files that the copy had then, whoever made them.
     package var ends: [BlobDigest: Int64] = [:]

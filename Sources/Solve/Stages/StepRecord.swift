@@ -16,9 +16,9 @@ package struct StepRecord: Hashable, Sendable {
     /// The latest refresh of the step that the result accounts for, in Unix milliseconds, or 0 if there was none. The
     /// result replaces all with a lower value. Only `StepChoice` compares it.
     package var refreshedAt: Int64
-    /// The Unix milliseconds at which the layer was first built. Copies keep it, and 0.3.0 recorded none.
+    /// The Unix milliseconds at which the layer was first built. Copies keep it. Nil if it is unknown.
     package var createdAt: Int64?
-    /// The keys that the result was built or found under, beginning with the request's own. 0.3.0 recorded none.
+    /// The keys that the result was built or found under, beginning with the request's own. There may be none.
     package var keys: [StageDigest] = []
     /// `CacheMountWrite.id` of the run. Nil if it wrote to no cache mount, or that was not tracked.
     package var cacheWrite: BlobDigest?

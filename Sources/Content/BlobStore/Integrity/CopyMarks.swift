@@ -5,7 +5,7 @@ import SystemPackage
 
 /// The marks are two files beside the copy. `COPY.unsynced` holds the boot ID from before the first write until the
 /// writes are on the disk. `COPY.released` exists while nobody may write, and has the time of the last writer's end.
-/// Copies of earlier releases have neither. The caller holds the lock of the copy's record.
+/// The caller holds the lock of the copy's record.
 package struct CopyMarks: Sendable {
     static let suffixes = [".unsynced", ".released"]
     private static let bootBytesMax = 64

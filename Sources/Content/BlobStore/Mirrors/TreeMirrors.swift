@@ -107,7 +107,7 @@ package struct TreeMirrors {
         }
     }
 
-    /// Earlier releases kept no index.
+    /// The index may be missing, damaged or evicted, and its own record with it.
     private func indexAllOnce() throws {
         let key = BlobDigest(of: Array("mirrors are indexed".utf8))
         guard layers.similar.text(for: key) == nil else { return }

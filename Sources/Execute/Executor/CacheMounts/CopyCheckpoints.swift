@@ -25,7 +25,7 @@ struct CopyCheckpoints {
         try copies.withNotes(of: place) { try checkpoint(place, ending: [id], hasSucceeded: hasSucceeded) }
     }
 
-    /// Makes up for the checkpoints of steps that were cancelled or killed, and for the first one of an earlier release's copy.
+    /// Makes up for the checkpoints of steps that were cancelled or killed, and for the first one of a copy without a log.
     /// The caller holds no copy of the cache.
     func catchUp(_ entries: [CacheMountCopies.Entry], in mounts: CacheMounts) throws {
         for place in entries.filter({ $0.copy.generation >= 0 && $0.log.isBehind }).map(\.place) {

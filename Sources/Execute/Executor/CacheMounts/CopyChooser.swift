@@ -24,7 +24,7 @@ struct CopyChooser {
         let mount: CacheMounts.Request
         /// Nil for a read-only mount.
         let write: BlobDigest?
-        /// Nil for a client that states no needs.
+        /// Nil for a request that states no needs.
         let step: BlobDigest?
         var audience: BlobDigest?
         /// A secret has touched the step, so no review may start from what it writes.

@@ -39,7 +39,7 @@ final class CopyStore: Sendable {
 
     /// Runs `body` under the record's lock, and stores what it changed. The directory of caches must exist.
     ///
-    /// - Parameter directory: is searched for copies that an earlier release created.
+    /// - Parameter directory: is searched for copies that the record lacks.
     func update<Value>(
         _ key: CacheMountKey, directory: BlobDigest?, _ body: (inout CacheMountCopies) throws -> Value
     ) throws -> Value {
@@ -63,8 +63,8 @@ final class CopyStore: Sendable {
         }
     }
 
-    /// Directories without an entry have the writes of a release that recorded none, unless they have marks: then their
-    /// record was lost, and no step may count on their writes.
+    /// A directory without an entry has lost its record if it has marks, and no step may count on its writes. One without
+    /// marks was never tracked, and has all writes until now. Only a step can name its record, so no migration adds it.
     private func adopt(_ directory: BlobDigest, into copies: inout CacheMountCopies, count: Int) {
         for place in (0..<count).map({ Place(directory: directory, number: $0) })
         where copies[place] == nil && folder.contains(Self.name(place)) {

@@ -70,7 +70,7 @@ struct CgroupParents: Sendable {
         }
     }
 
-    /// Without a record the groups are below the root, as those of older versions are.
+    /// A process whose groups are below the root writes no record.
     static func recorded(in stateRoot: String) -> CgroupParents {
         let text = try? Kernel.readLink(FileName(stateRoot + recordName), at: Kernel.workingDirectory).text
         return CgroupParents(paths: paths(in: text ?? ""))
