@@ -66,6 +66,8 @@ package struct BuildHost: Sendable {
         _ flags: RepoOptions, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) throws -> (store: Store, obstacle: String?) {
         let root = FilePath(flags.backendStoragePath)
+        // The probe for an obstacle writes to the store.
+        try StoreVersion.check(root)
         do {
             try Store.makeRootIgnoredByGit(root)
             let obstacle = LocalExecution.obstacle(flags)

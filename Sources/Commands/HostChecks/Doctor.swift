@@ -1,7 +1,9 @@
 // Runs all checks of a host, in an order in which one failure does not hide an unrelated one.
+import BlobStore
 import MeshAccess
 import Sandbox
 package import Settings
+import SystemPackage
 
 package struct Doctor: Sendable {
     private let store: String
@@ -70,6 +72,7 @@ package struct Doctor: Sendable {
     }
 
     private func openStore() -> (CheckResult, TrialContainer?) {
+        do { try StoreVersion.check(FilePath(store)) } catch { return (.problem("store", error), nil) }
         if let problem = HostProbes.overlayUpper(in: store) { return (.problem("store", problem), nil) }
         do {
             let trial = try TrialContainer(in: HostProbes.nearestExisting(store))

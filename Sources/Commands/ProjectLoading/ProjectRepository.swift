@@ -70,6 +70,7 @@ package struct ProjectRepository {
     }
 
     static func repository(_ flags: ProjectOpening, store: RepoOptions? = nil) throws -> Repository {
+        if let store { try StoreVersion.check(FilePath(store.backendStoragePath)) }
         let directory = FilePath(flags.dir ?? FileManager.default.currentDirectoryPath)
         let sshAgents = SSHAgents(
             ofCommand: flags.sshKeys, in: directory, store: store, variables: ProcessInfo.processInfo.environment)

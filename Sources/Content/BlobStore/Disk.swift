@@ -120,6 +120,12 @@ enum Disk {
         guard code == 0 || errno == ENOENT else { throw failure("remove", path) }
     }
 
+    /// The paths in a directory; none if it cannot be listed.
+    static func entries(of directory: FilePath) -> [FilePath] {
+        let names = try? Kernel.names(in: Kernel.openDirectory(FileName(directory.string + "/.")))
+        return names?.map { directory.appending($0.text) } ?? []
+    }
+
     /// Nil when there is nothing.
     static func status(_ path: FilePath) -> stat? {
         var status = stat()

@@ -20,7 +20,7 @@ struct FlatLayers {
 
     private let layers: LayerDirectory
     private let diffIDs: [BlobDigest]
-    /// Not the chain ID itself: under that, earlier releases merged layers that `LayerRepair` had not checked.
+    /// The hash of the chain ID, which names the directory.
     private let digest: BlobDigest
 
     /// - Parameter diffIDs: bottom first.
@@ -85,8 +85,7 @@ struct FlatLayers {
             let lock = try layers.lock(diffID, checkpoint)
             defer { lock.removeFile() }
             try merger.add(source, implied: ImpliedDirectories(in: layers.folder(of: diffID)).read())
-            let mark = LayerMark(in: layers.folder(of: diffID))
-            if mark.exists { try mark.renew(in: layers.work) }
+            try LayerMark(in: layers.folder(of: diffID)).renew(in: layers.work)
         }
         try Disk.write(Array(Boot.current.utf8), to: draft.appending(Self.bootName))
         try Disk.write(Array(diffIDs.map(\.hex).joined(separator: "\n").utf8), to: draft.appending(Self.partsName))

@@ -51,7 +51,6 @@ package struct LayerDirectory: Sendable {
 
     func hasFiles(_ diffID: BlobDigest) -> Bool {
         Disk.isDirectory(files(of: diffID)) || ListedLayer(diffID, in: self) != nil
-            || DeltaLayer(diffID, in: self) != nil
     }
 
     func readRecord(of diffID: BlobDigest) -> LayerRecord? {
@@ -74,7 +73,6 @@ package struct LayerDirectory: Sendable {
         // The record is read once for both existence and safety, because another process may place the layer at any
         // moment.
         guard let record = record(of: diffID) else { return false }
-        if let delta = DeltaLayer(diffID, in: self), !contains(delta.base) { return false }
         return record.isSafe || LayerCheck(of: self, checkpoint: {}).survivedReboot(diffID, record)
     }
 
@@ -91,8 +89,8 @@ package struct LayerDirectory: Sendable {
     /// The unique ID of the host's current boot, for `contains`.
     package var boot: String { Boot.current }
 
-    /// Returns the layer's files in the form of an overlay's upper directory, which must not be written to. A listed or
-    /// delta layer is unpacked first.
+    /// Returns the layer's files in the form of an overlay's upper directory, which must not be written to. A listed
+    /// layer is unpacked first.
     package func path(_ diffID: BlobDigest) throws -> FilePath {
         guard contains(diffID), form == .unpacked || hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
         try LayerRepair(of: diffID, in: self).unpackInPlace { try Task.checkCancellation() }
@@ -170,15 +168,9 @@ package struct LayerDirectory: Sendable {
         try TreeRemoval.remove(temporary)
     }
 
-    /// Whether an earlier release unpacked the layer, and its files cannot be checked until its blob is fetched again.
-    package func needsBlobForRepair(_ diffID: BlobDigest) -> Bool {
-        form == .unpacked && seen[diffID] == nil && LayerRepair(of: diffID, in: self).lacksBlob
-    }
-
     /// A layer with what a mount must know of it; its record is cached.
     func known(_ diffID: BlobDigest) throws -> KnownLayers.Layer {
         if let layer = seen[diffID] { return layer }
-        try LayerRepair(of: diffID, in: self).run { try Task.checkCancellation() }
         let path = try path(diffID)
         let layer = KnownLayers.Layer(
             path: path, isOpaque: try Directory(path).file().isOpaque,
@@ -193,6 +185,6 @@ package struct LayerDirectory: Sendable {
 
     func folder(of diffID: BlobDigest) -> FilePath { path.appending(diffID.hex) }
 
-    /// For a listed or delta layer, this directory exists only after a call of `path`.
+    /// For a listed layer, this directory exists only after a call of `path`.
     func files(of diffID: BlobDigest) -> FilePath { folder(of: diffID).appending(Self.filesName) }
 }

@@ -34,17 +34,12 @@ struct LayerPacker {
             guard try listed.restoreContents(of: list), let blob = try attempt() else { throw listed.discard(list) }
             return blob
         }
-        let repair = LayerRepair(of: diffID, in: layers)
-        try repair.run(checkpoint)
-        let delta = DeltaLayer(diffID, in: layers)
-        if let delta { try layers.pins.leaseLayers([delta.base]) }
         guard layers.contains(diffID), layers.hasFiles(diffID) else { throw StoreError.absentLayer(diffID) }
-        let made = try compress(delta?.source ?? .directory(layers.files(of: diffID)))
+        let made = try compress(.directory(layers.files(of: diffID)))
         guard made.summary.diffID != diffID else { return made.blob }
-        // The files are damaged, or an earlier release changed a name as it packed them. A built layer's step must run
-        // again.
+        // The files are damaged. A built layer's step must run again.
         if record.origin == .built {
-            try? repair.setFilesAside()
+            try? LayerRepair(of: diffID, in: layers).setFilesAside()
         } else {
             try? LayerCheck(of: layers).runNow(on: diffID)
         }

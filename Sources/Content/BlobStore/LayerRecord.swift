@@ -57,11 +57,7 @@ package struct LayerRecord: Hashable, Sendable {
             case .kept: "kept"
             case .fixed(let seconds): "\(seconds)"
             }
-        // Releases without `--compression` publish any blob of a built layer as gzip, but pass over one whose size is
-        // not its file's: that of a zstd blob is written with a minus sign.
-        let lines = blobs.map {
-            "blob \($0.digest) \($0.setting?.format == .zstd ? "-" : "")\($0.byteCount) \($0.compressor)\n"
-        }
+        let lines = blobs.map { "blob \($0.digest) \($0.byteCount) \($0.compressor)\n" }
         let boot = unsyncedIn ?? "synced"
         return "origin \(origin.rawValue)\ntimes \(time)\nbytes \(byteCount)\nboot \(boot)\n" + lines.joined()
     }
@@ -92,7 +88,7 @@ package struct LayerRecord: Hashable, Sendable {
         while let line = lines.next() {
             let words = Substring(line).split(separator: " ")
             guard words.count == 4, words[0] == "blob", let digest = BlobDigest(words[1]),
-                let size = Int64(words[2].drop { $0 == "-" })
+                let size = Int64(words[2])
             else { return nil }
             blobs.append(CompressedBlob(digest: digest, byteCount: size, compressor: String(words[3])))
         }

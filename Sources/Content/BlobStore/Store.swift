@@ -4,9 +4,10 @@ import Linux
 import Synchronization
 package import SystemPackage
 
-/// Opening a store creates its directories and a work area for this process. Any number of processes and threads may
-/// use one store at the same time. Everything is written to the work area first and then renamed, so a process that is
-/// killed leaves nothing half done elsewhere. All calls block, so callers run them on threads of their own.
+/// Opening a store creates or migrates its directories, and makes a work area for this process. Any number of processes
+/// and threads may use one store at the same time. Everything is written to the work area first and then renamed, so a
+/// process that is killed leaves nothing half done elsewhere. All calls block, so callers run them on threads of their
+/// own.
 package final class Store: Sendable {
     /// Absolute, without links.
     package let root: FilePath
@@ -26,7 +27,7 @@ package final class Store: Sendable {
     let treeUsages = TreeUsages()
     private let attached = Mutex<StoreEvictor?>(nil)
 
-    /// - Parameter log: is told of damaged records, which count as absent.
+    /// - Parameter log: is told of a migration, and of damaged records, which count as absent.
     package init(
         root: FilePath, layers form: LayerForm = .unpacked, log: @escaping @Sendable (String) -> Void = { _ in }
     ) throws {
@@ -34,7 +35,9 @@ package final class Store: Sendable {
         let root = try Self.realPath(root)
         self.root = root
         freeSpace = FreeSpaceWatch { (try? Disk.availableBytes(root)) ?? .max }
+        let version = try StoreVersion.check(root)
         let idMap = form == .packed ? nil : try StoreIDMap.check(root)
+        let migration = version < StoreVersion.current ? try StoreMigration(of: root) : nil
         for path in ["blobs", "blobs/sha256", "partial", "layers", "steps", "repos", "run", "trash"] {
             try Disk.makeDirectory(root.appending(path))
         }
@@ -56,6 +59,10 @@ package final class Store: Sendable {
         imageTimes = BoundedRecords(path: root.appending("image-times"), kind: "image-time", work: work, log: log)
         pushedLayers = BoundedRecords(path: root.appending("pushed-layers"), kind: "pushed-layer", work: work, log: log)
         loadedBlobs = BoundedRecords(path: root.appending("loaded-blobs"), kind: "loaded-blob", work: work, log: log)
+        do { try migration?.run(on: self) } catch {
+            try? close()
+            throw error
+        }
         do {
             try blobs.removeOldPartials(now: UnixTime.seconds)
         } catch { log("old downloads can't be removed: \(error)") }

@@ -94,12 +94,7 @@ struct StoreIDMap: Equatable {
     }
 
     static func hasFilesWithOwners(_ root: FilePath) -> Bool {
-        func entries(_ name: String) -> [FilePath] {
-            let directory = root.appending(name)
-            let names = try? Kernel.names(in: Kernel.openDirectory(FileName(directory.string)))
-            return names?.map { directory.appending($0.text) } ?? []
-        }
-        return entries("layers").contains { Disk.isDirectory($0.appending(LayerDirectory.filesName)) }
-            || !entries("caches").isEmpty
+        Disk.entries(of: root.appending("layers")).contains { Disk.isDirectory($0.appending(LayerDirectory.filesName)) }
+            || !Disk.entries(of: root.appending("caches")).isEmpty
     }
 }

@@ -29,12 +29,12 @@ package struct StoredDownload: Sendable {
             separator: 0, omittingEmptySubsequences: false
         )
         .map { String(decoding: $0, as: UTF8.self) }
-        guard lines.count >= 2, let digest = BlobDigest(lines[1]),
+        guard let digest = lines.first.flatMap({ BlobDigest($0) }),
             (try? Self.link(path.appending(digest.hex), to: target)) != nil,
             let size = Disk.size(target)
         else { return nil }
         Disk.noteUse(path)
-        return (digest, size, Array(lines[2...]))
+        return (digest, size, Array(lines[1...]))
     }
 
     package static func isIntact(_ path: FilePath, digest: BlobDigest) -> Bool {
@@ -49,8 +49,7 @@ package struct StoredDownload: Sendable {
         defer { try? TreeRemoval.remove(draft) }
         for directory in [draft, path.removingLastComponent()] { try Disk.makeDirectory(directory) }
         try Self.link(file, to: draft.appending(digest.hex))
-        // Release 0.3.0 hashes the file unless the first field vouches for it.
-        let text = (["", digest.description] + notes).joined(separator: "\0")
+        let text = ([digest.description] + notes).joined(separator: "\0")
         try Disk.write(Self.record.sealed(Array(text.utf8)), to: draft.appending(Self.recordName))
         remove()
         _ = try Disk.placeDirectory(draft, at: path)

@@ -46,33 +46,6 @@ package struct LayerReader {
         }
     }
 
-    /// Whether the unpacked layer at `path` has the archive's ACLs, and its names and link targets that are not ASCII.
-    package func findsNamesAndACLs(of source: ByteSource, in path: FilePath) throws -> Bool {
-        let root = try Directory(path)
-        let reader = try TarReader(
-            Compression.undone(source, allowed: Compression.ofLayers, limits: limits), limits: limits)
-        while let entry = try reader.next() {
-            try checkpoint()
-            let acls = entry.attributes.filter { ExtendedAttribute.isACL($0.name) }
-            guard !entry.hasASCIINames || !acls.isEmpty, var names = EntryPath.names(entry.path),
-                var name = names.popLast()
-            else { continue }
-            guard let parent = try root.inside(EntryPath.joined(names)) else { return false }
-            if name.starts(with: WhiteoutName.metadataPrefix) { continue }
-            if name.starts(with: WhiteoutName.prefix) { name.removeFirst(WhiteoutName.prefix.count) }
-            switch try parent.status(of: name)?.kind {
-            case nil: return false
-            case .symbolicLink?:
-                let target = try parent.target(ofLink: name, atMost: limits.pathBytes)
-                if entry.kind != .symbolicLink(target: target) { return false }
-            case .regular?, .directory?:
-                for acl in acls where try parent.openFile(name).attribute(acl.name) == nil { return false }
-            default: break
-            }
-        }
-        return true
-    }
-
     /// Writes the same tar to `descriptor` under another setting: the bytes that `LayerWriter` would make of it.
     package func recompress(
         _ source: ByteSource, expecting diffID: BlobDigest, as setting: CompressionSetting,

@@ -5,12 +5,8 @@ import Linux
 
 /// Order: a directory, its opaque mark, its whiteouts (OCI image-spec, layer.md: before their siblings), then the rest
 /// in byte order of the paths as the archive spells them, so that `a.b` stands before `a/` and both before `a0`.
-///
-/// With a base, the directory is a delta: the layer is the base with the delta's entries put in, and without those that the
-/// delta has whiteouts for. Such a layer has no whiteouts or opaque directories of its own.
 @safe final class LayerWalk {
-    /// In the directory, and then in its base.
-    private var cursors: [TreeCursor] = []
+    private let cursor: TreeCursor
     private(set) var entryCount: Int64 = 0
     private let writer: TarWriter
     private let times: LayerTimes
@@ -26,11 +22,12 @@ import Linux
         let name: [UInt8]
         /// Nil for a regular file: it is opened anyway and asked then.
         let status: FileStatus?
-        /// The cursors that have it: both for a directory that is merged.
-        var sides: Range<Int>
     }
 
-    init(_ writer: TarWriter, times: LayerTimes, limits: LayerLimits, checkpoint: @escaping Checkpoint) {
+    init(
+        _ root: Directory, _ writer: TarWriter, times: LayerTimes, limits: LayerLimits, checkpoint: @escaping Checkpoint
+    ) {
+        cursor = TreeCursor(at: root)
         self.writer = writer
         self.times = times
         self.limits = limits
@@ -39,35 +36,31 @@ import Linux
 
     deinit { unsafe buffer.deallocate() }
 
-    func run(_ root: Directory, over base: Directory?) throws {
-        cursors = [root, base].compactMap { $0.map(TreeCursor.init) }
-        var levels = [(items: try begin(cursors.indices), prefixCount: 0, sides: 0..<0)]
+    func run() throws {
+        var levels = [(items: try begin(cursor.current), prefixCount: 0)]
         while var level = levels.popLast() {
             guard let item = level.items.popLast() else {
-                for cursor in cursors[level.sides] { try cursor.ascend() }
+                if !levels.isEmpty { try cursor.ascend() }
                 continue
             }
             prefix.removeSubrange(level.prefixCount...)
             levels.append(level)
             try checkpoint()
             guard item.status?.kind == .directory else {
-                try write(item, in: cursors[item.sides.lowerBound].current)
+                try write(item, in: cursor.current)
                 continue
             }
-            for cursor in cursors[item.sides] { try cursor.descend(item.name) }
+            try cursor.descend(item.name)
             prefix += item.name + [Directory.slash]
-            try writeDirectory(cursors[item.sides.lowerBound].current)
-            levels.append((try begin(item.sides), prefix.count, item.sides))
+            try writeDirectory(cursor.current)
+            levels.append((try begin(cursor.current), prefix.count))
         }
     }
 
     /// Writes the opaque mark and the whiteouts of the current directory; the other items, last first.
-    private func begin(_ sides: Range<Int>) throws -> [Item] {
-        for directory in cursors[sides].map(\.current) where try directory.file().isOpaque {
-            try writeMark(WhiteoutName.opaque, directory.status())
-        }
-        var items = try list(sides.lowerBound)
-        if sides.count == 2 { items = merge(items, over: try list(1)) }
+    private func begin(_ directory: Directory) throws -> [Item] {
+        if try directory.file().isOpaque { try writeMark(WhiteoutName.opaque, directory.status()) }
+        var items = try list(directory)
         let keptCount = items.partition { $0.status?.isWhiteout == true }
         for item in items[keptCount...].sorted(by: { $0.name.precedes($1.name) }) {
             if let status = item.status { try writeMark(WhiteoutName.prefix + item.name, status) }
@@ -76,38 +69,20 @@ import Linux
         return keys.indices.sorted { keys[$1].precedes(keys[$0]) }.map { items[$0] }
     }
 
-    private func list(_ side: Int) throws -> [Item] {
-        let directory = cursors[side].current
-        let sides = side..<side + 1
-        return try directory.entries(atMost: limits.entries).compactMap { entry in
+    private func list(_ directory: Directory) throws -> [Item] {
+        try directory.entries(atMost: limits.entries).compactMap { entry in
             guard !entry.name.starts(with: WhiteoutName.prefix) else {
                 throw LayerError.unfit(
                     path: PathText.printable(prefix + entry.name),
                     reason: "names that begin with .wh. are reserved for whiteouts")
             }
-            if entry.kind == .regular { return Item(name: entry.name, status: nil, sides: sides) }
-            return try directory.status(of: entry.name).map { Item(name: entry.name, status: $0, sides: sides) }
+            if entry.kind == .regular { return Item(name: entry.name, status: nil) }
+            return try directory.status(of: entry.name).map { Item(name: entry.name, status: $0) }
         }
-    }
-
-    private func merge(_ delta: [Item], over base: [Item]) -> [Item] {
-        var merged = Dictionary(base.map { ($0.name, $0) }) { first, _ in first }
-        for item in delta {
-            guard let below = merged.updateValue(item, forKey: item.name), let status = item.status else { continue }
-            if status.kind == .directory, below.status?.kind == .directory {
-                merged[item.name]?.sides = cursors.indices
-            } else if status.isWhiteout {
-                merged[item.name] = nil
-            }
-        }
-        return Array(merged.values)
     }
 
     /// Whiteouts bear the mode and owner that other engines give them; only their name counts.
     private func writeMark(_ name: [UInt8], _ status: FileStatus) throws {
-        guard cursors.count == 1 else {
-            throw LayerError.unfit(path: PathText.printable(prefix + name), reason: "a delta layer removes no files")
-        }
         try begin(
             TarEntry(
                 path: prefix + name, kind: .regular, permissions: 0, owner: 0, group: 0, modified: time(status)))

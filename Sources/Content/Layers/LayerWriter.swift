@@ -26,8 +26,6 @@ package enum LayerTimes: Hashable, Sendable {
 package enum LayerFiles {
     /// An overlay's upper directory.
     case directory(FilePath)
-    /// A directory with the differences from another one (see `LayerWalk`).
-    case delta(FilePath, over: FilePath)
     case listed(LayerList, ContentFiles)
 }
 
@@ -98,15 +96,12 @@ package struct LayerWriter {
         -> Int64
     {
         let writer = unsafe try TarWriter(sink)
-        func walk(_ path: FilePath, over base: FilePath?) throws -> Int64 {
-            let walk = LayerWalk(writer, times: times, limits: limits, checkpoint: checkpoint)
-            try walk.run(Directory(path), over: base.map(Directory.init))
-            return walk.entryCount
-        }
         let count: Int64
         switch files {
-        case .directory(let path): count = try walk(path, over: nil)
-        case .delta(let path, let base): count = try walk(path, over: base)
+        case .directory(let path):
+            let walk = try LayerWalk(Directory(path), writer, times: times, limits: limits, checkpoint: checkpoint)
+            try walk.run()
+            count = walk.entryCount
         case .listed(let list, let contents):
             try ListWriter(list, reading: contents, checkpoint: checkpoint).write(to: writer, times: times)
             count = Int64(list.entries.count)

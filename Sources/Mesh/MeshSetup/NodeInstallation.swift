@@ -114,7 +114,7 @@ struct NodeInstallation {
     }
 
     func checkHost(_ settings: NodeSettings) throws {
-        try NodeRequirements.checkPrivileges(settings)
+        try NodeRequirements.checkAccess(settings)
         for probe in ListenProbe.all(of: settings) {
             let place = "cannot listen on \(probe.endpoint) (`\(probe.key)`)"
             switch probe.outcome {

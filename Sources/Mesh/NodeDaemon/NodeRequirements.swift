@@ -1,4 +1,5 @@
 // What a node's config asks of its host.
+import BlobStore
 import CommandSupport
 import Etcd
 import Images
@@ -7,6 +8,7 @@ import Sandbox
 package import Settings
 import Stages
 import Synchronization
+import SystemPackage
 
 package enum NodeRequirements {
     private static let namespaceFailure = Mutex<(any Error)?>(nil)
@@ -39,8 +41,9 @@ package enum NodeRequirements {
         enterMountNamespace()
     }
 
-    /// A mesh node without slots needs none.
-    package static func checkPrivileges(_ settings: NodeSettings) throws {
+    /// Comes before anything is written to the store. A mesh node without slots needs no privileges.
+    package static func checkAccess(_ settings: NodeSettings) throws {
+        try StoreVersion.check(FilePath(settings.store))
         guard settings.runsSteps || settings.peers == nil, let failure = namespaceFailure.withLock({ $0 }) else {
             return
         }

@@ -26,6 +26,7 @@ package struct StoreCleaning: Sendable {
     /// A folder that is none of a store is not made into one. What killed processes left is cleared away first, unless
     /// one only looks.
     package init(existing root: FilePath, isDryRun: Bool, log: @escaping @Sendable (String) -> Void) throws {
+        try StoreVersion.check(root)
         guard FileManager.default.fileExists(atPath: root.appending("layers").string) else {
             throw UsageError("\(root) is not a weft store: specify one with --backend-storage-path")
         }

@@ -14,9 +14,7 @@ package struct DownloadValidator: Hashable, Sendable {
     /// A hash of what must be the same in a later answer.
     package let stamp: String
 
-    /// Nil without a tag, as in the records that earlier releases made of a date.
-    package init?(tag: String, stamp: String) {
-        guard !tag.isEmpty else { return nil }
+    package init(tag: String, stamp: String) {
         self.tag = tag
         self.stamp = stamp
     }
@@ -28,7 +26,7 @@ package struct DownloadValidator: Hashable, Sendable {
             let sent = answer.header("Date").flatMap(HTTPDate.seconds) ?? .max
             guard modified > Self.erasedDateMax, modified < sent else { return nil }
         }
-        guard let tag = answer.header("ETag"), !tag.hasPrefix("W/"),
+        guard let tag = answer.header("ETag"), !tag.isEmpty, !tag.hasPrefix("W/"),
             !answer.values("Cache-Control").contains(where: { $0.lowercased().contains("no-store") })
         else { return nil }
         self.init(tag: tag, stamp: Self.stamp(of: answer))

@@ -8,9 +8,6 @@ package import Stages
 /// The assembler gives the same cache hits the same image on every client. Only the image's time could differ, so it is
 /// taken from the steps' records.
 package struct ImageAssembler: Sendable {
-    /// The local repo in which releases up to 917a0f25 kept these images. It is read for their times, and is cache.
-    static let legacyRepo = "docker_build"
-
     /// Stored as `MILLISECONDS HEX`.
     private struct Stamp {
         let time: Int64
@@ -57,31 +54,16 @@ package struct ImageAssembler: Sendable {
             builtLayers: order.content.layers, holders: order.holders, scan: order.scan, cacheMounts: order.cacheMounts)
     }
 
-    /// The time of the top layer, or of a newer base. The records of 0.3.0 have none, so the store remembers the time that it
-    /// first gave an image with such a layer, and times that it has from earlier releases still count.
+    /// The time of the top layer, or of a newer base. A record from a remote cache of format 1, or a migrated one, has
+    /// no time, so the store remembers the time that it first gave an image with such a layer.
     private func stamp(of order: AssemblyRequest, on base: ImageConfig, isDryRun: Bool) throws -> Stamp {
         let layers = order.content.layers.map(\.diffID)
         let key = BlobDigest(of: Array(([order.digest.hex] + layers.map(\.hex)).joined(separator: " ").utf8))
         if let known = Stamp.parse(store.imageTimes.text(for: key)) { return known }
-        let legacy = try legacyStamp(of: order)
         let newest = order.layerTimes.compactMap(\.self).max() ?? (order.layerTimes.isEmpty ? 0 : now())
         let time = max(newest, (Timestamp.nanoseconds(base.created) ?? 0) / 1_000_000)
-        let first = legacy ?? Stamp(time: time, key: key)
-        if isDryRun || legacy == nil && !order.layerTimes.contains(nil) { return first }
+        let first = Stamp(time: time, key: key)
+        if isDryRun || !order.layerTimes.contains(nil) { return first }
         return Stamp.parse(try store.imageTimes.update(key) { (Stamp.parse($0) ?? first).text }) ?? first
-    }
-
-    /// Its key is the old manifest's digest, so an image that is linked to this one finds its old time, too.
-    private func legacyStamp(of order: AssemblyRequest) throws -> Stamp? {
-        let root: [BlobDigest] = if case .base(let image) = order.content.root { image.config.diffIDs } else { [] }
-        let built = order.content.layers.map(\.diffID)
-        let listing = TagListing(try store.tags.list(Self.legacyRepo, startingWith: order.digest.hex), now: now())
-        for id in listing.candidates(of: order.digest).sorted() {
-            guard let summary = try store.tags.read(id.description, of: Self.legacyRepo).flatMap(StageSummary.init),
-                [root + built, built].contains(summary.diffIDs)
-            else { continue }
-            return Stamp(time: id.timestamp, key: summary.manifestDigest)
-        }
-        return nil
     }
 }

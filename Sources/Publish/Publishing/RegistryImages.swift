@@ -28,18 +28,12 @@ package struct RegistryImages: PublishedLayers, OwnStages {
 
     /// What is known of a stage; errors of the registry say whether it is gone or broken.
     func summary(_ id: StageID) async throws -> StageSummary {
-        let known = try remembered(id)
-        if let known, known.labels != nil, store.blobs.contains(known.manifestDigest),
+        if let known = try remembered(id), known.labels != nil, store.blobs.contains(known.manifestDigest),
             store.blobs.contains(known.configDigest)
         {
             return known
         }
-        let image = try await stored(id)
-        if let known, known.labels == nil, image.summary.storesLabels {
-            try forget(id)
-            try remember(id, image.manifestDigest)
-        }
-        return image.summary
+        return try await stored(id).summary
     }
 
     func remembered(_ id: StageID) throws -> StageSummary? {

@@ -38,7 +38,7 @@ struct StageSummary: Hashable, Sendable {
 }
 
 /// Lines of a word, a blank and a value. The line `labels COUNT` says that all service labels are there, each as
-/// `label NAME VALUE`. The first release wrote `commit` and `content` instead, and such a text may hide an input record.
+/// `label NAME VALUE`.
 extension StageSummary {
     /// Bytes of label lines that are stored; with 1,000 layers they fit a tag's file. Larger ones are left out.
     static let labelBytesMax = 32 << 10
@@ -49,9 +49,6 @@ extension StageSummary {
         if let createdAt { lines.append("created \(createdAt)") }
         return (lines + (labelLines ?? []) + diffIDs.map { "layer \($0.hex)" }).joined(separator: "\n")
     }
-
-    /// Whether `text` has the labels.
-    var storesLabels: Bool { labelLines != nil }
 
     private var labelLines: [String]? {
         guard let labels else { return nil }
@@ -85,7 +82,6 @@ extension StageSummary {
             case "boot": boot = Self.string(line)
             case "created": created = Int64(Self.string(line))
             case "labels": labelCount = Int(Self.string(line))
-            case "commit", "content": continue
             default: return nil
             }
         }

@@ -30,19 +30,18 @@ package struct TagClaims: StoreClaims {
             seen = try store.tags.look(at: tag, of: project)
         } catch StoreError.badName { return nil }
         guard let seen else { return nil }
-        let isCache = project == ImageAssembler.legacyRepo
         if let stages = IndexedStages(stored: seen.contents)?.entries.map(\.stage.description) {
             // An index keeps all of its images, and goes before any of them. One that lacks an image is garbage.
             return StoreClaim(
-                project + "/" + tag, !isCache && stages.allSatisfy(usable.contains) ? .image : .memory,
-                lastUse: seen.lastUse, needs: stages.map { ItemName(isCache ? .memory : .image, project + "/" + $0) })
+                project + "/" + tag, stages.allSatisfy(usable.contains) ? .image : .memory,
+                lastUse: seen.lastUse, needs: stages.map { ItemName(.image, project + "/" + $0) })
         }
         guard let summary = StageSummary(seen.contents) else { return nil }
         let documents = [summary.manifestDigest, summary.configDigest].map(ItemName.blob)
         // Layers of a registry's stage are the registry's to keep.
         let isMemory = project.hasPrefix(RegistryImages.cachePrefix) && summary.boot == nil
         return StoreClaim(
-            project + "/" + tag, isMemory || isCache ? .memory : .image, lastUse: seen.lastUse,
+            project + "/" + tag, isMemory ? .memory : .image, lastUse: seen.lastUse,
             needs: isMemory ? documents : documents + summary.diffIDs.map(ItemName.layer))
     }
 

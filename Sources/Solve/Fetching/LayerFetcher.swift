@@ -68,20 +68,13 @@ package struct LayerFetcher: Sendable {
         var diffIDs: [BlobDigest] = []
         var source: BaseSource?
         let check = LayerCheck(of: store.layers)
-        try check.run(on: content.layers.map(\.diffID), areBuilt: true)
+        try check.run(on: content.layers.map(\.diffID))
         // Layers of a remote cache are downloaded beside the base. A failure is met again below.
         async let _ = try? bring(content.layers.filter { isInRemoteCache($0.diffID) }, report: report)
         if let image = try await image(of: content) {
             try check.run(on: image.config.diffIDs)
             source = try await bring(nil, of: image, at: content.root, report)
             diffIDs = image.config.diffIDs
-            if image.reference.repository.registry != RepositoryName.localStore {
-                for (blob, diffID) in zip(image.manifest.layers, diffIDs) where store.layers.needsBlobForRepair(diffID)
-                {
-                    // A build that has all its layers does not depend on the registry.
-                    _ = try? await blobs.fetch(blob, of: image.reference, report: report)
-                }
-            }
         }
         try await bring(content.layers, report: report)
         diffIDs += content.layers.map(\.diffID)

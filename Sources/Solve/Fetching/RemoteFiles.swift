@@ -1,7 +1,6 @@
 // Files that ADD fetches from the web: each once in a build, for the name of its step and for the step itself.
 package import BlobStore
 package import Digests
-import Layers
 package import Linux
 package import Registry
 import Stages
@@ -127,7 +126,7 @@ package final class RemoteFiles: Sendable {
             let earlier = store.work.temporaryPath("remote")
             defer { HostDirectory.removeTree(earlier) }
             var known =
-                usesStore ? stored.take(as: earlier).flatMap { HTTPSource.File($0, $1, notes: $2, at: earlier) } : nil
+                usesStore ? stored.take(as: earlier).flatMap { HTTPSource.File($0, $1, notes: $2) } : nil
             if let checksum = key.checksum, checksum != known?.digest { known = nil }
             let fetched = try await source.fetch(
                 key.url, into: draft, checksum: key.checksum, known: known, authorization: key.authorization)
@@ -139,7 +138,7 @@ package final class RemoteFiles: Sendable {
             let modified = CheckoutTimes.past(fetched.lastModified ?? 0, now: CheckoutTimes.now)
             try HostDirectory.setTime(named, modified)
             if fetched != known {
-                if let notes = fetched.notes(at: named) {
+                if let notes = fetched.notes {
                     try? stored.keep(named, digest: fetched.digest, notes: notes)
                 } else {
                     stored.remove()
@@ -156,20 +155,13 @@ package final class RemoteFiles: Sendable {
 
 extension HTTPSource.File {
     /// What the store keeps beside the bytes; nil for a file that is not kept.
-    fileprivate func notes(at path: FilePath) -> [String]? {
-        validator.map { [name, lastModified.map { String($0) } ?? "", $0.tag, $0.stamp] + Self.mark(of: path) }
+    fileprivate var notes: [String]? {
+        validator.map { [name, lastModified.map { String($0) } ?? "", $0.tag, $0.stamp] }
     }
 
-    fileprivate init?(_ digest: BlobDigest, _ size: Int64, notes: [String], at path: FilePath) {
-        guard notes.count >= 4, Array(notes[4...]) == Self.mark(of: path),
-            let validator = DownloadValidator(tag: notes[2], stamp: notes[3])
-        else { return nil }
+    fileprivate init?(_ digest: BlobDigest, _ size: Int64, notes: [String]) {
+        guard notes.count == 4 else { return nil }
+        let validator = DownloadValidator(tag: notes[2], stamp: notes[3])
         self.init(digest: digest, size: size, lastModified: Int64(notes[1]), name: notes[0], validator: validator)
-    }
-
-    /// Earlier releases did not undo a Content-Encoding, so a gzip file counts only with this note.
-    private static func mark(of path: FilePath) -> [String] {
-        let start = try? Kernel.readChunk(Handle.open(path: path.string), count: CompressionSetting.Format.headBytes)
-        return CompressionSetting.Format(head: start ?? []) == .gzip ? ["decoded"] : []
     }
 }

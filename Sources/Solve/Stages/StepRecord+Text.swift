@@ -1,7 +1,7 @@
 // Encodes a step's record as text, for stores and remote caches.
 import Digests
 
-/// `text` is the form that 0.3.0 reads, and remote caches hash it, so it must not change:
+/// Remote caches hash `text`, so it must not change:
 ///
 ///     [refreshed MILLISECONDS] [wrote ID] (layer DIFFID BYTES | empty) BASE SOURCE…
 ///     [signed SECONDS CERTIFICATE SIGNATURE CLASS]
@@ -52,13 +52,15 @@ extension StepRecord {
         }
     }
 
-    /// The contents of the store's file: `details` in a line before `text`. 0.3.0 wrote `text` alone.
+    /// The contents of the store's file: `details` in a line before `text`.
     package var stored: [UInt8] { Array(details.utf8) + [Self.newline] + text }
 
     package init?(stored bytes: [UInt8]) {
-        let end = bytes.starts(with: Self.detailsWord.utf8) ? bytes.firstIndex(of: Self.newline) : nil
-        self.init(text: bytes[(end.map { $0 + 1 } ?? 0)...])
-        if let end { read(details: String(decoding: bytes[..<end], as: UTF8.self)[...]) }
+        guard bytes.starts(with: Self.detailsWord.utf8), let end = bytes.firstIndex(of: Self.newline) else {
+            return nil
+        }
+        self.init(text: bytes[(end + 1)...])
+        read(details: String(decoding: bytes[..<end], as: UTF8.self)[...])
     }
 
     private init?(words all: ArraySlice<Substring>) {

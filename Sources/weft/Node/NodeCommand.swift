@@ -57,7 +57,7 @@ struct NodeCommand: AsyncParsableCommand {
 
     private func run(_ config: String, _ managed: EnvironmentNode?) async throws {
         let settings = try SettingsFile.node(config)
-        try NodeRequirements.checkPrivileges(settings)
+        try NodeRequirements.checkAccess(settings)
         let log = settings.log
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
         if reap { return try NodeReaping.run(settings, logger) }

@@ -113,9 +113,9 @@ def test_no_name_selects_an_image_of_the_store(world):
     daemon.write_text(json.dumps({'registry-mirrors': [f'http://{registry.host}/']}))
     world.variables['WEFT_DOCKER_DAEMON_CONFIG'] = str(daemon)
     DOCKER_RELEASES[0].project(world, 'docker.tar.gz', 'service')
+    [tag] = [path.name for path in Path(world.store, 'repos/docker_build').rglob('*') if path.is_file()]
     server = Server(world, store=world.store)
     other = Buildx(world, server.create, registry)
-    [tag] = [path.name for path in Path(server.store, 'repos/docker_build').rglob('*') if path.is_file()]
     assert re.fullmatch(r'[0-9a-f]{56}-\d{13}', tag), tag
     name = f'docker_build:{tag}'
     other.build(other.directory('FROM scratch\nCOPY word /\n', {'word': 'public'}),

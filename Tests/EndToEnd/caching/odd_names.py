@@ -188,6 +188,7 @@ def test_a_layer_that_a_release_unpacked_under_other_names_is_unpacked_again(wor
         os.remove(path)
     for path in glob.glob(f'{world.store}/layers/flat-*'):
         shutil.rmtree(path)
+    os.remove(f'{world.store}/store-version')
     os.remove(f'{world.store}/blobs/{base.layers[2]["digest"].replace(":", "/")}')
 
     world.build(ours)

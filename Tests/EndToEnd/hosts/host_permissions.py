@@ -47,6 +47,7 @@ def test_images_are_the_same_wherever_the_store_is(world):
         assert (found := build(world.path('shared', umask), umask)) == expected, (umask, found, expected)
 
     # As a release leaves a store below such a directory.
+    os.remove(f'{world.store}/store-version')
     for path in glob.glob(f'{world.store}/layers/*/exact'):
         os.remove(path)
     for directory, _, _ in os.walk(world.store):

@@ -69,10 +69,7 @@ struct StoreInventory {
         let record = store.layers.record(of: diffID)
         let needs = layersNeedBlobs ? (record?.blobs ?? []).map { ItemName.blob($0.digest) } : []
         var item = StoredItem(name, byteCount: record?.byteCount ?? 0, lastUse: used, needs: needs)
-        let parts =
-            ListedLayer(diffID, in: store.layers)?.needs
-            ?? DeltaLayer(diffID, in: store.layers).map { [.layer($0.base)] }
-        if let parts {
+        if let parts = ListedLayer(diffID, in: store.layers)?.needs {
             let usage = store.treeUsages.usage(of: name, at: path, version: Disk.lastWrite(path) ?? 0)
             item = StoredItem(name, byteCount: usage.bytes, lastUse: used, needs: needs + parts)
             item.inodeCount = usage.inodes

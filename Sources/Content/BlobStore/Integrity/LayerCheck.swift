@@ -16,11 +16,9 @@ package struct LayerCheck {
     }
 
     /// Checks the layers that are due. Afterwards each of them is intact or absent.
-    ///
-    /// - Parameter areBuilt: weft built them, on any host, so their files must give their diff IDs.
-    package func run(on diffIDs: [BlobDigest], areBuilt: Bool = false) throws {
+    package func run(on diffIDs: [BlobDigest]) throws {
         guard layers.form == .unpacked else { return try runOnPacked(diffIDs) }
-        for diffID in layers.checks.due(among: diffIDs) { try runNow(on: diffID, isBuilt: areBuilt) }
+        for diffID in layers.checks.due(among: diffIDs) { try runNow(on: diffID) }
     }
 
     /// Verifies the layers' blobs in a store of packed layers, and does nothing in any other.
@@ -30,16 +28,13 @@ package struct LayerCheck {
     }
 
     /// Checks one layer, however recent its last check is.
-    func runNow(on diffID: BlobDigest, isBuilt: Bool = false) throws {
+    func runNow(on diffID: BlobDigest) throws {
         guard Disk.isDirectory(layers.files(of: diffID)) else {
-            // Another process may have set them aside. A listed or delta layer has none, and is verified when it is read.
+            // Another process may have set them aside. A listed layer has none, and is verified when it is read.
             layers.seen[diffID] = nil
             return
         }
-        try LayerRepair(of: diffID, in: layers).run(checkpoint)
         let mark = LayerMark(in: layers.folder(of: diffID))
-        // A base layer of an early release whose blob is gone can't be compared with anything.
-        guard isBuilt || mark.exists else { return }
         if layers.checks.run(diffID, { mark.covers(layers.files(of: diffID)) }) { return }
         try compareContents(of: diffID, renewing: mark)
     }
@@ -109,18 +104,17 @@ package struct LayerCheck {
                 .absentLayer
             { return false }
         }
-        return try digest(of: DeltaLayer(diffID, in: layers)?.source ?? .directory(files), times: record.times)
-            == diffID
+        return try digest(of: files, times: record.times) == diffID
     }
 
     /// Times are ignored, because implied directories have the time at which they were unpacked.
     private func haveSameFiles(_ fresh: FilePath, _ stored: FilePath) throws -> Bool {
-        guard let right = try digest(of: .directory(fresh), times: .fixed(0)) else { return false }
-        return try digest(of: .directory(stored), times: .fixed(0)) == right
+        guard let right = try digest(of: fresh, times: .fixed(0)) else { return false }
+        return try digest(of: stored, times: .fixed(0)) == right
     }
 
     /// Nil for files that no layer can hold.
-    private func digest(of files: LayerFiles, times: LayerTimes) throws -> BlobDigest? {
+    private func digest(of files: FilePath, times: LayerTimes) throws -> BlobDigest? {
         do {
             return try LayerWriter(times: times, checkpoint: checkpoint).summarize(files).diffID
         } catch LayerError.unfit, LayerError.exceeded { return nil }

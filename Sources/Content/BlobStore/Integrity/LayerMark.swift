@@ -3,12 +3,10 @@ import Glibc
 import Linux
 import SystemPackage
 
-/// The mark is a file beside the layer's record, because releases up to 30c0890b reject a record with a line that they
-/// do not know. Layers of those releases have no mark (`LayerRepair`). It holds `SECONDS NANOSECONDS` of the file
-/// system's clock, and `implied` if the layer has that list, which could otherwise be lost unnoticed. Marks of releases
-/// up to 0.3.0 are empty, and their mtime counts.
+/// The mark is a file beside the layer's record. It holds `SECONDS NANOSECONDS` of the file system's clock, and `implied`
+/// if the layer has that list, which could otherwise be lost unnoticed. A missing or damaged mark covers no file.
 struct LayerMark {
-    private static let name = "exact"
+    static let name = "exact"
     private static let bytesMax = 64
 
     private let folder: FilePath
@@ -17,13 +15,8 @@ struct LayerMark {
 
     init(in folder: FilePath) { self.folder = folder }
 
-    var exists: Bool { Disk.status(of: Self.name, in: folder) != nil }
-
     /// Writes the first mark of a directory. Call it after the last file is written.
     func write() throws { try write(to: path) }
-
-    /// Writes a mark that covers no file, so that the next `LayerCheck` compares the files with the layer.
-    func writeOutdated() throws { try write(to: path, time: FileTime(seconds: 0)) }
 
     private func write(to path: FilePath, time: FileTime? = nil) throws {
         let file = try Disk.create(path)
@@ -37,7 +30,6 @@ struct LayerMark {
     /// Whether nothing has changed since the mark was written.
     func covers(_ files: FilePath) -> Bool {
         guard let bytes = try? Disk.read(path, atMost: Self.bytesMax) else { return false }
-        guard !bytes.isEmpty else { return StoredTree.isUnchanged(files, since: path) }
         let words = String(decoding: bytes, as: UTF8.self).split(separator: " ")
         guard words.count >= 2, let seconds = Int64(words[0]), let nanoseconds = Int64(words[1]) else { return false }
         let limit = FileTime(seconds: seconds, nanoseconds: nanoseconds)
@@ -48,12 +40,13 @@ struct LayerMark {
         return TreeChanges(of: files, after: limit).isEmpty
     }
 
-    /// Renews the mark if `isRight` gives true, with the time at which that began: a change meanwhile stays visible.
+    /// Renews the mark if `isRight` gives true, by default with the time at which that began, so that a change
+    /// meanwhile stays visible.
     @discardableResult
-    func renew(in work: WorkArea, if isRight: () throws -> Bool = { true }) throws -> Bool {
+    func renew(in work: WorkArea, at time: FileTime? = nil, if isRight: () throws -> Bool = { true }) throws -> Bool {
         let draft = work.temporaryPath("mark")
         defer { try? Disk.remove(draft) }
-        try write(to: draft)
+        try write(to: draft, time: time)
         guard try isRight() else { return false }
         try Disk.rename(draft, to: path)
         return true

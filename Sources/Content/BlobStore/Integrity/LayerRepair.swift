@@ -1,12 +1,10 @@
-// Rebuilds the files of a stored layer that are damaged, outdated or not yet unpacked.
+// Rebuilds the files of a stored layer that are damaged or not yet unpacked.
 import Digests
 import Layers
 import Linux
 import SystemPackage
 
-/// A repair makes the files that an earlier release stored agree with the layer's archive, once, before they are used.
-/// Releases up to 30c0890b composed the accents in names that they unpacked, neither packed nor unpacked ACLs, and let
-/// layers inherit those of the host. Replaced files are only set aside, because a step may have them mounted.
+/// Replaced files are only set aside, because a step may have them mounted.
 struct LayerRepair {
     /// This owns the files of a layer in the work area. They are removed with this object unless they were moved.
     final class Unpacked {
@@ -33,53 +31,12 @@ struct LayerRepair {
         folder = layers.folder(of: diffID)
     }
 
-    /// Nil unless the layer has files that are still to be checked.
-    private var uncheckedRecord: LayerRecord? {
-        !mark.exists && layers.hasFiles(diffID) ? layers.readRecord(of: diffID) : nil
-    }
-
-    var lacksBlob: Bool { uncheckedRecord.map { $0.origin == .base && layers.storedBlobs(of: $0).isEmpty } ?? false }
-
-    /// An unpacked layer whose blob is gone keeps its names, and stays unchecked.
-    func run(_ checkpoint: @escaping Checkpoint) throws {
-        guard !mark.exists, layers.form == .unpacked else { return }
-        let lock = try layers.lock(diffID, checkpoint)
-        defer { lock.removeFile() }
-        guard let record = uncheckedRecord else { return }
-        try layers.pins.leaseLayers([diffID])
-        // The releases without marks wrote no listed or delta layers, so this one has lost its mark.
-        guard Disk.isDirectory(files) else { return try mark.writeOutdated() }
-        switch record.origin {
-        case .built: try InheritedPermissions.removeACLs(below: Directory(files), checkpoint: checkpoint)
-        case .base:
-            try InheritedPermissions.removeInheritedACLs(below: Directory(files), checkpoint: checkpoint)
-            try layers.pins.leaseBlobs(record.blobs.map(\.digest))
-            guard let blob = layers.storedBlobs(of: record).last?.digest else { return }
-            let reader = LayerReader(checkpoint: checkpoint)
-            do {
-                if try !layers.reading(blob, { try reader.findsNamesAndACLs(of: $0, in: files) }) {
-                    guard let fresh = try unpack(record, checkpoint) else { return }
-                    return try replaceFiles(with: fresh)
-                }
-            } catch let error as StoreError where error.isMissingBlob { return }
-        }
-        try mark.writeOutdated()
-    }
-
-    /// Gives a listed or delta layer a directory with all its files.
+    /// Gives a listed layer a directory with all its files.
     func unpackInPlace(_ checkpoint: @escaping Checkpoint) throws {
         guard !Disk.isDirectory(files) else { return }
+        guard let listed = ListedLayer(diffID, in: layers) else { throw StoreError.absentLayer(diffID) }
         let fresh = Unpacked(at: layers.work.temporaryPath("layer"))
-        if let listed = ListedLayer(diffID, in: layers) {
-            try listed.write(into: fresh.files, checkpoint: checkpoint)
-        } else {
-            do {
-                let blob = try layers.compressed(diffID, cores: 1, checkpoint: checkpoint)
-                _ = try layers.reading(blob.digest) {
-                    try LayerReader(checkpoint: checkpoint).extract(from: $0, into: fresh.files, expecting: diffID)
-                }
-            } catch StoreError.notReproducible { throw StoreError.absentLayer(diffID) }
-        }
+        try listed.write(into: fresh.files, checkpoint: checkpoint)
         // The files are synced first, because the record may already say that the layer is synced.
         try Directory(fresh.files).syncFileSystem()
         if try Disk.placeDirectory(fresh.files, at: files) { try mark.renew(in: layers.work) }
@@ -88,13 +45,7 @@ struct LayerRepair {
     /// Makes the layer absent, unless it has a list. Its files may be mounted, so they stay until its directory is
     /// removed.
     func setFilesAside() throws {
-        // Either part of a delta layer may be the damaged one.
-        if let delta = DeltaLayer(diffID, in: layers), layers.readRecord(of: delta.base)?.origin == .built {
-            try LayerRepair(of: delta.base, in: layers).setFilesAside()
-        }
-        for path in [folder.appending(DeltaLayer.filesName), files] where Disk.isDirectory(path) {
-            try Disk.rename(path, to: folder.appending(Self.asidePrefix + Random.name()))
-        }
+        if Disk.isDirectory(files) { try Disk.rename(files, to: folder.appending(Self.asidePrefix + Random.name())) }
         layers.seen[diffID] = nil
     }
 

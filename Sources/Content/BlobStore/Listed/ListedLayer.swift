@@ -7,9 +7,8 @@ import Linux
 import SystemPackage
 import Wire
 
-/// A listed layer's directory has `list` in place of `fs`, so earlier releases treat it as absent. That file has the
-/// digests of the list's segments, with their length in front, and then the times. Nothing is synced, and every reader
-/// verifies what it reads.
+/// A listed layer's directory has `list` in place of `fs`. That file has the digests of the list's segments, with
+/// their length in front, and then the times. Nothing is synced, and every reader verifies what it reads.
 package struct ListedLayer {
     private static let fileName = "list"
     private static let record = SealedRecord(kind: "list", version: 1, bytesMax: 1 << 30) { _ in }

@@ -20,8 +20,7 @@ package struct CacheMountKey: Hashable, Sendable {
 }
 
 /// `CacheMountRecord` is the stored state of all copies of one cache. The format is a sequence of varints, digests of 32
-/// bytes, and lists with their count in front. An optional value is a list of at most one. The entries' logs come last,
-/// where release 0.3.0 ignores them, and drops them when it writes.
+/// bytes, and lists with their count in front. An optional value is a list of at most one. The entries' logs come last.
 struct CacheMountRecord: Equatable {
     let key: CacheMountKey
     var copies: CacheMountCopies
@@ -46,7 +45,6 @@ struct CacheMountRecord: Equatable {
         copies = CacheMountCopies()
         copies.generation = try reader.signed()
         copies.entries = try reader.list { try CacheMountCopies.Entry(from: &$0) }
-        guard !reader.isAtEnd else { return }
         for index in copies.entries.indices { try copies.entries[index].readLog(try reader.bytes()) }
     }
 }

@@ -172,8 +172,7 @@ import Testing
         #expect(standard.setting == .standard && !made.map(\.digest).contains(standard.digest))
         let record = try #require(layers.record(of: diffID))
         #expect(record.blobs.last == standard && record.blobs.contains(made[1]) && record.blobs.contains(made[2]))
-        // Older releases take the last blob whose size is its file's for gzip.
-        #expect(record.text.contains("blob \(made[1].digest) -\(made[1].byteCount) zstd-1-"))
+        #expect(record.text.contains("blob \(made[1].digest) \(made[1].byteCount) zstd-1-"))
     }
 
     @Test(arguments: [LayerForm.unpacked, .packed])

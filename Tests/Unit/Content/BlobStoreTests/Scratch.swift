@@ -53,10 +53,13 @@ final class Scratch: Sendable {
         try Directory(path).names().map { String(decoding: $0, as: UTF8.self) }.sorted()
     }
 
-    /// All files of the store but those in work areas and locks.
+    /// All files of the store but its version, its locks and those in work areas.
     func stored() throws -> [String] {
-        try run("/bin/sh", "-c", "cd \"$0/store\" && find . -type f | grep -v -e /run/ -e lock | sort", path.string)
-            .split(separator: "\n").map(String.init)
+        try run(
+            "/bin/sh", "-c", "cd \"$0/store\" && find . -type f | grep -v -e /run/ -e lock -e store-version | sort",
+            path.string
+        )
+        .split(separator: "\n").map(String.init)
     }
 
     /// What the process has unfinished.

@@ -131,7 +131,7 @@ import Testing
         }
     }
 
-    @Test func `a directory of an earlier release has the writes from before the upgrade only`() async throws {
+    @Test func `a directory that was never tracked has only the writes from before its adoption`() async throws {
         try Kernel.ensureDirectory(a.copies.store.prepareCaches().appending(Self.cache.hex).string)
         func request(at time: Int64) -> CacheMountRequest { Self.request(["old"]) { $0.writes[0].untrackedAt = time } }
         await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, request(at: 1 << 60)) }
@@ -253,10 +253,15 @@ import Testing
         entry.copy.noteOverwritten(Self.id("a"), by: job.image)
         record.copies.entries = [entry]
         #expect(try CacheMountRecord(encoded: record.encoded) == record)
-        // Release 0.3.0 wrote no logs.
-        let releasedCount = record.encoded.count - entry.encodedLog.count - 2
-        #expect(try CacheMountRecord(encoded: Array(record.encoded.prefix(releasedCount))) == released)
-        for count in record.encoded.indices where count != releasedCount {
+        // The migration of a store gives logs to a record of 0.3.0, which had none.
+        let root = a.copies.store.root
+        _ = try a.copies.store.prepareCaches()
+        let old = Array(record.encoded.dropLast(entry.encodedLog.count + 2))
+        try a.copies.store.cacheFolder.write(Self.cache, old, copies: ["a", "b"])
+        try a.copies.store.close()
+        try Kernel.remove(FileName(root.appending("store-version").string), at: Kernel.workingDirectory)
+        #expect(try CacheMountRecord(encoded: Store(root: root).cacheFolder.read(Self.cache) ?? []) == released)
+        for count in record.encoded.indices {
             #expect(throws: (any Error).self) { try CacheMountRecord(encoded: Array(record.encoded.prefix(count))) }
         }
     }

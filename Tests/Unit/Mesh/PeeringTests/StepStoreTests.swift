@@ -142,7 +142,7 @@ import Testing
             }
         }
         for text in ["", "signed", "signed x 00 00 ci", "signed 1 0 00 ci", "signed 1 00 00", "said 1 00 00 ci"] {
-            #expect(StepRecord(stored: Array("empty any\n\(text)".utf8)) == nil, "\(text)")
+            #expect(StepRecord(stored: Array("details\nempty any\n\(text)".utf8)) == nil, "\(text)")
         }
     }
 }

@@ -27,16 +27,13 @@ import Testing
         }
     }
 
-    /// Its stage may have a record: the first release kept two labels only.
-    @Test func `one of the first release opens, and leaves the labels unknown`() {
+    @Test func `one without a count of labels leaves them unknown`() {
         let text = """
             manifest \(digest("m").hex)
             config \(digest("c").hex)
             bytes 42
             boot b-o-o-t
             created 7
-            commit 0123abc
-            content cafe
             layer \(digest("0").hex)
             """
         #expect(StageSummary(text: text) == summary(nil, layers: 1, created: 7, boot: "b-o-o-t"))
@@ -44,13 +41,12 @@ import Testing
 
     @Test func `labels that are too large are left to the config`() {
         let large = summary(["werf": String(repeating: "a", count: StageSummary.labelBytesMax)])
-        #expect(!large.storesLabels)
         #expect(StageSummary(text: large.text) == summary(nil))
     }
 
     @Test func `a thousand layers fit where summaries are kept`() {
         let largest = summary(["werf": String(repeating: "a", count: StageSummary.labelBytesMax - 12)], layers: 1_000)
-        #expect(largest.storesLabels && largest.text.utf8.count < 128 << 10)
+        #expect(StageSummary(text: largest.text) == largest && largest.text.utf8.count < 128 << 10)
     }
 
     @Test(arguments: ["", "sha256:abc", "manifest x\nconfig y\nbytes 1", "nothing", "layer \n", "bytes 1\n\nunknown 2"])

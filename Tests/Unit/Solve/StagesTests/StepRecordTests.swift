@@ -6,14 +6,14 @@ import Testing
 @Suite struct `The record of a step` {
     @Test(arguments: [("empty none none", 0), ("refreshed 1800000000000 empty any", 1_800_000_000_000)])
     func `is read and written with or without the time of a refresh`(text: String, time: Int64) {
-        let step = StepRecord(stored: Array(text.utf8))
+        let step = StepRecord(stored: Array("details\n\(text)".utf8))
         #expect(step?.refreshedAt == time && step?.text == Array(text.utf8))
         #expect(step?.createdAt == nil && step?.keys == [])
     }
 
     @Test func `keeps the ID of its writes to cache mounts`() {
         let text = "refreshed 5 wrote \(BlobDigest(of: [1])) empty any"
-        let step = StepRecord(stored: Array(text.utf8))
+        let step = StepRecord(text: Array(text.utf8))
         #expect(step?.cacheWrite == BlobDigest(of: [1]) && step?.text == Array(text.utf8))
     }
 
@@ -32,7 +32,8 @@ import Testing
     }
 
     @Test(arguments: [
-        "", "details", "details\n", "wrote x empty any", "refreshed", "refreshed soon empty any", "refreshed 5",
+        "", "empty any", "details", "details\n", "details\nwrote x empty any", "details\nrefreshed",
+        "details\nrefreshed soon empty any", "details\nrefreshed 5",
     ])
     func `of another form is a cache miss`(text: String) { #expect(StepRecord(stored: Array(text.utf8)) == nil) }
 }
