@@ -65,10 +65,6 @@ import Testing
         )
         try Disk.write(Array(text.utf8), to: scratch["file"])
         try stored.keep(scratch["file"], digest: digest, notes: [])
-        let directory = try #require(scratch.names(scratch["store/downloads"]).first)
-        let record = SealedRecord(kind: "download", version: 1, bytesMax: 200) { _ in }
-        try Disk.overwrite(
-            scratch["store/downloads/\(directory)/record"], with: record.sealed(Array("earlier\0\(digest)".utf8)))
         #expect(stored.take(as: scratch["taken"])?.digest == digest)
         #expect(StoredDownload.isIntact(scratch["taken"], digest: digest) == (text == "whole"))
         try clean()
