@@ -1,5 +1,6 @@
 // Defines the errors of the store.
 package import Digests
+import Layers
 package import SystemPackage
 
 /// Each error describes itself in words that are meant for the person who runs the build.
@@ -52,5 +53,9 @@ package enum StoreError: Error, Equatable, CustomStringConvertible {
     package var isDiskFull: Bool {
         guard case .system(_, _, let code) = self else { return false }
         return code == .noSpace || code == .diskQuotaExceeded
+    }
+
+    package static func isDiskFull(_ error: any Error) -> Bool {
+        (error as? StoreError)?.isDiskFull == true || (error as? LayerError)?.isDiskFull == true
     }
 }

@@ -68,7 +68,7 @@ final class RemoteCacheTransfers: Sendable {
                 try store.layers.add(blob.descriptor.digest, expecting: blob.diffID) { try Task.checkCancellation() }
             }
             return true
-        } catch  where !BlobDownloader.isDiskFull(error) {
+        } catch  where !StoreError.isDiskFull(error) {
             try Task.checkCancellation()
             host.note(blob, isDamaged: true)
             host.warn("cannot fetch a layer from the cache \(name): \(error)")

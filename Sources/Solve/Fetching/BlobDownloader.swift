@@ -140,11 +140,7 @@ package struct BlobDownloader: Sendable {
     }
 
     private static func isWorthless(_ error: any Error) -> Bool {
-        (error as? RegistryError)?.isBroken == true || isDiskFull(error)
-    }
-
-    package static func isDiskFull(_ error: any Error) -> Bool {
-        (error as? StoreError)?.isDiskFull == true || (error as? LayerError)?.isDiskFull == true
+        (error as? RegistryError)?.isBroken == true || StoreError.isDiskFull(error)
     }
 
     /// Another process may fetch the same blob: whoever comes second waits and finds it there.

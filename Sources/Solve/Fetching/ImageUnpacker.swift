@@ -43,7 +43,7 @@ struct ImageUnpacker: Sendable {
             // All of them: an earlier try may have brought some and ended.
             if syncsInBackground { store.layers.syncInBackground(diffIDs) } else { try store.layers.sync(diffIDs) }
             return Array(fetched.joined())
-        } catch  where BlobDownloader.isDiskFull(error) {
+        } catch  where StoreError.isDiskFull(error) {
             // The layer that met the disk's end need not be the one that filled it: the others were only stopped.
             for (layer, _) in missing { try? store.blobs.partial(layer.digest)?.discard() }
             throw error

@@ -1,4 +1,5 @@
 // Finds copies of a build's layers in registries, for when no node has them.
+import BlobStore
 import Digests
 import Images
 import Reports
@@ -37,7 +38,7 @@ final class RegistryCopies: Sendable {
                 _ = try await unpacker.unpack(
                     push.blob, layer, of: ImageReference(push.repository.description), report: report)
                 return true
-            } catch  where !BlobDownloader.isDiskFull(error) {
+            } catch  where !StoreError.isDiskFull(error) {
                 try Task.checkCancellation()
                 hasFailed.store(true, ordering: .relaxed)
             }

@@ -43,7 +43,14 @@ struct UnversionedLayers {
         try Disk.rename(folder, to: old)
         let scratch = layers.work.temporaryPath("delta")
         defer { try? TreeRemoval.remove(scratch) }
-        do { try addWhole(diffID, from: old, in: scratch) } catch  where !(error is CancellationError) {
+        do {
+            try addWhole(diffID, from: old, in: scratch)
+        } catch  where StoreError.isDiskFull(error) {
+            // The layer may be the only copy of a `:local` image, so it waits for the next try.
+            throw HostProblem(
+                cause: "the store \(layers.storeRoot) must be migrated, but its disk is full",
+                cure: "free space on that disk and try again, or choose another store")
+        } catch  where !(error is CancellationError) {
             layers.log("the layer \(diffID) can't be migrated, and will be fetched or built again: \(error)")
         }
         // A half-removed directory would not be recognized.

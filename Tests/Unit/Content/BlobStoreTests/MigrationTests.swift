@@ -177,6 +177,26 @@ import Testing
         #expect(scratch.log.lines.withLock { $0.last }?.hasPrefix("the layer \(layer) can't be migrated") == true)
     }
 
+    @Test(Privilege.trait) func `keeps a delta layer while the disk is too full to convert it`() async {
+        await #expect(processExitsWith: .success) { try `The migration of a store`().migrateOnFullDisk() }
+    }
+
+    private func migrateOnFullDisk() throws {
+        let layer = try addDelta(more: "; seq 300000 > large").layer
+        try scratch.store.close()
+        try Disk.remove(root.appending(StoreVersion.fileName))
+        let rescued = scratch["rescued"]
+        try FullDisk.withSmallDisk { disk in
+            let small = disk.appending("store")
+            try run("/bin/cp", "-a", root.string, small.string)
+            let problem = #expect(throws: HostProblem.self) { try Store(root: small) }
+            #expect(problem?.cause.hasSuffix("must be migrated, but its disk is full") == true)
+            try run("/bin/cp", "-a", small.string, rescued.string)
+        }
+        let files = try Store(root: rescued).layers.checkedPath(layer)
+        #expect(try LayerWriter(times: .kept).summarize(files).diffID == layer)
+    }
+
     @Test(Privilege.trait) func `leaves delta layers to a process that may unpack layers`() throws {
         let layer = try addDelta().layer
         #expect(throws: HostProblem.self) { try migrated(as: .packed) }
