@@ -114,7 +114,7 @@ let modules: [Target] = [
     module("SetIDBits", in: .execute, uses: ["CTracing", "Linux", .system]),
     module(
         "Sandbox", in: .execute,
-        uses: ["CLinux", "Digests", "FileTrees", "GoCompat", "Images", "Linux", "SetIDBits", "Stages", .system]),
+        uses: ["CLinux", "Digests", "GoCompat", "Images", "Linux", "SetIDBits", "Stages", .system]),
     module(
         "Executor", in: .execute,
         uses: [
@@ -560,8 +560,7 @@ let modules: [Target] = [
         of: "Enrollment", in: .mesh,
         with: [
             "CommandSupport", "Gossip", "HTTPMessages", "LedgerRPC", "MeshProtocol", "MeshSetup", "NodeState", "PKI",
-            "Settings",
-            "TLS", "Transport", .httpTypes, .logging,
+            "PeerConnections", "Settings", "TLS", "Transport", .httpTypes, .logging,
         ]),
     tests(of: "MeshPolicy", in: .mesh, with: ["PKI", "Settings", .logging, .system]),
     tests(of: "OIDC", in: .mesh, with: ["PKI", "Settings", .logging], inputs: true),

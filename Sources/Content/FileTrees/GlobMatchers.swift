@@ -135,7 +135,7 @@ package struct ExcludeGlobs: PathMatcher {
 }
 
 extension AllOf {
-    /// Of a git mapping or an import. A `[` that is never closed is a character: real projects import `usr/bin/[`, and
+    /// Selects the files of a git mapping. A `[` that is never closed is a character: real projects import `usr/bin/[`, and
     /// that path can be an automatic exclude of a git mapping.
     package init(includes: [String], excludes: [String]) throws(FileTreeError) {
         self.init([

@@ -16,7 +16,7 @@ package struct StageResult: Sendable {
     package var peakMemory: Int64 = 0
     /// As `StepRecord.cacheWrite`.
     package var cacheWrite: BlobDigest?
-    /// The step's record, without a signature. Nil for a stage that is not cached, and from nodes of 0.3.0.
+    /// The step's record, without a signature. Nil for a stage that is not cached.
     package var record: StepRecord?
     /// The longest `CacheMountCopy.moveTime` of the copies that it wrote to.
     package var cacheMoveTime: Int64 = 0

@@ -51,7 +51,6 @@ package struct CacheMountReport: Hashable, Sendable {
     }
 
     package var warmth: [CacheMountUse: CacheMountWarmth]
-    /// None from a node before protocol version 7.
     package var items: [Item]
 
     package init(warmth: [CacheMountUse: CacheMountWarmth] = [:], items: [Item] = []) {

@@ -32,13 +32,13 @@ package final class SimulatedCaches: Sendable {
     }
 
     private let world: SimulatedWorld
-    /// Nodes that behave as before protocol version 7: each step gets the node's only copy.
-    private let older: Set<String>
+    /// Nodes that ignore needs, for a story that is to find that: each step gets the node's only copy.
+    private let careless: Set<String>
     private let state = Mutex(State())
 
-    init(_ world: SimulatedWorld, older: Set<String>) {
+    init(_ world: SimulatedWorld, careless: Set<String>) {
         self.world = world
-        self.older = older
+        self.careless = careless
     }
 
     /// How often a step did not find a file.
@@ -49,7 +49,8 @@ package final class SimulatedCaches: Sendable {
         return state.withLock { state in
             let used = state.hosts[node]?.usedAt.filter { query.uses.contains($0.key) } ?? [:]
             let items =
-                older.contains(node) ? [] : query.items.compactMap { state.hosts[node]?.caches[$0.cache]?.answer($0) }
+                careless.contains(node)
+                ? [] : query.items.compactMap { state.hosts[node]?.caches[$0.cache]?.answer($0) }
             return CacheMountReport(warmth: used.mapValues { CacheMountWarmth(idle: now - $0) }, items: items)
         }
     }
@@ -60,7 +61,7 @@ package final class SimulatedCaches: Sendable {
             try await work()
             return nil
         }
-        let need = older.contains(node) ? CacheMountNeed(cache: cache.id) : order.cacheNeeds[0]
+        let need = careless.contains(node) ? CacheMountNeed(cache: cache.id) : order.cacheNeeds[0]
         if !has(need, at: node) { try await fetch(need, to: node) }
         if need.keepsSpare { _ = copy(need, from: node, to: node, isSpare: true) }
         var mounted = try mount(need, cache.use, of: order, at: node)
@@ -74,7 +75,7 @@ package final class SimulatedCaches: Sendable {
         defer { end(write, on: place, at: node) }
         try await work()
         try interpret(order, place, at: node)
-        return older.contains(node) ? nil : write
+        return careless.contains(node) ? nil : write
     }
 
     private func has(_ need: CacheMountNeed, at node: String) -> Bool {
@@ -88,12 +89,13 @@ package final class SimulatedCaches: Sendable {
     }
 
     private func fetch(_ need: CacheMountNeed, to node: String) async throws {
-        for holder in need.holders {
-            world.require(!node.isEmpty && !older.contains(holder), "a copy is to move from '\(holder)' to '\(node)'")
-            for _ in 0...need.patience / 500 where has(need, at: holder) {
+        for hcareless in need.hcarelesss {
+            world.require(
+                !node.isEmpty && !careless.contains(hcareless), "a copy is to move from '\(hcareless)' to '\(node)'")
+            for _ in 0...need.patience / 500 where has(need, at: hcareless) {
                 try await world.clock.sleep(for: .milliseconds(500))
-                if copy(need, from: holder, to: node, isSpare: false) {
-                    return world.say("a cache mount moves from \(holder) to \(node)")
+                if copy(need, from: hcareless, to: node, isSpare: false) {
+                    return world.say("a cache mount moves from \(hcareless) to \(node)")
                 }
             }
         }
@@ -133,7 +135,7 @@ package final class SimulatedCaches: Sendable {
             work.sources = UInt64(leading: BlobDigest(of: Array(order.title.text.utf8)).rawBytes)
             // Steps that share a copy on trial are the executor's business.
             let user = CopyUser(id: write, job: need.job, work: work, flags: [.writes, .runsAlone], startedAt: now)
-            let isTracked = !older.contains(node)
+            let isTracked = !careless.contains(node)
             if isTracked, let log = found?.log, !log.admits(user) || log.isReserved(against: need) { return nil }
             let place = found?.place ?? CacheMountCopies.Place(directory: need.cache, number: state.count)
             if found == nil {
@@ -163,7 +165,7 @@ package final class SimulatedCaches: Sendable {
         state.withLock { state in
             guard var entry = state.hosts[node]?.caches[place.directory]?[place] else { return }
             let old = state.hosts[node]?.files[place]?[name]
-            let isOverwrite = old?.version != version && !older.contains(node)
+            let isOverwrite = old?.version != version && !careless.contains(node)
             entry.log.noteCheckpoint(oldestOverwritten: isOverwrite ? old?.addedIn : nil, newest: nil, of: &entry.copy)
             state.hosts[node]?.files[place, default: [:]][name] = File(
                 version: version, addedIn: old?.addedIn ?? entry.log.checkpoint)

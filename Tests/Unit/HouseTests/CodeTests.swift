@@ -138,7 +138,7 @@ import Testing
         }
         let ofValues = [
             "CallRunner", "Command", "GitPolicy", "ImageState+Records", "JobLogin", "LayerPlaces", "ListHandler",
-            "ListMerge", "MeshOutage", "PartPlan", "RebuildExplanation", "RecordIndex", "Refusal", "SessionCaller",
+            "ListMerge", "PartPlan", "RebuildExplanation", "RecordIndex", "Refusal", "SessionCaller",
             "StapelWork+Message", "StoreCleaner",
         ]
         let onlyIterated = ["RemoteClone"]

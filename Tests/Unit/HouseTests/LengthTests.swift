@@ -7,12 +7,12 @@ import Testing
     static let linesMax = 300
     /// The types that are above the limit, with their sizes. Do not add one or raise a size.
     static let oversized: [String: Int] = [
-        "DockerfileStages.DockerfileLowering": 864,
-        "Gossip.Swim": 622,
+        "DockerfileStages.DockerfileLowering": 863,
+        "Gossip.Swim": 616,
         "HTTP2.HTTP2Session": 349,
         "Registry.RegistryClient": 1012,
         "Scheduling.Scheduler": 1024,
-        "Solver.BuildMachine": 1770,
+        "Solver.BuildMachine": 1750,
         "Templates.TemplateEvaluator": 401,
         "Templates.TemplateParser": 308,
         "VoterSupervisor.NodeLedger": 491,

@@ -56,6 +56,7 @@ import Testing
         "Kubernetes/PodSecrets.swift": "JSONDecoder, JSONEncoder, base64",
         "Kubernetes/WorkloadList.swift": "JSONDecoder",
         "OIDC/BoundedJSON.swift": "JSONDecoder",
+        "PeerConnections/IncompatibleHosts.swift": "JSONDecoder, JSONEncoder",
         "Registry/Refusal.swift": "JSONDecoder",
         "Registry/RegistryClient+Referrers.swift": "JSONDecoder",
         "Registry/RegistryClient+Tags.swift": "JSONDecoder",

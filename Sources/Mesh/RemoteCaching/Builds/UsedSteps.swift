@@ -7,7 +7,7 @@ package import Stages
 /// The collection has each used step once, whether it was built or was a cache hit, and orders it after its inputs.
 package struct UsedSteps: Sendable {
     struct Step: Sendable {
-        /// Nil for a result of a node of 0.3.0.
+        /// Nil if the result came without one.
         let record: StepRecord?
         /// The outer optional is nil if the build used only steps that read this one, and had no access to its layer.
         let layer: LayerID??

@@ -36,7 +36,7 @@ struct CacheRuleStory {
         isLossless = random.chance(40)
         hasWorkingClient = !isLossless && random.chance(25)
         let careless = ignoresNeeds ? (0...nodeCount).map { $0 == 0 ? "" : "n\($0)" } : []
-        caches = SimulatedCaches(world, older: Set(careless))
+        caches = SimulatedCaches(world, careless: Set(careless))
         capacity = Scheduler.NodeCapacity(run: 1 + random.below(2), transfer: 2)
         let overwrites = random.chance(50)
         projects = ["a", "b"].map { MountProject($0, overwrites: overwrites, &random) }

@@ -89,7 +89,7 @@ private func message(_ body: () throws -> Void) -> String {
     @Test func `ignore times, files that are not selected, and the host's root directory`() throws {
         let before = try copy.tree("/", includes: ["**/*.txt"]).checksums()
         try copy.world.setTime("src/app/a.txt", 5)
-        try copy.world.write("src/other/b.log")
+        try copy.world.write("src/app/b.log")
         try copy.world.write("src/run/c.txt")
         #expect(unsafe chmod(copy.source(""), 0o700) == 0)
         #expect(try copy.tree("/", includes: ["**/*.txt"]).checksums() == before)
@@ -108,7 +108,8 @@ private func message(_ body: () throws -> Void) -> String {
 
     @Test(
         arguments: [
-            ([], [], "a.txt b.log empty/ logs/ logs/d.log sub/ sub/c.txt"), (["**/*.txt"], [], "a.txt sub/ sub/c.txt"),
+            ([], [], "a.txt b.log empty/ logs/ logs/d.log sub/ sub/c.txt"),
+            (["**/*.txt"], [], "a.txt empty/ logs/ sub/ sub/c.txt"),
             (["*.txt", "empty"], [], "a.txt empty/"), ([], ["**/*.log", "sub"], "a.txt empty/ logs/"),
             (["sub", "logs"], ["logs/d.log"], "logs/ sub/ sub/c.txt"), (["none"], [], ""),
         ] as [([String], [String], String)])

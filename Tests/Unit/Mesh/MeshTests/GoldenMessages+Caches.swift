@@ -1,4 +1,4 @@
-// Golden values of what protocol version 7 says about cache mounts, and of the fields for remote caches.
+// Golden values of the messages about cache mounts, and of the fields for remote caches.
 import Digests
 import MeshProtocol
 import RPC

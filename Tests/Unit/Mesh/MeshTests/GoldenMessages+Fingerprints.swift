@@ -1,4 +1,4 @@
-// Golden values of what protocol version 10 says about the inputs of earlier builds.
+// Golden values of the messages about the inputs of earlier builds.
 import Digests
 import MeshProtocol
 import RPC

@@ -1,4 +1,4 @@
-// Golden values of what protocol version 8 says about queued steps, idle slots and durations.
+// Golden values of the messages about queued steps, idle slots and durations.
 import MeshProtocol
 import RPC
 import Reports

@@ -1,4 +1,4 @@
-// Golden values of what protocol version 12 says about scopes.
+// Golden values of the messages about scopes.
 import Digests
 import MeshProtocol
 import RPC

@@ -20,7 +20,7 @@ extension GoldenMessages {
         return StapelWork(emptied: ["/m"], git: [git], imports: [imported], commands: commands)
     }
 
-    /// With the fields of protocol version 5.
+    /// With the optional fields.
     static var keepingStapel: StapelWork {
         var git = GitFiles(context: nil, directory: "/")
         git.edited = [Array("a".utf8)]

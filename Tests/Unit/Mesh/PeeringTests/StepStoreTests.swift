@@ -96,7 +96,7 @@ import Testing
     }
 
     @Test func `that nobody signed are of use to a host that builds for itself`() throws {
-        try temporary.store.steps.write(Self.ci.key(of: Self.digest), Array("empty any none".utf8))
+        try temporary.store.steps.write(Self.ci.key(of: Self.digest), Array("details\nempty any none".utf8))
         #expect(given(try store(of: "taker"), to: Self.ci) == nil)
         let alone = StepStore(store: temporary.store, witness: nil)
         #expect(given(alone, to: Self.ci) == StepRecord(layer: nil, on: .anything, reading: [nil]))

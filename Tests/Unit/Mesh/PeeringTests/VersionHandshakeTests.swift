@@ -4,8 +4,10 @@ import HTTPMessages
 import HTTPTypes
 import NodeState
 import RPC
+import RemoteExecution
 import Synchronization
 import TLS
+import TestSupport
 import Testing
 import Transport
 

@@ -80,10 +80,8 @@ import Testing
             ])
     }
 
-    @Test func `that start no program run on any node that announces platforms`() throws {
-        #expect(try build(.copy("files"), on: Self.plain, nil, Self.plain).ran == [[], [], [nil, nil]])
-        let failure = try build(.copy("files"), on: Self.plain, nil).outcome.failure
-        #expect(failure?.contains("app/COPY1 is for linux/arm64, and no node that accepts work announces") == true)
+    @Test func `that start no program run on any node`() throws {
+        #expect(try build(.copy("files"), on: Self.plain, Self.plain).ran == [[], [nil, nil]])
     }
 
     @Test func `fail the build where no host runs them, with or without a mesh`() throws {
