@@ -7,8 +7,8 @@
   mesh-same, mesh-commit   the same as the client of a mesh with one node, which is the ledger's voter
 
 The images of registry.py are published once, through the mesh. Every build has a new store and home directory, and must report
-the published digests. The tags that it adds are removed afterwards. The node is always --weft, and --latency delays
-only the registry.
+the published digests. The tags that it adds are removed afterwards. The mesh cases leave out --baseline, since a
+node refuses a client of another version. --latency delays only the registry.
 Needs root, git, etcd and docker-registry. Run it on a quiet machine.
 """
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"
@@ -102,7 +102,7 @@ def measure(options: argparse.Namespace, programs: dict[str, str], count: int) -
                 rounds.say_round(number, count)
                 for case in options.case or CASES:
                     for latency in options.latency or [0, 30]:
-                        for engine in rounds.rotated(programs, number):
+                        for engine in ['weft'] if case.startswith('mesh') else rounds.rotated(programs, number):
                             sample = published.measure(programs[engine], case, latency)
                             samples.setdefault((case, latency, engine), []).append(sample)
     finally:

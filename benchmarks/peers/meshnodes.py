@@ -301,7 +301,7 @@ class Mesh:
         bounds.require()
         self.program, self.folder, self.joined, self.space = program, os.path.abspath(folder), joined, space
         self.settings = settings or {}
-        self.nodes = {}
+        self.nodes, self.version = {}, None
         os.makedirs(f'{self.folder}/stores')
         try:
             for number, name in enumerate(names, first):
@@ -358,10 +358,14 @@ class Mesh:
         return Watched(self.command(project, *images))
 
     def curl(self, *words):
-        """Begins a command line of curl with the client's certificate."""
+        """Begins a command line of curl with the client's certificate, and the version that the nodes demand."""
         place = f'{self.folder}/tls/clients/{CLIENT}/{CLIENT}'
-        return ['curl', '-sS', '--fail', '--cacert', f'{self.folder}/tls/authority.pem', '--cert', place + '.pem',
-                '--key', place + '.key', *words]
+        line = ['curl', '-sS', '--cacert', f'{self.folder}/tls/authority.pem', '--cert', place + '.pem', '--key', place + '.key']
+        if self.version is None:
+            # A node states its version also when it refuses a request.
+            url = f'https://{self.nodes["a"].address}:{PORT}/'
+            self.version = subprocess.check_output([*line, '--http2', '-o', '/dev/null', '-w', '%header{weft-version}', url], text=True)
+        return [*line, '--fail', '-H', f'weft-version: {self.version}', *words]
 
     def log_ends(self):
         """The last lines of all nodes, for whoever asks why something failed."""
