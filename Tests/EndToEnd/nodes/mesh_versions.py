@@ -23,7 +23,8 @@ def test_other_versions_are_refused_and_named_until_they_are_upgraded(world):
     mesh = Mesh(world, 'ab', start=False, clients={CLIENT: 'default', 'ci': 'default'})
     mesh['a'].start()
     own = mesh.status()['a']
-    versions = f'weft versions differ: node a has weft {own["version"].removeprefix("weft-")} (mesh protocol {own["protocolVersion"]})'
+    program = own['version'].removeprefix('weft-')
+    versions = f'weft versions differ: node a has weft {program} (mesh protocol {own["protocolVersion"]})'
     advice = 'Install the same version on all hosts of the mesh'
     for path in ROUTES:
         assert call(mesh, f'{mesh.tls}/clients/ci/ci', path) == [f'{versions}, and client ci has {UNSTATED}. {advice}', '403']

@@ -75,7 +75,8 @@ def test_a_killed_migration_keeps_the_digests_and_cache_mounts_of_docker_builds(
 def assert_images_are_hits(world, project, commit):
     rows = world.build(project).report['Images']
     found = {name: (row['Rebuilt'], row['DockerImageID']) for name, row in rows.items()}
-    assert found == {name: (False, row['ids']['DockerImageID']) for name, row in Release(commit).expected('images').items()}, found
+    expected = {name: (False, row['ids']['DockerImageID']) for name, row in Release(commit).expected('images').items()}
+    assert found == expected, found
 
 
 def test_a_killed_migration_keeps_the_stages_of_the_first_release(world):
