@@ -89,13 +89,13 @@ package final class SimulatedCaches: Sendable {
     }
 
     private func fetch(_ need: CacheMountNeed, to node: String) async throws {
-        for hcareless in need.hcarelesss {
+        for holder in need.holders {
             world.require(
-                !node.isEmpty && !careless.contains(hcareless), "a copy is to move from '\(hcareless)' to '\(node)'")
-            for _ in 0...need.patience / 500 where has(need, at: hcareless) {
+                !node.isEmpty && !careless.contains(holder), "a copy is to move from '\(holder)' to '\(node)'")
+            for _ in 0...need.patience / 500 where has(need, at: holder) {
                 try await world.clock.sleep(for: .milliseconds(500))
-                if copy(need, from: hcareless, to: node, isSpare: false) {
-                    return world.say("a cache mount moves from \(hcareless) to \(node)")
+                if copy(need, from: holder, to: node, isSpare: false) {
+                    return world.say("a cache mount moves from \(holder) to \(node)")
                 }
             }
         }
