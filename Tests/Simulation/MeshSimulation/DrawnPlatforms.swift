@@ -17,21 +17,18 @@ extension DrawnProject {
 }
 
 extension PlatformSupport {
-    /// Nil: a node that is too old to announce any. The client is amd64 in every scenario.
-    static func drawn(_ random: inout SeededGenerator) -> PlatformSupport? {
-        guard random.chance(80) else { return nil }
+    /// The client is amd64 in every scenario.
+    static func drawn(_ random: inout SeededGenerator) -> PlatformSupport {
+        guard random.chance(80) else { return PlatformSupport(host: .amd64) }
         let host = random.pick([Platform.amd64, .arm64])
         return PlatformSupport(
             host: host, alsoNative: host == .arm64 && random.chance(50) ? [.armV7] : [],
             emulated: [.amd64, .arm64, .armV7].filter { $0 != host && random.chance(60) })
     }
-}
 
-extension PlatformSupport? {
     /// How a host may run a stage for `platform`; nil: not at all.
     func mode(for platform: Platform, runsProgram: Bool) -> PlatformSupport.Mode? {
-        guard let self else { return platform == .amd64 ? .native : nil }
-        return runsProgram ? self.mode(for: platform) : .native
+        runsProgram ? mode(for: platform) : .native
     }
 
     func mode(for order: ExecRequest) -> PlatformSupport.Mode? {

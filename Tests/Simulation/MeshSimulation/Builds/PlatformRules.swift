@@ -28,7 +28,7 @@ final class PlatformRules: Sendable {
     private let world: SimulatedWorld
     private let project: DrawnProject
     /// By node number; the client is the first.
-    private let hosts: [PlatformSupport?]
+    private let hosts: [PlatformSupport]
     /// By image.
     private let learned: [Learned]
     /// Nodes that have died or drained: the coordinator may know it, or not yet.
@@ -88,7 +88,7 @@ final class PlatformRules: Sendable {
         }
     }
 
-    private func remaining(without nodes: Set<Scheduler.NodeID>) -> [PlatformSupport?] {
+    private func remaining(without nodes: Set<Scheduler.NodeID>) -> [PlatformSupport] {
         hosts.indices.filter { !nodes.contains(Scheduler.NodeID(UInt32($0))) }.map { hosts[$0] }
     }
 }

@@ -7,7 +7,7 @@ struct MeshPlatforms: Sendable {
 
     /// `work.emulate` of all clients.
     let allowsEmulation: Bool
-    /// By name; a node without an entry announces nothing.
+    /// The key is the name of a node.
     private(set) var nodes: [String: PlatformSupport] = [:]
 
     init(nodes count: Int, allowsEmulation: Bool, _ random: inout SeededGenerator) {
@@ -20,7 +20,7 @@ struct MeshPlatforms: Sendable {
 
     /// - Parameter node: nil for a client.
     func check(_ order: ExecRequest, on node: String?, _ world: SimulatedWorld) {
-        let mode = (node.map { nodes[$0] } ?? client).mode(for: order)
+        let mode = (node.map { nodes[$0] } ?? client)?.mode(for: order)
         world.require(mode != nil, "\(node ?? "a client") cannot run \(order.title)")
         world.require(allowsEmulation || mode != .emulated, "\(order.title) is emulated although that is forbidden")
     }

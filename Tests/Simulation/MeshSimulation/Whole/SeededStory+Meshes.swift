@@ -32,7 +32,7 @@ extension SeededStory {
         return try story.told(seed: seed)
     }
 
-    /// Nodes of several platforms, and some that announce none. Calm where clients forbid emulation: one node may be the
+    /// Nodes of several platforms. Calm where clients forbid emulation: one node may be the
     /// only host for a platform then.
     package static let mixedMesh = SeededStory { seed in
         var random = SeededGenerator(seed: seed)
