@@ -42,7 +42,7 @@ struct BuildCaches: Sendable {
         flags.caches.warnings.forEach(warnings.warn)
         let host = RemoteCacheHost(
             store: environment.store, threads: environment.threads,
-            trust: mesh.map { .client($0.client.verdicts.acceptsCached) } ?? .writers,
+            trust: mesh.map { .client($0.acceptsCached) } ?? .writers,
             now: { Clock.seconds }, warn: warnings.warn, report: environment.report)
         // An import and an export of one cache in a registry share what they have read.
         var endpoints: [String: RemoteCacheEndpoint] = [:]
@@ -102,7 +102,7 @@ struct BuildCaches: Sendable {
     /// What nodes may ask this client for.
     var importedSteps: (any StepSource)? { imports.isEmpty ? nil : imports }
 
-    private var scope: StepScope { mesh.map { StepScope(partition: $0.tenant.partition.name) } ?? .owner }
+    private var scope: StepScope { mesh.map { StepScope($0.tenant.home) } ?? .owner }
 
     private static func storage(
         _ place: RemoteCacheAddress.Place, isExport: Bool, _ owner: (any BuildCaller)?, _ client: RegistryClient
@@ -153,6 +153,17 @@ struct BuildCaches: Sendable {
             environment.report(.warning("--cache-to leaves out \(count) steps: \(reason)"))
         }
         return used
+    }
+}
+
+extension MeshBuild {
+    /// A class's clients export to one partition of a remote cache, where each takes only its own personal results.
+    fileprivate var acceptsCached: RemoteCacheTrust.Check {
+        { [verdicts = client.verdicts, home = tenant.home] record, key, partition in
+            let signed = CachePartition(name: record.statement?.partition ?? "")
+            guard signed.isPersonal else { return verdicts.acceptsCached(record, as: key, for: partition) }
+            return signed == home && verdicts.acceptsCached(record, as: key, for: home.name)
+        }
     }
 }
 

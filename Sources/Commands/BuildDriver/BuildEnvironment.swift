@@ -168,9 +168,9 @@ package struct BuildEnvironment: Sendable {
             worker: worker, node: node, steps: steps, build: number, partition: tenant?.partition, fetch: fetch)
     }
 
-    /// Checks that a server's caller with a scope may read the layers of a base. Nil for any other build.
+    /// Checks that a server's caller over the network may read the layers of a base. Nil for any other build.
     var baseCheck: BaseImages.Check? {
-        guard let proofs = siblings?.baseProofs, tenant?.partition.isScoped == true else { return nil }
+        guard let proofs = siblings?.baseProofs, tenant != nil else { return nil }
         return { [client, report] in try await proofs.require($0, through: client, report: report) }
     }
 

@@ -54,10 +54,10 @@ struct MeshBuild {
         let logger = environment.host.logger
         self.client = client
         self.environment = environment
-        tenant = environment.tenant ?? Tenant(client.own, in: client.settings.buildClass)
+        tenant = environment.tenant ?? Tenant(client.own, through: client.own, in: client.settings.buildClass)
         var summary = BuildSummary(
             owner: client.links.system.name, buildClass: client.settings.buildClass, nonce: UUID().uuidString)
-        summary.scope = tenant.partition.scope
+        summary.scope = tenant.scope
         summary.tenant = tenant.repository
         self.summary = summary
         self.nodes = nodes
@@ -69,7 +69,7 @@ struct MeshBuild {
         uploads = MeshUploads(
             layers, buildClass: client.settings.buildClass, tokenRegistries: client.settings.tokenRegistries)
         remoteCache = MeshCacheReader(
-            nodes, links: client.links, peers: layers, partition: tenant.partition.name, verdicts: client.verdicts
+            nodes, links: client.links, peers: layers, partition: tenant.home.name, verdicts: client.verdicts
         )
     }
 
@@ -93,7 +93,7 @@ struct MeshBuild {
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "",
             capacity: .init(run: ownSlots, transfer: transfers, capabilities: capabilities.rawValue),
-            worker: NotingWorker(worker: own, note: note, hasSteps: environment.tenant?.partition.isScoped != true),
+            worker: NotingWorker(worker: own, note: note, hasSteps: environment.tenant == nil),
             platforms: client.settings.emulates ? platforms : platforms.withoutEmulation)
         // Beside nodes it keeps its slots only for Stapel stages that cannot run on one.
         var standby = here
@@ -124,7 +124,7 @@ struct MeshBuild {
             name: name, links: client.links, fetcher: fetcher, shipment: { try await inputs.shipment(for: $0) },
             store: environment.store, threads: environment.threads,
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
-            partition: tenant.partition.name, verdicts: client.verdicts,
+            partition: tenant.home.name, verdicts: client.verdicts,
             sshExchange: { try inputs.sshExchange($0) })
         build.signedSteps = environment.siblings?.signedSteps
         build.remoteCache = remoteCache

@@ -1,17 +1,27 @@
-// Whose class and scope a build on a mesh has.
+// Names whose class and scope a build on a mesh has.
+import MeshProtocol
 package import PKI
+import PeerConnections
+import RPC
 package import Stages
 
 package struct Tenant: Sendable {
-    package let partition: CachePartition
-    /// The path of the scope's repository; empty without a scope.
+    /// The partition that requests to nodes name. For a client without a login it is the personal one.
+    let home: CachePartition
+    /// The scope of the certificate, and the path of its repository. Both are empty without a login.
+    package let scope: String
     let repository: String
     /// As `CertifiedPeer.actor`.
     let actor: String
 
-    package init(_ peer: CertifiedPeer, in buildClass: String) {
-        partition = CachePartition(buildClass: buildClass, scope: peer.subject.scope?.id ?? "")
+    /// - Parameter client: the identity with which this process calls nodes. It is `peer`, or the server that `peer` calls.
+    package init(_ peer: CertifiedPeer, through client: CertifiedPeer, in buildClass: String) {
+        home = PeerIdentity(client).home(for: PeerIdentity(peer), in: buildClass)
+        scope = peer.subject.scope?.id ?? ""
         repository = peer.subject.scope?.repository ?? ""
         actor = peer.actor
     }
+
+    /// The partition of all that no secret has touched.
+    package var partition: CachePartition { home.common }
 }

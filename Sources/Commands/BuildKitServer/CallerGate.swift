@@ -4,6 +4,7 @@ import CommandSupport
 import GRPC
 import HTTPMessages
 import MeshAccess
+import MeshProtocol
 import PKI
 import PeerConnections
 import RPC
@@ -19,6 +20,8 @@ struct CallerGate: Sendable {
         self.options = options
         self.mesh = mesh
     }
+
+    var actsForOthers: Bool { PeerIdentity(mesh.client.own).actsForOthers }
 
     /// From the files as they are now.
     func tlsSettings() throws -> TLSSettings {
@@ -63,7 +66,7 @@ struct CallerGate: Sendable {
                 .permissionDenied,
                 "this server has logged in as a job, and serves only that job's scope: give it an identity instead")
         }
-        return Tenant(peer, in: buildClass)
+        return Tenant(peer, through: client.own, in: buildClass)
     }
 
     func revocation(of certificate: [UInt8]) -> GRPCStatus? {

@@ -80,6 +80,11 @@ package struct ControlServer: Sendable {
 
     private func serve(_ network: ServerOptions.Network, _ mesh: MeshWatch, _ ready: (String) -> Void) async throws {
         let gate = CallerGate(network, mesh: mesh)
+        if !gate.actsForOthers {
+            log.notice(
+                "this identity was not issued with --server, so CI jobs get no cache hits here on what they built elsewhere"
+            )
+        }
         let tls = try CurrentTLSContext(try gate.tlsSettings())
         let service = service(mesh, admit: gate.admit)
         let hasRevocations = SharedAnswer<Void>()

@@ -18,8 +18,8 @@ struct ContextImages: Sendable {
     let caller: (any BuildCaller)?
     let facts: FactCollector
     let host: BuildHost
-    /// The caller has a scope.
-    let isScoped: Bool
+    /// The caller is one of several that a server keeps apart.
+    let isConfined: Bool
 
     func image(ofContext name: String, for platform: Platform, target: Platform) async throws -> BaseImage {
         guard case .layout(let address)? = contexts[name] else {
@@ -47,7 +47,7 @@ struct ContextImages: Sendable {
         if let caller {
             guard let root = address.digest else { throw UsageError("its address has no digest: add @sha256:DIGEST") }
             var layout = LayoutImport(into: host.store) { try await caller.read($0, inLayout: address.place, $1) }
-            layout.readsAll = isScoped
+            layout.readsAll = isConfined
             return (root, layout)
         }
         let layout = LayoutImport(into: host.store) { try LayoutDirectory(FilePath(address.place)).read($0, $1) }

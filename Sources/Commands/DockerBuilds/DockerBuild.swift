@@ -167,7 +167,7 @@ package struct DockerBuild {
         main?.onChange = onChange
         let images = ContextImages(
             contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host,
-            isScoped: environment.tenant?.partition.isScoped == true)
+            isConfined: environment.tenant != nil)
         let contexts = BuildContexts(
             request, main: main, fetcher: fetcher, images: images, hasMaximalProvenance: hasMaximalProvenance,
             report: environment.report, onChange: onChange)

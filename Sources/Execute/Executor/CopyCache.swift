@@ -57,8 +57,9 @@ struct CopyCache {
     @discardableResult
     func noteOutput(_ output: BlobDigest, of layer: LayerID) -> StageDigest? {
         if let sourceKey, self.output(of: layer, known: output) == output {
-            _ = try? cache.store.unobserved.saveOwn(
-                StepRecord(layer: layer, on: base), as: [sourceKey], by: cache.scope)
+            var record = StepRecord(layer: layer, on: base)
+            record.taint = cache.taint
+            _ = try? cache.store.unobserved.saveOwn(record, as: [sourceKey], by: cache.scope)
         }
         return cache.order.outputKey(of: output)
     }

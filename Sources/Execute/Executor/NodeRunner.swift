@@ -78,9 +78,15 @@ package struct NodeRunner: StageRunner {
         var runner = self
         runner.inputs = inputs
         runner.policy = policy
-        runner.fetcher.blobs = policy.downloader(fetcher.blobs)
+        runner.fetcher = fetcher(under: policy)
         runner.scope = scope
         return runner
+    }
+
+    package func fetcher(under policy: StepPolicy) -> LayerFetcher {
+        var fetcher = self.fetcher
+        fetcher.blobs = policy.downloader(fetcher.blobs)
+        return fetcher
     }
 
     package func remembered(_ steps: [StageDigest]) async -> [StageDigest: StepRecord] {
@@ -135,7 +141,7 @@ package struct NodeRunner: StageRunner {
             duration: start.duration(to: .now), isCached: made.isCached)
         result.pulledFrom = made.pulledFrom
         result.cacheMoveTime = await withTaskExecutorPreference(threads) {
-            hostCaches.moveTime(after: order, for: scope.partition)
+            hostCaches.moveTime(after: order, for: scope.mountPartition)
         }
         return result
     }

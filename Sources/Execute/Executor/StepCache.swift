@@ -82,28 +82,29 @@ package final class StepCache: Sendable {
 
     func isOwn(_ candidate: StepCandidate) -> Bool { candidate.place != .client && store.isOwn(candidate, by: scope) }
 
-    /// Whether this host may sign the candidate's result for the request's keys. A scope keeps what it takes from its class,
-    /// since its next job can't look that up there.
+    /// Whether this host may sign the candidate's result for the request's keys. A scope keeps the shared steps that it takes,
+    /// since its next job can't look those up.
     func mayKeep(_ candidate: StepCandidate) -> Bool { isShared(candidate) || isOwn(candidate) }
 
     private func isShared(_ candidate: StepCandidate) -> Bool {
         candidate.record.statement.map { scope.shared.contains($0.partition) } ?? false
     }
 
-    /// Gives a result that was just built in a scope to the whole class, if its key covers all that the caller controls.
+    /// Gives a result that a protected ref has just built to all repositories, if its key covers all that the caller
+    /// controls. A review shares nothing: it would decide what others download, and the times of their files.
     ///
     /// The step digest stays behind: the node can't check that the input layers are those of the steps that it names.
     func share(_ record: StepRecord) {
-        guard let buildClass = scope.shared.first, let contentKey, record.taint.audience == .buildClass,
-            record.refreshedAt == 0, !record.keys.isEmpty
+        guard CachePartition(name: scope.partition).isProtected, let partition = scope.shared.first, let contentKey,
+            record.taint.audience == .buildClass, record.refreshedAt == 0, !record.keys.isEmpty
         else { return }
         var shared = record
         shared.keys = [contentKey] + record.keys.filter { !keys.contains($0) }
         shared.taint = .clean
-        _ = try? store.saveOwn(shared, as: shared.keys, by: StepScope(partition: buildClass))
+        _ = try? store.saveOwn(shared, as: shared.keys, by: StepScope(partition: partition))
     }
 
-    private var taint: StepTaint { scope == .owner ? StepTaint() : order.taint }
+    var taint: StepTaint { scope == .owner ? StepTaint() : order.taint }
 
     /// A record that is signed anew names its first signer, so that revoking that node still drops it.
     private func taint(reusing found: StepCandidate) -> StepTaint {

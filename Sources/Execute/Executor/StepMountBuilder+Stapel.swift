@@ -7,7 +7,7 @@ import SystemPackage
 
 extension StepMountBuilder {
     func addTemporary(_ id: String, at target: String, to set: inout StepMountSet) throws {
-        let key = TemporaryDirectories.Key(partition: runner.scope.partition, id: id)
+        let key = TemporaryDirectories.Key(partition: runner.scope.mountPartition, id: id)
         guard let lease = try runner.temporaries.take(key, mustExist: order.existingDirectories.contains(id)) else {
             throw HostFault(
                 "the tmp_dir at \(target), with what earlier stages wrote to it, was lost in a restart, a disconnect "

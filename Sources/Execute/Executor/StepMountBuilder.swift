@@ -104,7 +104,8 @@ struct StepMountBuilder {
         _ request: CacheMounts.Request, _ target: String, readOnly: Bool, to set: inout StepMountSet
     ) throws {
         guard let lease = set.caches?.lease(of: request) else { return }
-        let own = try runner.hostCaches.copies.mounts().take(request.named(in: runner.scope.partition), from: lease)
+        let own = try runner.hostCaches.copies.mounts().take(
+            request.named(in: runner.scope.mountPartition), from: lease)
         set.mounts.append(.bind(own.descriptor, at: target, readOnly: readOnly))
         set.parts.append(own)
     }

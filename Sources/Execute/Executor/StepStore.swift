@@ -35,10 +35,11 @@ package struct StepStore: StepSource {
             let all = scope.partitions.compactMap { name in
                 read(StepScope.key(of: key, name), for: scope).map { (name, $0) }
             }
-            // A record without its layer may still outdate those of the next partitions, and the copy of another
-            // partition's record must not hide that partition's refresh.
+            // A record without its layer may still outdate those of the next partitions. Neither the copy of another
+            // partition's record nor a personal record may hide a refresh in the next ones.
             let last = all.dropLast().firstIndex { name, record in
                 hasLayer(record) && record.statement?.partition ?? name == name
+                    && !CachePartition(name: name).isPersonal
             }
             return all.prefix(last.map { $0 + 1 } ?? all.count).map {
                 StepCandidate($1, as: key, at: .store, by: scope)
@@ -95,12 +96,13 @@ package struct StepStore: StepSource {
 
     /// A record without its layer is saved too, unless one as recent has a layer: it outdates older results elsewhere.
     private func write(_ record: StepRecord, as key: StageDigest, by scope: StepScope) throws {
-        let old = read(scope.key(of: key), for: scope)
+        let storeKey = scope.key(of: key, for: record)
+        let old = read(storeKey, for: scope)
         if let old, witness == nil || old.statement?.partition == record.statement?.partition {
             if StepChoice.outdates(old, record) { return }
             if !StepChoice.outdates(record, old), !hasLayer(record), hasLayer(old) { return }
         }
-        if old != record { try store.steps.write(scope.key(of: key), record.stored) }
+        if old != record { try store.steps.write(storeKey, record.stored) }
         onUse(record, key, scope)
     }
 

@@ -60,7 +60,7 @@ package struct BlobService: Sendable {
         return first..<last + 1
     }
 
-    /// - Parameter sender: nil for a peer without a scope. Any other proves with the bytes that it may read the blob.
+    /// - Parameter sender: nil for a peer that may read everything. Any other proves with the bytes that it may read the blob.
     func take(_ path: String, _ request: ServedRequest, from sender: ScopeAccess.Reader?) async -> ServedResponse {
         guard let digest = Self.digest(path) else { return .text(.badRequest, "invalid blob path \(path)") }
         guard let size = request.head.headerFields[.weftSize].flatMap({ Int64($0) }),

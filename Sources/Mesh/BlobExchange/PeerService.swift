@@ -1,6 +1,5 @@
 // What a node answers on its peers listener: calls, blobs and files of contexts; only to certificates of its mesh.
 import BlobStore
-import Digests
 package import HTTPMessages
 import HTTPTypes
 package import Logging
@@ -77,45 +76,35 @@ package struct PeerService: HTTPService {
 
     private func answer(_ request: ServedRequest, _ peer: PeerIdentity) async -> ServedResponse {
         let reader = access.reader(for: peer)
-        if let reader, let digest = Self.digest(readBy: request), await !reader.unreadable([digest]).isEmpty {
-            return .text(.notFound, "\(digest) not found")
-        }
-        switch (request.head.method, String(request.path)) {
-        case (_, let path) where path.contains("/../"): return .text(.badRequest, "the path must not contain ..")
-        case (.post, PeerPath.calls): return calls(with: peer, request)
-        case (.post, PeerPath.denied): return await DenialNews.answer(request, denied)
-        case (.get, PeerPath.incompatible): return incompatible.answer(peer)
-        case (.post, PeerPath.policy), (.post, PeerPath.policyStatus):
-            return await policy?(request, peer) ?? .text(.notFound, "\(request.path) not found")
-        case (.post, PeerPath.uploads), (.post, PeerPath.uploadLocks):
-            return uploads?.answer(request, from: peer) ?? .text(.notFound, "\(request.path) not found")
-        case (.get, PeerPath.relay), (.post, PeerPath.relay):
-            return await relay?.answer(request, from: peer) ?? .text(.notFound, "\(request.path) not found")
-        case (.post, PeerPath.caches), (.post, PeerPath.cacheOffers):
-            guard peer.role == .node else { return .text(.forbidden, "only nodes may exchange cache mounts") }
-            return await caches?(request, peer.name) ?? .text(.notFound, "\(request.path) not found")
-        case (.post, PeerPath.files): return await blobs.takeFiles(request, from: reader)
-        case (.post, PeerPath.wantedFiles):
-            guard reader == nil else { return .text(.forbidden, "a job may not fetch the files of contexts") }
-            return await blobs.sendFiles(request)
-        case (.get, let path) where path.hasPrefix(PeerPath.blobs): return blobs.send(path, request)
-        case (.put, let path) where path.hasPrefix(PeerPath.blobs): return await blobs.take(path, request, from: reader)
-        case (.get, let path) where path.hasPrefix(PeerPath.parts): return blobs.sayParts(path, to: peer)
-        case (.get, let path) where path.hasPrefix(PeerPath.partDigests): return blobs.sendPartDigests(path, to: peer)
-        case (_, let path) where path.hasPrefix(PeerPath.registry):
-            guard peer.role == .node else { return .text(.forbidden, "only nodes may pull here; use the registry") }
-            return await registry.answer(request)
-        default: return .text(.notFound, "\(request.path) not found")
-        }
-    }
-
-    /// The layer or blob whose content the request would reveal.
-    private static func digest(readBy request: ServedRequest) -> BlobDigest? {
         let path = String(request.path)
-        if path == PeerPath.uploads { return UploadRequest(request.head)?.diffID }
-        guard request.head.method == .get else { return nil }
-        return [PeerPath.blobs, PeerPath.parts, PeerPath.partDigests].filter(path.hasPrefix)
-            .compactMap { BlobDigest(path.dropFirst($0.count)) }.first
+        guard !path.contains("/../") else { return .text(.badRequest, "the path must not contain ..") }
+        let notFound = ServedResponse.text(.notFound, "\(path) not found")
+        guard let route = PeerRoute(request.head.method, path) else { return notFound }
+        switch route.access {
+        case .members: break
+        case .nodes: guard peer.role == .node else { return .text(.forbidden, route.refusal) }
+        case .readersOfAll: guard reader == nil else { return .text(.forbidden, route.refusal) }
+        case .readers:
+            if let reader, let digest = route.digest(in: request), await !reader.unreadable([digest]).isEmpty {
+                return .text(.notFound, "\(digest) not found")
+            }
+        }
+        switch route {
+        case .calls: return calls(with: peer, request)
+        case .denied: return await DenialNews.answer(request, denied)
+        case .incompatible: return incompatible.answer(peer)
+        case .policy: return await policy?(request, peer) ?? notFound
+        case .upload, .uploadLock: return uploads?.answer(request, from: peer) ?? notFound
+        case .relay: return await relay?.answer(request, from: peer) ?? notFound
+        case .caches: return await caches?(request, peer.name) ?? notFound
+        case .putFiles: return await blobs.takeFiles(request, from: reader)
+        case .getFiles: return await blobs.sendFiles(request)
+        case .getBlob: return blobs.send(path, request)
+        case .putBlob: return await blobs.take(path, request, from: reader)
+        case .parts: return blobs.sayParts(path, to: peer)
+        case .partDigests: return blobs.sendPartDigests(path, to: peer)
+        case .registry: return await registry.answer(request)
+        }
     }
 
     private struct Refused: Error {

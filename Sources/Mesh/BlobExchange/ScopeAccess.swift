@@ -1,4 +1,4 @@
-// Decides which layers and files a job with a scope may read on this node (Scopes.md#layers-and-files).
+// Decides which layers and files a job or a client may read on this node (Scopes.md#layers-and-files).
 package import BlobStore
 package import Digests
 import Fetching
@@ -10,8 +10,8 @@ package import RPC
 package import Stages
 import Tasks
 
-/// A scope may read what it has sent, what was built for it or given to it as a cache hit, and what a registry gives to
-/// anybody. Each node lists what it has seen of that, and asks its peers for the rest.
+/// An identity may read what it has sent, what was built for it or given to it as a cache hit, and what a registry gives
+/// to anybody. A client may also read what its classes share. Each node lists what it has seen of that, and asks its peers for the rest.
 package final class ScopeAccess: Sendable {
     private static let publicList = "public"
     /// Peers that are asked beside those that a request names.
@@ -37,15 +37,36 @@ package final class ScopeAccess: Sendable {
         self.scope = scope
     }
 
-    /// Nil for a peer without a scope, which may read everything.
+    /// Nil for a peer that may read everything.
     package func reader(for peer: PeerIdentity?) -> Reader? {
-        guard let peer, !peer.scope.isEmpty else { return nil }
-        return reader(in: CachePartition(buildClass: peer.classes.first ?? "", scope: peer.scope))
+        guard let peer, !peer.actsForOthers else { return nil }
+        let own = Self.list(of: peer.home(in: peer.classes.first ?? ""))
+        let others = peer.classes.map { scope(peer.home(in: $0).name) }.flatMap { scope in
+            scope.protected.map(Self.checkout) + [scope.common].compactMap(\.self) + scope.trusted
+        }
+        return Reader(access: self, own: own, lists: [own] + others + [Self.publicList])
     }
 
-    package func reader(in partition: CachePartition) -> Reader? {
-        partition.isScoped ? Reader(access: self, scope: scope(partition.name)) : nil
+    /// Lets all who build in the partition read these layers, blobs or files.
+    package func grant(_ digests: [BlobDigest], in partition: String) {
+        lists.add(digests, to: Self.list(of: CachePartition(name: partition)))
     }
+
+    /// Lets others name the inputs of a step, so that they send only what they have changed. Reviews get the files of a
+    /// protected ref, and a class gets the files and base images of its common steps.
+    package func share(files: [BlobDigest], bases: [BlobDigest], of partition: String) {
+        let own = CachePartition(name: partition)
+        if own.isCommon { lists.add(files + bases, to: partition) }
+        if own.isProtected { lists.add(files, to: Self.checkout(of: partition)) }
+    }
+
+    /// A client has one list for all its classes, and for the partitions that it keeps for its callers.
+    private static func list(of partition: CachePartition) -> String {
+        let home = partition.keeper.map { CachePartition(buildClass: partition.buildClass, client: $0) } ?? partition
+        return home.isPersonal ? home.scope : home.name
+    }
+
+    private static func checkout(of partition: String) -> String { "checkout " + partition }
 
     /// Answers a peer's query with `accessLists`.
     package func answer(_ query: NeedsQuery) -> Lacking {
@@ -53,7 +74,7 @@ package final class ScopeAccess: Sendable {
     }
 
     /// Called for a layer that a registry has given this node without credentials.
-    package func notePublic(_ diffID: BlobDigest) { lists.add([diffID], to: Self.publicList) }
+    package func notePublic(_ digests: [BlobDigest]) { lists.add(digests, to: Self.publicList) }
 
     /// A peer that fails confirms nothing.
     private func unconfirmed(_ digests: [BlobDigest], in names: [String], hints: [String]) async -> Set<BlobDigest> {
@@ -82,34 +103,25 @@ package final class ScopeAccess: Sendable {
         }
     }
 
-    /// One scope's view.
+    /// A reader is one identity's view of the lists.
     package struct Reader: Sendable {
         fileprivate let access: ScopeAccess
-        fileprivate let scope: StepScope
+        fileprivate let own: String
+        fileprivate let lists: [String]
 
-        private static func checkout(of partition: String) -> String { "checkout " + partition }
-
-        /// Those of the layers, blobs or files that the scope may not read.
+        /// Those of the layers, blobs or files that the identity may not read.
         ///
         /// - Parameter hints: nodes that probably know of them.
         @concurrent package func unreadable(_ digests: [BlobDigest], hints: [String] = []) async -> Set<BlobDigest> {
-            let names =
-                [scope.partition] + scope.protected.map(Self.checkout) + scope.trusted + [ScopeAccess.publicList]
-            return await withTaskExecutorPreference(access.threads) {
-                let unknown = access.lists.missing(digests, in: names)
+            await withTaskExecutorPreference(access.threads) {
+                let unknown = access.lists.missing(digests, in: lists)
                 guard !unknown.isEmpty else { return [] }
-                let open = await access.unconfirmed(unknown, in: names, hints: hints)
+                let open = await access.unconfirmed(unknown, in: lists, hints: hints)
                 grant(unknown.filter { !open.contains($0) })
                 return open
             }
         }
 
-        package func grant(_ digests: [BlobDigest]) { access.lists.add(digests, to: scope.partition) }
-
-        /// Lets reviews name the files of a protected ref's checkout, so that they send only those that they have changed.
-        package func shareCheckout(_ files: [BlobDigest]) {
-            guard CachePartition(name: scope.partition).isProtected else { return }
-            access.lists.add(files, to: Self.checkout(of: scope.partition))
-        }
+        package func grant(_ digests: [BlobDigest]) { access.lists.add(digests, to: own) }
     }
 }

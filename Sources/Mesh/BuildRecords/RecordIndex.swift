@@ -23,12 +23,8 @@ package struct RecordCaller: Sendable {
         self.isAdministrator = isAdministrator
     }
 
-    func maySee(_ build: BuildSummary) -> Bool { isAdministrator || isInScope(build) }
-    func owns(_ build: BuildSummary) -> Bool { peer.name == build.owner && isInScope(build) }
-
-    private func isInScope(_ build: BuildSummary) -> Bool {
-        peer.classes.contains(build.buildClass) && (peer.scope == build.scope || peer.scope.isEmpty && !peer.isJob)
-    }
+    func maySee(_ build: BuildSummary) -> Bool { isAdministrator || peer.mayRead(build) }
+    func owns(_ build: BuildSummary) -> Bool { peer.name == build.owner && peer.mayRead(build) }
 
     /// A job's record has the scope of its certificate, whatever its client wrote.
     func labelled(_ build: BuildSummary) -> BuildSummary {

@@ -35,6 +35,7 @@ package enum ViewerToken {
         let name = peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name
         var viewer = PeerIdentity(name: name, role: .client, classes: peer.classes)
         viewer.scope = peer.subject.scope?.id ?? ""
+        viewer.isJob = peer.subject.job != nil
         return viewer
     }
 }

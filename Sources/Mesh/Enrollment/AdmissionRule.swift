@@ -25,9 +25,10 @@ struct AdmissionRule {
     ) throws -> CertificateSubject {
         let name = try name(grant, wanted, isFixed)
         let role = grant.role.certified
-        let subject = try CertificateSubject(
+        var subject = try CertificateSubject(
             name: name, role: role, classes: grant.classes, addresses: role == .node ? host.map { [$0] } ?? [] : []
         )
+        subject.isServer = grant.isServer == true
         for address in subject.addresses {
             guard let other = hosts[address.description], other != name else { continue }
             throw JoinRejection(

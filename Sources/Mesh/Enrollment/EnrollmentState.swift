@@ -12,6 +12,8 @@ package struct JoinGrant: Codable, Hashable, Sendable {
     package let certificateDays: Int?
     /// Further classes, as a server for buildx needs them.
     package var otherClasses: [String]?
+    /// As `CertificateSubject.isServer`.
+    package var isServer: Bool?
     /// Set for a pool token, whose uses are not counted: seconds after which an absent worker is forgotten.
     package private(set) var forgetAfter: Int64?
 

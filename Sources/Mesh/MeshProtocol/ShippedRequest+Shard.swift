@@ -13,13 +13,14 @@ extension ShippedRequest {
         var replaced = ShippedRequest(
             build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
             partition: partition, groups: groups)
+        replaced.home = home
         replaced.caller = caller
         replaced.mirrors = mirrors
         return replaced
     }
 
-    /// The request as a node runs it for `peer`: in the peer's own partition, and with the step's taint. Nil if the peer may
-    /// not use the partition.
+    /// The request as a node runs it for `peer`, with the step's taint and partition. A client's step is personal if a
+    /// secret has touched it, and otherwise belongs to the class. Nil if the peer may not use the partition.
     ///
     /// A client can only narrow the audience. One that hides the taint of its inputs gives away nothing but its own results.
     ///
@@ -34,7 +35,8 @@ extension ShippedRequest {
         tainted.taint = StepTaint(audience: audience, actors: isInfluenced ? [peer.actor, caller] : [])
         for taint in [order.taint] + inputs { tainted.taint.formUnion(taint) }
         var admitted = replacing(tainted)
-        admitted.partition = own.name
+        admitted.home = own.name
+        admitted.partition = (tainted.taint.audience == .scope ? own : own.common).name
         return admitted
     }
 

@@ -47,19 +47,25 @@ package struct FirstNode {
         }
     }
 
-    /// - Parameter asked: without any, the classes that `name` has now, or the default class for a new name.
-    package func grant(_ role: JoinRole, classes asked: [String], name: String?, days: Int?) throws -> JoinGrant {
+    /// - Parameter asked: without any, the classes and rights that `name` has now, or the default class for a new name.
+    package func grant(_ role: JoinRole, classes asked: [String], isServer: Bool, name: String?, days: Int?) throws
+        -> JoinGrant
+    {
         for buildClass in asked { try Self.require(buildClass, in: settings) }
         var classes = asked.isEmpty ? [PeerOperand.usualClass] : asked
+        var isServer = isServer
         if asked.isEmpty, let name {
             try MeshName.check(name)
-            classes = try enrollment.files.predecessor(role.certified, name)?.classes ?? classes
+            let old = try enrollment.files.predecessor(role.certified, name)
+            classes = old?.classes ?? classes
+            isServer = isServer || old?.subject.isServer == true
         }
         guard let first = classes.first else {
             throw UsageError("`\(name ?? "")` has no class, and a token always gives one: choose it with --class")
         }
         var grant = JoinGrant(role: role, buildClass: first, name: name, certificateDays: days)
         if classes.count > 1 { grant.otherClasses = Array(classes.dropFirst()) }
+        if isServer { grant.isServer = true }
         return grant
     }
 

@@ -169,7 +169,8 @@ package final class LastingStages: Sendable {
         guard let claim = order.want?.key, let ground = order.order.step(making: nil) else {
             return await make(StageLogBroadcaster(listener))
         }
-        let key = Key(caller: call.peer, partition: order.partition, claim: claim, ground: ground)
+        // A server's callers do not share a run's output, which may show their proxy variables.
+        let key = Key(caller: call.peer, partition: order.home, claim: claim, ground: ground)
         let build = order.build
         return await withTaskCancellationHandler {
             await withCheckedContinuation { answer in

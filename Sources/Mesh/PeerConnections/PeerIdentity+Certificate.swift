@@ -11,6 +11,7 @@ extension PeerIdentity {
         scope = peer.subject.scope?.id ?? ""
         repository = peer.subject.scope?.repository ?? ""
         isJob = peer.subject.job != nil
+        isServer = peer.subject.isServer
         actor = peer.actor
     }
 }

@@ -35,7 +35,9 @@ package enum RemoteCacheTrust: Sendable {
     /// A client takes an omitted step unsigned, as that can only cause a miss.
     func accepts(_ entry: RemoteCacheEntry, of partition: String) -> Bool {
         func isSigned(_ check: Check) -> Bool {
-            entry.record.map { record in entry.keys.allSatisfy { check(record, $0, partition) } } ?? true
+            guard let record = entry.record else { return true }
+            return !record.isOwnerless(in: record.statement?.partition ?? "")
+                && entry.keys.allSatisfy { check(record, $0, partition) }
         }
         return switch self {
         case .writers: true

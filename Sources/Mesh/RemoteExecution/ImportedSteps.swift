@@ -17,8 +17,9 @@ struct ImportedSteps: StepSource {
     func candidates(for keys: [StageDigest], by scope: StepScope) async -> [StepCandidate] {
         let records = await voice.askImports(StepQuery(steps: keys, partition: scope.partition))?.steps ?? [:]
         return keys.compactMap { key in
-            guard let record = records[key],
-                verdicts.acceptsCached(record, as: key, for: scope.partition)
+            guard let record = records[key], let partition = record.statement?.partition,
+                scope.own.contains(partition), scope.permits(record, of: partition),
+                verdicts.acceptsCached(record, as: key, for: partition)
             else { return nil }
             return StepCandidate(record, as: key, at: .client, by: scope)
         }

@@ -17,7 +17,7 @@ extension NodeHost {
     /// Called before the step runs, so that it is known when the node counts it as finished.
     func noteUse(of order: ShippedRequest) {
         let steps = order.order.isRemembered ? [order.order.digest].compactMap(\.self) : []
-        noteUse(steps, order.layers.map { LayerID(diffID: $0.diffID, byteCount: $0.byteCount) }, order.partition)
+        noteUse(steps, order.layers.map { LayerID(diffID: $0.diffID, byteCount: $0.byteCount) }, order.home)
     }
 
     func noteUse(_ steps: [StageDigest], _ layers: [LayerID], _ partition: String) {
@@ -45,7 +45,7 @@ extension NodeHost {
             }
             let steps = keep(request.steps.steps, of: request.partition, from: peer.name)
             let layers = request.layers.map { LayerID(diffID: $0.diffID, byteCount: $0.byteCount) }
-            gate.access.reader(in: CachePartition(name: request.partition))?.grant(layers.map(\.diffID))
+            gate.access.grant(layers.map(\.diffID), in: request.partition)
             clients.inherit(ClientTable.Results(steps: steps, layers: layers), of: request.partition)
             return Lacking(objects: [], layers: zip(request.layers, brought).filter { !$1 }.map(\.0.diffID))
         }

@@ -44,8 +44,8 @@ extension NodeHost {
             guard case .made(let result) = outcome else { break }
             layers[order.order.stage] = .some(result.layer)
             taints[order.order.stage] = result.record?.taint ?? StepTaint()
-            gate.access.reader(for: peer)?.grant([result.layer?.diffID].compactMap(\.self))
-            noteUse([], [result.layer].compactMap(\.self), order.partition)
+            gate.access.grant([result.layer?.diffID].compactMap(\.self), in: order.partition)
+            noteUse([], [result.layer].compactMap(\.self), order.home)
             // The last result comes with the response. Earlier ones are sent at once, so that dependent stages can start.
             if outcomes.count <= shard.following.count { events.add(result) }
         }
@@ -64,16 +64,21 @@ extension NodeHost {
             return .failed(message: "\(facts.name) rejected \(order.order.title): \(problem)", isRetryable: false)
         }
         if let refusal = facts.refusal(of: order.order, logger) { return refusal }
-        if let reader = gate.access.reader(for: call.peer),
-            let input = await store.pins.serving(call, { await self.gate.unreadableInput(of: order, for: reader) })
-        {
-            return .unsupplied(message: "\(facts.name) has no \(input) that this job's scope may read")
+        let inputs = await store.pins.serving(call) {
+            await self.gate.check(inputsOf: order, from: call.peer) { events.add($0) }
+        }
+        if let input = inputs.unreadable {
+            let reason = inputs.failure.map { ": \($0)" } ?? ""
+            return .unsupplied(message: "\(facts.name) has no \(input) that this client may read\(reason)")
         }
         temporaries.renew(for: order, by: call)
         noteUse(of: order)
-        return await lasting.perform(order, for: call, events) { voice in
+        let outcome = await lasting.perform(order, for: call, events) { voice in
             await self.store.pins.serving(order, of: call) { await self.stages.perform(order, policy, voice) }
         }
+        guard inputs.hasPulledParent, case .made(var result) = outcome else { return outcome }
+        result.pulledFrom = .registry
+        return .made(result)
     }
 }
 
@@ -95,7 +100,7 @@ extension NodeHost.Surroundings {
 
     fileprivate func refusal(of order: ShippedRequest, on node: String) -> StageOutcome {
         refusals.note(
-            .rights, of: IncomingCall.current?.peer.name ?? node, "build request for class `\(order.partition)`")
-        return .refused(reason: "\(node) does not allow this client to build as class `\(order.partition)`")
+            .rights, of: IncomingCall.current?.peer.name ?? node, "build request for class `\(order.buildClass)`")
+        return .refused(reason: "\(node) does not allow this client to build as class `\(order.buildClass)`")
     }
 }

@@ -174,7 +174,9 @@ package final class NodeHost: NodeServices {
         inputs = NodeInputs(
             in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
             logger: logger)
-        gate = ScopeGate(access) { surroundings.policy(for: $0)?.downloader(runner.fetcher.blobs) }
+        gate = ScopeGate(access, threads: threads) { request in
+            surroundings.policy(for: request).map(runner.fetcher(under:))
+        }
         temporaries = TemporaryLeases(runner.temporaries)
         self.threads = threads
         self.health = health

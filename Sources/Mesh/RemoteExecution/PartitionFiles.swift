@@ -40,7 +40,7 @@ final class PartitionFiles: Sendable {
     }
 
     private func path(_ name: String, _ partition: String, _ peer: PeerIdentity) -> FilePath? {
-        guard let partition = peer.partition(named: partition)?.name else { return nil }
+        guard let partition = peer.partition(named: partition)?.common.name else { return nil }
         return folder.appending(BlobDigest(of: Array("\(partition)\n\(name)".utf8)).hex)
     }
 }

@@ -1,28 +1,34 @@
-// Applies `ScopeAccess` to the RPCs with which a job could read a layer or a file.
+// Applies `ScopeAccess` to the RPCs with which a job or a client could read a layer or a file.
 import BlobExchange
 import Digests
 import Fetching
 import Images
+import Linux
 import MeshProtocol
 import RPC
+import Reports
 import Stages
 import Tasks
 
-/// `ScopeGate` tells a job that the node lacks whatever its scope may not read. Clients of every release then send it,
-/// which proves their access.
+/// `ScopeGate` tells a client that the node lacks whatever that client may not read. The client then sends it, which
+/// proves its access.
 struct ScopeGate: Sendable {
     private static let proofsAtOnce = 4
     /// The empty file stands for named pipes, and is never sent.
     private static let emptyFile = BlobDigest(of: [])
 
     let access: ScopeAccess
-    private let downloader: @Sendable (ShippedRequest) -> BlobDownloader?
+    private let threads: BlockingThreads
+    private let fetcher: @Sendable (ShippedRequest) -> LayerFetcher?
     private let proofs = SingleFlight<BlobDigest>()
 
-    /// - Parameter downloader: gives the one for a request's bases, which has no credentials.
-    init(_ access: ScopeAccess, downloader: @escaping @Sendable (ShippedRequest) -> BlobDownloader?) {
+    /// - Parameter fetcher: gives the one for a request's bases, which has no credentials.
+    init(
+        _ access: ScopeAccess, threads: BlockingThreads, fetcher: @escaping @Sendable (ShippedRequest) -> LayerFetcher?
+    ) {
         self.access = access
-        self.downloader = downloader
+        self.threads = threads
+        self.fetcher = fetcher
     }
 
     func lacking(_ query: NeedsQuery, for peer: PeerIdentity?, _ answer: (NeedsQuery) async -> Lacking) async -> Lacking
@@ -49,60 +55,95 @@ struct ScopeGate: Sendable {
     {
         guard let reader = access.reader(for: peer) else { return await answer(query) }
         let closed = await reader.unreadable(query.diffIDs)
-        let blobs = await answer(
-            LayerQuery(
-                diffIDs: query.diffIDs.filter { !closed.contains($0) }, isDoubted: query.isDoubted,
-                compression: query.compression,
-                preferred: query.preferred))
+        var open = query
+        open.diffIDs.removeAll(where: closed.contains)
+        let blobs = await answer(open)
         reader.grant(blobs.blobs.map(\.blob))
         return blobs
     }
 
-    /// The first input of a step that the scope may not read. It is checked before any lookup: a cache hit reveals it, too.
-    func unreadableInput(of shipped: ShippedRequest, for reader: ScopeAccess.Reader) async -> BlobDigest? {
-        let contents = [shipped.order.parent] + shipped.order.sources.values
-        let bases = shipped.order.bases
-        let layers =
-            shipped.layers.map(\.diffID) + contents.flatMap { $0.layers.map(\.diffID) }
-            + bases.flatMap(\.config.diffIDs)
-        var closed = await reader.unreadable(layers, hints: shipped.layers.flatMap(\.holders))
-        for base in bases where !closed.isEmpty {
-            guard let downloader = downloader(shipped) else { break }
-            let isPublic = shipped.mirrors[base.reference.repository] == nil
-            closed.subtract(await provedLayers(of: base, among: closed, for: reader, downloader, isPublic: isPublic))
-        }
-        if let layer = closed.min() { return layer }
-        for context in shipped.contexts {
-            let files = context.entries.map(\.digest).filter { $0 != Self.emptyFile }
-            if let file = await reader.unreadable(files).min() { return file }
-            switch context.key {
-            case .sources, .directory: reader.shareCheckout(files)
-            // A secret may have fetched them, and a Dockerfile may have their checksums.
-            case .git, .download: break
-            }
-        }
-        return nil
+    struct InputCheck {
+        /// The first input that the peer may not read.
+        var unreadable: BlobDigest?
+        /// Why the node could not pull a base image.
+        var failure: String?
+        /// The node has pulled layers of the image that the step is built on.
+        var hasPulledParent = false
     }
 
-    /// Returns the base's layers in `wanted` that can be pulled without a login.
-    ///
-    /// - Parameter isPublic: false if they may come from the client's mirror, which other scopes may not reach.
-    private func provedLayers(
-        of base: BaseImage, among wanted: Set<BlobDigest>, for reader: ScopeAccess.Reader, _ downloader: BlobDownloader,
-        isPublic: Bool
-    ) async
-        -> [BlobDigest]
-    {
-        let layers = zip(base.manifest.layers, base.config.diffIDs).filter { wanted.contains($0.1) }
-        let proved = try? await mapBounded(layers, atOnce: Self.proofsAtOnce) { blob, diffID in
-            try await proofs.run(diffID) {
-                guard await !reader.unreadable([diffID]).isEmpty else { return }
-                try await downloader.prove(blob, unpacksTo: diffID, of: base.reference) { _ in }
-                if isPublic { access.notePublic(diffID) } else { reader.grant([diffID]) }
-            }
-            return diffID
+    /// Must be called before any lookup: a cache hit reveals the step's inputs, too.
+    @concurrent func check(
+        inputsOf shipped: ShippedRequest, from peer: PeerIdentity, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async -> InputCheck {
+        var check = InputCheck()
+        if let reader = access.reader(for: peer) {
+            check = await self.check(layersOf: shipped, for: reader, report)
+            guard check.unreadable == nil else { return check }
+            let files = shipped.contexts.flatMap(\.entries).map(\.digest).filter { $0 != Self.emptyFile }
+            check.unreadable = await reader.unreadable(files).min()
+            guard check.unreadable == nil else { return check }
         }
-        return proved ?? []
+        // A secret may have touched an image of the client's store, and may have fetched a repository or a download.
+        let bases = shipped.order.bases.filter { !$0.reference.repository.isOfClient }
+        let contexts = shipped.contexts.filter(\.key.isCheckout)
+        await withTaskExecutorPreference(threads) {
+            access.share(
+                files: contexts.flatMap(\.entries).map(\.digest), bases: bases.flatMap(\.config.diffIDs),
+                of: shipped.partition)
+        }
+        return check
+    }
+
+    private func check(
+        layersOf shipped: ShippedRequest, for reader: ScopeAccess.Reader,
+        _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async -> InputCheck {
+        var check = InputCheck()
+        let contents = [shipped.order.parent] + shipped.order.sources.values
+        let layers =
+            shipped.layers.map(\.diffID) + contents.flatMap { $0.layers.map(\.diffID) }
+            + shipped.order.bases.flatMap(\.config.diffIDs)
+        var closed = await reader.unreadable(layers, hints: shipped.layers.flatMap(\.holders))
+        for (number, content) in contents.enumerated() {
+            guard case .base(let base) = content.root, !closed.isDisjoint(with: base.config.diffIDs),
+                let fetcher = fetcher(shipped)
+            else { continue }
+            do {
+                let isPublic = shipped.mirrors[base.reference.repository] == nil
+                let hasPulled = try await pull(closed, of: base, for: reader, fetcher, isPublic: isPublic, report)
+                closed.subtract(zip(base.manifest.layers, base.config.diffIDs).map(\.1))
+                if number == 0 { check.hasPulledParent = hasPulled }
+            } catch { check.failure = "\(error)" }
+        }
+        check.unreadable = closed.min()
+        return check
+    }
+
+    /// Pulls the base's layers in `wanted` without a login, which proves that the client could have them. Returns false
+    /// if other requests have pulled them all meanwhile.
+    ///
+    /// - Parameter isPublic: false if they may come from the client's mirror, which others may not reach.
+    private func pull(
+        _ wanted: Set<BlobDigest>, of base: BaseImage, for reader: ScopeAccess.Reader, _ fetcher: LayerFetcher,
+        isPublic: Bool, _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool {
+        let layers = zip(base.manifest.layers, base.config.diffIDs).filter { wanted.contains($0.1) }
+        return try await withTaskExecutorPreference(threads) {
+            let pulled = try await mapBounded(layers, atOnce: Self.proofsAtOnce) { blob, diffID in
+                try await proofs.run(diffID) {
+                    guard await !reader.unreadable([diffID]).isEmpty else { return false }
+                    try await fetcher.pull(blob, unpackingTo: diffID, of: base.reference, report: report)
+                    if isPublic {
+                        access.notePublic([diffID, blob.digest])
+                    } else {
+                        reader.grant([diffID, blob.digest])
+                    }
+                    return true
+                }
+            }
+            try fetcher.sync(layers.map(\.1))
+            return pulled.contains(true)
+        }
     }
 }
 
@@ -110,5 +151,14 @@ extension ExecRequest {
     /// The images of registries that the step is built on or reads.
     var bases: [BaseImage] {
         ([parent] + sources.values).compactMap { if case .base(let image) = $0.root { image } else { nil } }
+    }
+}
+
+extension ContextKey {
+    fileprivate var isCheckout: Bool {
+        switch self {
+        case .sources, .directory: true
+        case .git, .download: false
+        }
     }
 }

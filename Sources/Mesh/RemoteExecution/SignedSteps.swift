@@ -15,9 +15,10 @@ package final class SignedSteps: Sendable {
 
     package init() {}
 
-    /// Keeps only results of `partition` itself, because the nodes decide which other partitions a build may reuse.
-    func note(_ record: StepRecord, as digest: StageDigest, for partition: String) {
-        guard record.statement?.partition == partition else { return }
+    /// Keeps only the build's own results, because the nodes decide which other partitions a build may reuse.
+    func note(_ record: StepRecord, as digest: StageDigest, for home: String) {
+        guard let partition = record.statement?.partition, StepScope(CachePartition(name: home)).own.contains(partition)
+        else { return }
         known.withLock { known in
             let key = StepScope.key(of: digest, partition)
             if let old = known[key], StepChoice.outdates(old, record) { return }
@@ -35,7 +36,9 @@ package final class SignedSteps: Sendable {
 
         func candidates(for keys: [StageDigest], by scope: StepScope) -> [StepCandidate] {
             let found = steps.known.withLock { known in
-                keys.compactMap { key in known[StepScope.key(of: key, build.partition)].map { (key, $0) } }
+                scope.own.flatMap { partition in
+                    keys.compactMap { key in known[StepScope.key(of: key, partition)].map { (key, $0) } }
+                }
             }
             try? build.store.pins.leaseLayers(found.compactMap { $1.layer?.diffID })
             return found.compactMap { key, record in

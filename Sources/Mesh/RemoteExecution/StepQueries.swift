@@ -18,7 +18,7 @@ struct StepQueries {
         }
         guard let partition = peer.partition(named: query.partition) else { return CachedSteps(steps: [:]) }
         let answer = await answer(query, by: host.surroundings.scope(partition.name).forClient)
-        host.gate.access.reader(for: peer)?.grant(answer.steps.values.compactMap(\.layer?.diffID))
+        host.gate.access.grant(answer.steps.values.compactMap(\.layer?.diffID), in: partition.name)
         return answer
     }
 

@@ -16,8 +16,9 @@ final class TemporaryLeases: Sendable {
     init(_ directories: TemporaryDirectories) { self.directories = directories }
 
     func renew(for order: ShippedRequest, by call: IncomingCall) {
+        let partition = CachePartition(name: order.partition).common.name
         for id in order.order.work.temporaryDirectories {
-            users.withLock { $0[TemporaryDirectories.Key(partition: order.partition, id: id)] = call }
+            users.withLock { $0[TemporaryDirectories.Key(partition: partition, id: id)] = call }
         }
     }
 

@@ -16,6 +16,8 @@ package struct CertificateSubject: Hashable, Sendable {
     package var job: CertifiedJob?
     /// Set after an OIDC login, unless its rule turns scopes off.
     package var scope: CertifiedScope?
+    /// Set for a server for buildx, which nodes trust to build for all jobs and clients of its classes.
+    package var isServer = false
 
     package init(
         name: String, role: PeerRole, classes: [String] = [], addresses: [HostAddress] = []
@@ -47,6 +49,7 @@ package struct CertificateSubject: Hashable, Sendable {
         }
         return change("the name", other.name, name) ?? change("the role", other.role.rawValue, role.rawValue)
             ?? change("the classes", list(other.classes), list(classes))
+            ?? change("--server", "\(other.isServer)", "\(isServer)")
             ?? change("the addresses", list(other.addresses), list(addresses))
     }
 }

@@ -1,14 +1,16 @@
 // A subject as alternative names of a certificate, and back: strict, because permissions depend on them.
 
 /// `weft:node/NAME` or `weft:client/NAME` exactly once, `weft:class/CLASS` per class, DNS names, IP addresses.
+/// A server has `weft-server:buildx` too.
 enum SubjectNames {
     private static let scheme = "weft:"
+    private static let serverURI = "weft-server:buildx"
 
     static func names(of subject: CertificateSubject) -> [AlternativeName] {
         let identity = AlternativeName.uri("\(scheme)\(subject.role.rawValue)/\(subject.name)")
         let classes = subject.classes.map { AlternativeName.uri("\(scheme)class/\($0)") }
-        let login = [subject.job?.uri, subject.scope?.uri].compactMap { $0.map(AlternativeName.uri) }
-        return [identity] + classes + names(of: subject.addresses) + login
+        let rights = [subject.job?.uri, subject.scope?.uri, subject.isServer ? serverURI : nil]
+        return [identity] + classes + names(of: subject.addresses) + rights.compactMap { $0.map(AlternativeName.uri) }
     }
 
     static func names(of addresses: [HostAddress]) -> [AlternativeName] {
@@ -36,6 +38,7 @@ enum SubjectNames {
         var subject = CertificateSubject(name: name, role: role, classes: parts.classes, addresses: parts.addresses)
         subject.job = parts.job
         subject.scope = parts.scope
+        subject.isServer = parts.isServer
         return subject
     }
 
@@ -46,6 +49,7 @@ enum SubjectNames {
         var addresses: Set<HostAddress> = []
         var job: CertifiedJob?
         var scope: CertifiedScope?
+        var isServer = false
 
         mutating func take(_ name: AlternativeName) throws(AuthorityError) {
             switch name {
@@ -70,6 +74,7 @@ enum SubjectNames {
         private mutating func takeURI(_ text: String) throws(AuthorityError) {
             job = job ?? CertifiedJob(uri: text)
             scope = scope ?? CertifiedScope(uri: text)
+            isServer = isServer || text == serverURI
             guard text.prefix(scheme.count).lowercased() == scheme else { return }
             let rest = text.dropFirst(scheme.count).split(
                 separator: "/", maxSplits: 1, omittingEmptySubsequences: false)

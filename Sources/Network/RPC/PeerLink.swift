@@ -15,8 +15,10 @@ package struct PeerIdentity: Hashable, Sendable {
     /// The ID and the repository of a job's scope. Both are empty for any other peer.
     package var scope = ""
     package var repository = ""
-    /// It has logged in with an OIDC token. Even without a scope it is then not trusted with those of others.
+    /// It has logged in with an OIDC token.
     package var isJob = false
+    /// Its certificate is that of a server for buildx.
+    package var isServer = false
     /// Its certificate, as revocations refer to it.
     package var actor = ""
 
@@ -33,6 +35,9 @@ extension PeerIdentity {
     private static let guestMark = "."
     /// Bytes of what somebody calls itself: a name, and the mark before it.
     static let callingBytesMax = WireName.nodeBytesMax + guestMark.utf8.count
+
+    /// Whether it has shown a node's certificate, as a node or as a build on that node's host.
+    package var hasNodeKey: Bool { role == .node || name.hasPrefix(Self.guestMark) }
 
     package static func guest(of node: String) -> String { guestMark + node }
 

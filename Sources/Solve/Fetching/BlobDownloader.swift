@@ -47,21 +47,23 @@ package struct BlobDownloader: Sendable {
         }
     }
 
-    /// Proves that the image's registry gives this client the layer. A blob that the store has is downloaded all the same:
-    /// anybody can write a manifest that names it.
+    /// Proves that the image's registry gives this client the layer.
     package func prove(
         _ layer: Descriptor, unpacksTo diffID: BlobDigest, of image: ImageReference,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
-        guard ![RepositoryName.layouts, RepositoryName.localStore].contains(image.repository.registry) else {
-            throw BuildingError("\(image) is in no registry")
-        }
-        if try await !fetch(layer, of: image, report: report) {
-            try await registry.fetchBlob(
-                layer.digest, size: layer.size, of: image.repository, restart: {}, into: { _ in })
-        }
+        try await download(layer, of: image, report: report)
         guard !store.layers.contains(diffID, as: layer.digest) else { return }
         try store.layers.verify(layer.digest, unpacksTo: diffID) { try Task.checkCancellation() }
+    }
+
+    /// Downloads a blob even if the store has it: anybody can write a manifest that names it.
+    func download(_ layer: Descriptor, of image: ImageReference, report: @escaping @Sendable (BuildEvent) -> Void)
+        async throws
+    {
+        guard !image.repository.isOfClient else { throw BuildingError("\(image) is in no registry") }
+        guard try await !fetch(layer, of: image, report: report) else { return }
+        try await registry.fetchBlob(layer.digest, size: layer.size, of: image.repository, restart: {}, into: { _ in })
     }
 
     /// A stored blob that `use` finds damaged is removed, and downloaded again.
@@ -151,6 +153,11 @@ package struct BlobDownloader: Sendable {
             try await Task.sleep(for: .milliseconds(200))
         }
     }
+}
+
+extension RepositoryName {
+    /// Whether it stands for an OCI layout or for the store of a build's client, and so for no registry.
+    package var isOfClient: Bool { [Self.layouts, Self.localStore].contains(registry) }
 }
 
 /// Hands a download to the closure that feeds it.

@@ -101,6 +101,19 @@ package struct LayerFetcher: Sendable {
         try await bring(diffIDs, of: image, at: .base(image), report)
     }
 
+    /// Adds a layer of a base to the store, and proves like `BlobDownloader.prove` that its registry gives it to this host.
+    /// The caller must `sync` it.
+    package func pull(
+        _ layer: Descriptor, unpackingTo diffID: BlobDigest, of image: ImageReference,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        try store.pins.leaseLayers([diffID])
+        try await blobs.download(layer, of: image, report: report)
+        _ = try await unpacker.unpack(layer, diffID, of: image, report: report)
+    }
+
+    package func sync(_ diffIDs: [BlobDigest]) throws { try store.layers.sync(diffIDs) }
+
     /// Nil when nothing was fetched. `wanted`: nil for all layers.
     private func bring(
         _ wanted: Set<BlobDigest>?, of image: BaseImage, at root: ContentRoot,

@@ -71,8 +71,10 @@ package struct ExecRequest: Sendable {
         work.process == nil ? nil : origins.flatMap { Platform(nameInDigests: $0.platform) }
     }
 
-    /// The partition in which equal steps wait for each other: the whole class if it gets the result.
+    /// The partition in which equal steps wait for each other. Protected refs of all repositories share a result, unless
+    /// something of one repository went into it.
     package func sharer(in partition: String) -> String {
-        taint.audience == .buildClass ? CachePartition(name: partition).buildClass : partition
+        let own = CachePartition(name: partition)
+        return own.isProtected && taint.audience == .buildClass ? own.shared(in: own.buildClass).name : partition
     }
 }

@@ -6,11 +6,13 @@ package import Digests
 package struct StepScope: Hashable, Sendable {
     /// `CachePartition.name` of what the build writes; "" for the user of the host.
     package let partition: String
+    /// The class's partition, if `partition` is a client's personal one. The results of both count as the build's own.
+    package private(set) var common: String?
     /// The build may use all results of these.
     package let trusted: [String]
     /// The protected refs of its repository. It may use their results that no secret has touched.
     package private(set) var protected: [String] = []
-    /// Whole classes. It may use their results whose keys cover all that a caller controls.
+    /// The steps that protected refs share with all repositories. Their keys cover all that a caller controls.
     package private(set) var shared: [String] = []
 
     package init(partition: String, trusted: [String] = []) {
@@ -21,16 +23,17 @@ package struct StepScope: Hashable, Sendable {
     /// - Parameters:
     ///   - reused: the other classes whose results the config allows.
     ///   - reusesSecrets: the config allows results of the repository's protected refs that a secret has touched.
-    package init(_ own: CachePartition, reusing reused: [String], reusesSecrets: Bool) {
-        guard own.isScoped else {
-            self.init(partition: own.name, trusted: reused)
-            return
-        }
+    package init(_ own: CachePartition, reusing reused: [String] = [], reusesSecrets: Bool = false) {
         let classes = [own.buildClass] + reused.filter { $0 != own.buildClass }
-        let others = classes.map(own.protected).filter { $0 != own }.map(\.name)
-        self.init(partition: own.name, trusted: reusesSecrets ? others : [])
-        protected = reusesSecrets ? [] : others
-        shared = classes
+        if own.isScoped {
+            let others = classes.map(own.protected).filter { $0 != own }.map(\.name)
+            self.init(partition: own.name, trusted: reusesSecrets ? others : [])
+            protected = reusesSecrets ? [] : others
+        } else {
+            self.init(partition: own.name, trusted: Array(classes.dropFirst()))
+            common = own.isPersonal ? own.common.name : nil
+        }
+        shared = classes.map { own.shared(in: $0).name }
     }
 
     /// The scope of whoever runs weft on the host itself.
@@ -43,14 +46,27 @@ package struct StepScope: Hashable, Sendable {
         return scope
     }
 
+    /// The partitions that the build writes.
+    package var own: [String] { [partition] + [common].compactMap(\.self) }
+
     /// All partitions that the build reads, the best first.
-    package var partitions: [String] { [partition] + trusted + protected + shared }
+    package var partitions: [String] { own + trusted + protected + shared }
+
+    /// The partition of the build's cache mounts and `tmp_dir` mounts. A step with a secret must find in them what the
+    /// steps below it wrote.
+    package var mountPartition: String { common ?? partition }
 
     /// Whether the build may use a record that was built for `producer`.
     package func permits(_ record: StepRecord, of producer: String) -> Bool {
-        producer == partition || trusted.contains(producer)
+        guard !record.isOwnerless(in: producer) else { return false }
+        return own.contains(producer) || trusted.contains(producer)
             || protected.contains(producer) && record.taint.audience >= .repository
             || shared.contains(producer) && record.taint.audience == .buildClass
+    }
+
+    /// The store's key for a copy of the record. A client's copy of its class's result serves the whole class.
+    package func key(of step: StageDigest, for record: StepRecord) -> StageDigest {
+        Self.key(of: step, own.last { $0 == record.statement?.partition } ?? partition)
     }
 
     /// The store's key for a result of this build.
@@ -64,5 +80,13 @@ package struct StepScope: Hashable, Sendable {
     /// The digest itself for the user of the host.
     package static func key(of step: StageDigest, _ partition: String) -> StageDigest {
         partition.isEmpty ? step : StageDigest(of: ["weft-class", partition, step.hex])
+    }
+}
+
+extension StepRecord {
+    /// Whether a secret may have touched the result, although its partition names no client. Stores and remote caches of
+    /// 0.4.0 and earlier have such records, and no build may use them.
+    package func isOwnerless(in partition: String) -> Bool {
+        taint.audience == .scope && CachePartition(name: partition).isCommon
     }
 }

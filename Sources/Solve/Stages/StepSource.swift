@@ -45,7 +45,7 @@ package struct StepCandidate: Hashable, Sendable {
         self.key = key
         self.record = record
         self.place = place
-        isReused = scope != .owner && record.statement.map { $0.partition != scope.partition } == true
+        isReused = scope != .owner && record.statement.map { !scope.own.contains($0.partition) } == true
     }
 }
 

@@ -98,6 +98,9 @@ struct CAIssueCommand: AsyncParsableCommand {
         @Argument(help: "NAME=CLASS,…: the client's name and the classes its builds may use (`default` if omitted).")
         var client: String
 
+        @Flag(help: "For `weft docker serve`: it may use the cache of every job and client of its classes.")
+        var server = false
+
         @Flag(help: "Replace the existing certificate. Omitted options keep their values.")
         var force = false
 
@@ -108,7 +111,8 @@ struct CAIssueCommand: AsyncParsableCommand {
             let operand = try PeerOperand(client)
             if force, operand.details.isEmpty { _ = try authority.files.predecessor(.client, operand.name) }
             let old = force ? authority.files.certificate(.client, operand.name) : nil
-            let subject = try operand.details.isEmpty ? old?.subject ?? operand.client() : operand.client()
+            var subject = try operand.details.isEmpty ? old?.subject ?? operand.client() : operand.client()
+            if server { subject.isServer = true }
             try CAIssueCommand.issue(subject, authority, seconds: lifetime.seconds ?? old?.lifetime, replaces: force)
             let config = try authority.files.addConfig(ofClient: subject)
             guard !authority.json else { return }

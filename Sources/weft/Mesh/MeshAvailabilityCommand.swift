@@ -6,6 +6,8 @@ import Gossip
 import MeshAccess
 import MeshProtocol
 import PKI
+import PeerConnections
+import RPC
 import Reports
 import Stages
 
@@ -41,9 +43,7 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
                 try digest.map {
                     try Self.names(
                         $0,
-                        of: client.own.classes.map {
-                            CachePartition(buildClass: $0, scope: client.own.subject.scope?.id ?? "").name
-                        })
+                        of: client.own.classes.flatMap { StepScope(PeerIdentity(client.own).home(in: $0)).own })
                 } ?? []
             return try await desk.availability(AvailabilityQuery(names: names))
         }
@@ -63,8 +63,8 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
         Output.line(nodes.isEmpty ? "no node advertises it" : nodes.joined(separator: "\n"))
     }
 
-    /// A result is told of in the name of the class that it was made for.
-    private static func names(_ text: String, of classes: [String]) throws -> [HeldDigest] {
+    /// Nodes advertise a result under the partition that it was built for.
+    private static func names(_ text: String, of partitions: [String]) throws -> [HeldDigest] {
         if let blob = BlobDigest(text) ?? BlobDigest(hex: text) {
             return [HeldDigest(layer: blob), HeldDigest(blob: blob)]
         }
@@ -72,6 +72,6 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
             throw UsageError(
                 "invalid digest \(text): expected 56 hex digits for a stage, or sha256: and 64 for a layer or blob")
         }
-        return ([""] + classes).map { HeldDigest(step: StepScope.key(of: step, $0)) }
+        return ([""] + partitions).map { HeldDigest(step: StepScope.key(of: step, $0)) }
     }
 }

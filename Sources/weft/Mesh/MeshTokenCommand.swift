@@ -74,6 +74,9 @@ struct MeshTokenCommand: AsyncParsableCommand {
         )
         var classes: [String] = []
 
+        @Flag(help: "For `weft docker serve`: it may use the cache of every job and client of its classes.")
+        var server = false
+
         @Option(help: "The only name that the holder may take. It replaces a node or client of that name.")
         var name: String?
 
@@ -104,6 +107,7 @@ struct MeshTokenCommand: AsyncParsableCommand {
                 throw ValidationError("--pool is only for node tokens, without --name and --uses.")
             }
             guard pool || forgetAfter == nil else { throw ValidationError("--forget-after is only for --pool.") }
+            guard !server || role == .client else { throw ValidationError("--server is only for client tokens.") }
             guard days == nil || role == .client else { throw ValidationError("--days is only for client tokens.") }
             if let days, !(1...LifetimeFlags.daysMax).contains(days) {
                 throw ValidationError("--days=\(days): must be 1 to \(LifetimeFlags.daysMax).")
@@ -122,7 +126,7 @@ struct MeshTokenCommand: AsyncParsableCommand {
             let lifetime = try duration("--ttl", ttl ?? (pool ? "365d" : Self.usualLifetime.description))
             let absence = try forgetAfter.map { try duration("--forget-after", $0) }
             let first = try FirstNode(directory: flags.directory)
-            var grant = try first.grant(role, classes: classes, name: name, days: days)
+            var grant = try first.grant(role, classes: classes, isServer: server, name: name, days: days)
             if pool { grant = .pool(buildClass: grant.buildClass, forgetAfter: absence) }
             let (token, record) = try first.createToken(
                 grant, uses: pool ? EnrollmentState.usesMax : uses, lifetime: lifetime)

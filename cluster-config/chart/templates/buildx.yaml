@@ -53,7 +53,7 @@ spec:
             secretName: {{ .Release.Name }}-ci
             defaultMode: 288
             # Naming the key holds the pod back until the first voter has written it.
-            items: [{key: {{ empty $buildx.classes | ternary "identity" "server" }}, path: identity}]
+            items: [{key: server, path: identity}]
         - name: tls
           secret:
             secretName: {{ $buildx.tlsSecret | required "name the Secret of the server's certificate: --set buildx.tlsSecret=NAME" | quote }}

@@ -69,8 +69,8 @@ spec:
             - {name: WEFT_NODE_LEDGER_QUOTA, value: {{ .Values.ledger.quota | quote }}}
             - {name: WEFT_NODE_CLIENT_ADDRESS, value: {{ include "weft.clientAddress" . | quote }}}
             - {name: WEFT_NODE_CLIENT_CLASS, value: {{ .Values.ci.class | quote }}}
-            {{- if and (.Values.buildx).enabled (.Values.buildx).classes }}
-            - {name: WEFT_NODE_SERVER_CLASSES, value: {{ join "," .Values.buildx.classes | quote }}}
+            {{- if (.Values.buildx).enabled }}
+            - {name: WEFT_NODE_SERVER_CLASSES, value: {{ .Values.buildx.classes | default (list .Values.ci.class) | join "," | quote }}}
             {{- end }}
           volumeMounts:
             {{- include "weft.volumeMounts" $node | nindent 12 }}

@@ -45,7 +45,7 @@ struct MeshHistory: Sendable {
             return false
         }
         return rights.tenant.map {
-            $0.partition.buildClass == summary.buildClass && $0.partition.scope == summary.scope
+            $0.partition.buildClass == summary.buildClass && $0.scope == summary.scope
         } ?? true
     }
 

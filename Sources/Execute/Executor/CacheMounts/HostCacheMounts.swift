@@ -53,7 +53,7 @@ package final class HostCacheMounts: Sendable {
 
     /// The copies that the scope would start from count as its own.
     package func answer(_ query: CacheMountQuery, for scope: StepScope) -> CacheMountReport {
-        var report = answer(query, for: scope.partition)
+        var report = answer(query, for: scope.mountPartition)
         MountSeeds(for: scope, on: self).add(to: &report, for: query)
         return report
     }

@@ -36,7 +36,7 @@ struct StepCacheMounts {
         self.scope = scope
     }
 
-    private var partition: String { scope.partition }
+    private var partition: String { scope.mountPartition }
 
     mutating func add(_ mount: RunMount, as request: CacheMounts.Request) {
         guard case .cache(_, _, _, let target, _, _, _, _, _) = mount, let cache = MountedCache(mount, of: order.title)

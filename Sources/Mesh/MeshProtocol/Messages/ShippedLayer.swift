@@ -23,7 +23,7 @@ package struct ShippedLayer: Hashable, Sendable {
 }
 
 package struct LayerQuery: Hashable, Sendable {
-    package let diffIDs: [BlobDigest]
+    package var diffIDs: [BlobDigest]
     /// What the node gave before was damaged: it looks at its disk first.
     package let isDoubted: Bool
     /// Format and level, such as `zstd:3`; nil for the standard gzip.

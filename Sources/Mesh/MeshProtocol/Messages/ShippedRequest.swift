@@ -15,8 +15,10 @@ package struct ShippedRequest: Sendable {
     package let secrets: [ShippedSecret]
     /// Name of the actor at the other end of the link that hears what the stage says.
     package let watcher: String
-    /// `CachePartition.name` of the build.
+    /// `CachePartition.name` of the build, and after `admitted` that of the step.
     package internal(set) var partition: String
+    /// `CachePartition.name` of the build after `admitted`. It is not sent.
+    package internal(set) var home = ""
     /// From a server, `CertifiedPeer.actor` of the caller that it builds for. Otherwise empty.
     package var caller = ""
     /// The rest of the shard: the node makes them after this one, on what it made.

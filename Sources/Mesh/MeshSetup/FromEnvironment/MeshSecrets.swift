@@ -33,7 +33,9 @@ struct MeshSecrets: Sendable {
         let jobs = try CertificateSubject(name: "ci", role: .client, classes: [variables.buildClass("CLIENT_CLASS")])
         let servers = try variables.value("SERVER_CLASSES") { text in
             let classes = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-            return try CertificateSubject(name: "ci-server", role: .client, classes: classes)
+            var subject = try CertificateSubject(name: "ci-server", role: .client, classes: classes)
+            subject.isServer = true
+            return subject
         }
         clients = [("identity", jobs)] + (servers.map { [("server", $0)] } ?? [])
         self.prefix = prefix
