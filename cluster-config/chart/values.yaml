@@ -122,7 +122,7 @@ workers:
 # `weft docker serve`, a builder for `docker buildx`. It builds on the workers, with the identity in RELEASE-ci.
 buildx:
   enabled: false
-  # The classes of its callers. With them the servers get an identity of their own. Default: the identity and class of `ci`.
+  # The classes of its callers. Default: the class of `ci`.
   classes: []
   # A Secret with the server's tls.crt and tls.key, from any issuer. Required.
   tlsSecret: ''
