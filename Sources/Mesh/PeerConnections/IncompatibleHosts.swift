@@ -52,9 +52,11 @@ package final class IncompatibleHosts: Sendable {
     }
 
     /// Returns the hosts that a node has met.
-    package static func known(to node: PeerAddress, over links: PeerLinks) async throws -> [IncompatibleHost] {
+    package static func known(to node: PeerAddress, over links: PeerLinks, within timeout: Duration) async throws
+        -> [IncompatibleHost]
+    {
         let (_, body) = try await links.connection(to: node).request(
-            .peer(.get, PeerPath.incompatible), deadline: PeerTimeouts.questionTimeMax)
+            .peer(.get, PeerPath.incompatible), deadline: timeout)
         return try JSONDecoder().decode(
             [IncompatibleHost].self, from: Data(try await body.bytes(atMost: answerBytesMax)))
     }

@@ -23,7 +23,6 @@ final class LinkDialer: Sendable {
     private static let pause = Duration.milliseconds(250)
 
     let router: PeerRouter
-    private let incompatible: IncompatibleHosts
     let dialled: AsyncStream<Dialled>
     private let dialler: AsyncStream<Dialled>.Continuation
     private let measured: @Sendable (_ roundTrip: Duration, _ node: String) -> Void
@@ -31,11 +30,10 @@ final class LinkDialer: Sendable {
     private let failures = Mutex<[PeerAddress: (count: Int, last: TransientNodeError)]>([:])
 
     init(
-        _ router: PeerRouter, noting incompatible: IncompatibleHosts,
+        _ router: PeerRouter,
         measured: @escaping @Sendable (_ roundTrip: Duration, _ node: String) -> Void
     ) {
         self.router = router
-        self.incompatible = incompatible
         self.measured = measured
         // The buffer holds at most one link for each node, and each is taken at once.
         (dialled, dialler) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
@@ -51,7 +49,7 @@ final class LinkDialer: Sendable {
             let outgoing = Body()
             let asked = ContinuousClock.now
             let (head, incoming) = try await connection.request(
-                .peer(.post, PeerPath.calls), body: outgoing, noting: incompatible)
+                .peer(.post, PeerPath.calls), body: outgoing, noting: router.connector.incompatible)
             guard head.status == .ok else {
                 let reason = await PeerLinks.text(of: incoming, head)
                 throw TransientNodeError(

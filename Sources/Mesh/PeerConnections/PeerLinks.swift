@@ -51,7 +51,7 @@ package final class PeerLinks: NodeLinks {
         limits.silenceTimeMax = Self.silenceMax
         let connector = NodeConnector(
             context: context, denied: denied, incompatible: incompatible, limits: limits, logger: logger)
-        dialer = LinkDialer(PeerRouter(connector, entries: entries), noting: incompatible, measured: measured)
+        dialer = LinkDialer(PeerRouter(connector, entries: entries), measured: measured)
         recovery = LinkRecovery(table: table, dialer: dialer, gate: gate, system: system, absenceMax: absenceMax)
         self.logger = logger
         denied.hear { [weak self] in self?.closeDenied() }

@@ -36,7 +36,7 @@ final class PeerRouter: Sendable {
     /// Of one that is in its TLS handshake.
     private static let handshakeHeadStart = Duration.seconds(2)
 
-    private let connector: NodeConnector
+    let connector: NodeConnector
     private let entries: [PeerAddress]
     private let relays: RelayPool
     private let state = Mutex(State())

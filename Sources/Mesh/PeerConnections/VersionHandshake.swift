@@ -44,13 +44,14 @@ extension PeerConnection {
     /// if the node has another protocol.
     package func request(
         _ head: HTTPRequest, body: Body? = nil, deadline: Duration? = nil, pace: AnswerPace? = nil,
-        noting hosts: IncompatibleHosts = IncompatibleHosts()
+        noting hosts: IncompatibleHosts? = nil
     ) async throws -> (HTTPResponse, Body) {
         var head = head
         head.headerFields[.weftVersion] = MeshVersion.current.header
         let (answer, incoming) = try await exchange(head, body: body, deadline: deadline, pace: pace)
         let version = MeshVersion(header: answer.headerFields[.weftVersion])
-        guard !Self.unversioned.contains(answer.status), let node = hosts.check(version, certificate: certificate)
+        guard !Self.unversioned.contains(answer.status), hosts != nil || !version.isCompatible,
+            let node = (hosts ?? IncompatibleHosts()).check(version, certificate: certificate)
         else {
             return (answer, incoming)
         }

@@ -74,7 +74,8 @@ struct MeshStatusCommand: AsyncParsableCommand {
         guard let address = NodePlace(member)?.address, let card = await client.card(at: address) else {
             return (NodeStatus(member, nil), [])
         }
-        async let hosts = try? IncompatibleHosts.known(to: address, over: client.links)
+        async let hosts = try? IncompatibleHosts.known(
+            to: address, over: client.links, within: MeshClient.answerTimeMax)
         let voter = card.ledger.isEmpty ? nil : await client.voterStatus(at: address)
         return (NodeStatus(member, card, isLedgerShort: voter?.isShort ?? false), await hosts ?? [])
     }

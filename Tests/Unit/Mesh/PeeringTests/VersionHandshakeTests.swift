@@ -51,7 +51,7 @@ private let others: [(String?, String)] = [
                         + "Install the same version on all hosts of the mesh")
             }
             #expect(a.links.incompatible.all.map(\.description) == ["node b has \(text)"])
-            let afterUpgrade = try await IncompatibleHosts.known(to: a.address, over: b.links)
+            let afterUpgrade = try await IncompatibleHosts.known(to: a.address, over: b.links, within: .seconds(60))
             #expect(afterUpgrade == [])
         }
     }
