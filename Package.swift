@@ -525,8 +525,9 @@ let modules: [Target] = [
     .testTarget(
         name: "PeeringTests",
         dependencies: [
-            "BlobExchange", "BlobStore", "BuildInputs", "Claims", "Digests", "Executor", "Fetching", "Gossip",
-            "HTTPMessages", "Images", "Layers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
+            "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "Claims", "Digests", "Executor", "Fetching",
+            "Gossip", "HTTPMessages", "Images", "Layers", "Linux", "MeshProtocol", "NodeState", "PKI",
+            "PeerConnections", "RPC",
             "Registry", "RegistryServer", "RemoteExecution", "Reports", "Scheduling", "Settings", "Solver", "Stages",
             "TLS", "Tasks", "TestSupport", "Transport", .httpTypes, .logging, .system,
         ], path: "Tests/Unit/Mesh/PeeringTests", swiftSettings: .house),

@@ -250,7 +250,10 @@ def send_files(mesh, body, path='/weft/files'):
         body = struct.pack('>I', len(body)) + body
     with open(place, 'wb') as file:
         file.write(body)
-    return mesh.curl('-X', 'POST', '-H', 'Expect:', '--data-binary', '@' + place, mesh.url('a', path))
+    # Only a node may fetch files.
+    node = [] if path == '/weft/files' else ['--cert', f'{mesh.tls}/nodes/b/b.pem', '--key', f'{mesh.tls}/nodes/b/b.key']
+    return mesh.curl(*node, '-X', 'POST', '-H', 'Expect:', '--data-binary', '@' + place, mesh.url('a', path),
+                     client=None if node else CLIENT)
 
 
 def file_of(data, length=None, name=None):

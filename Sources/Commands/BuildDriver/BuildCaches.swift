@@ -42,7 +42,7 @@ struct BuildCaches: Sendable {
         flags.caches.warnings.forEach(warnings.warn)
         let host = RemoteCacheHost(
             store: environment.store, threads: environment.threads,
-            trust: mesh.map { .client($0.acceptsCached) } ?? .writers,
+            trust: mesh.map { .client(at: $0.tenant.home, $0.client.verdicts) } ?? .writers,
             now: { Clock.seconds }, warn: warnings.warn, report: environment.report)
         // An import and an export of one cache in a registry share what they have read.
         var endpoints: [String: RemoteCacheEndpoint] = [:]
@@ -156,10 +156,10 @@ struct BuildCaches: Sendable {
     }
 }
 
-extension MeshBuild {
+extension RemoteCacheTrust {
     /// A class's clients export to one partition of a remote cache, where each takes only its own personal results.
-    fileprivate var acceptsCached: RemoteCacheTrust.Check {
-        { [verdicts = client.verdicts, home = tenant.home] record, key, partition in
+    fileprivate static func client(at home: CachePartition, _ verdicts: StepVerdicts) -> RemoteCacheTrust {
+        .client { record, key, partition in
             let signed = CachePartition(name: record.statement?.partition ?? "")
             guard signed.isPersonal else { return verdicts.acceptsCached(record, as: key, for: partition) }
             return signed == home && verdicts.acceptsCached(record, as: key, for: home.name)

@@ -7,7 +7,7 @@ package import Stages
 
 package struct Tenant: Sendable {
     /// The partition that requests to nodes name. For a client without a login it is the personal one.
-    let home: CachePartition
+    package let home: CachePartition
     /// The scope of the certificate, and the path of its repository. Both are empty without a login.
     package let scope: String
     let repository: String

@@ -1,13 +1,12 @@
 // `weft mesh availability`: what nodes say that they hold, as the node that answers heard it.
 import ArgumentParser
+import BuildDriver
 import CommandSupport
 import Digests
 import Gossip
 import MeshAccess
 import MeshProtocol
 import PKI
-import PeerConnections
-import RPC
 import Reports
 import Stages
 
@@ -43,7 +42,9 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
                 try digest.map {
                     try Self.names(
                         $0,
-                        of: client.own.classes.flatMap { StepScope(PeerIdentity(client.own).home(in: $0)).own })
+                        of: client.own.classes.flatMap {
+                            StepScope(Tenant(client.own, through: client.own, in: $0).home).own
+                        })
                 } ?? []
             return try await desk.availability(AvailabilityQuery(names: names))
         }

@@ -1,13 +1,15 @@
 """What repositories and reviews on one mesh share, and what they do not (Scopes.md)."""
 import concurrent.futures
 import json
+import shutil
 import subprocess
 from pathlib import Path
 
 from images import HandMade, diff_ids, entry, shell_layer, tar
 from mesh_world import CLIENT
 from services import wait_until
-from support.docker_world import SERIALS, STAMP, Builder, assert_error, commands_run, pulling_from
+from support.buildx_mesh_world import NetworkServer
+from support.docker_world import SERIALS, STAMP, assert_error, commands_run, pulling_from
 from support.recorded_builds import project
 from support.scope_world import CART, CLASSES, FEATURE, FIX, RULES, SHOP, Tenant, Tenants
 from tiers import slow
@@ -72,6 +74,67 @@ def test_one_server_builds_with_each_callers_class_and_scope(world):
     assert_error(tenants.weft(SHOP, 'mesh', 'logs', other), other)
 
 
+def test_a_server_without_the_right_keeps_its_callers_apart_and_reaches_no_scope(world):
+    tenants = Tenants(world).start()
+    tenants.mesh.ca('issue', 'client', 'plain=ci,review')
+    server = NetworkServer(world, tenants.mesh, **{'client': 'plain', 'class': 'ci'})
+    callers = {tenant: tenants.served(tenant, server) for tenant in (SHOP, CART, FIX, FEATURE)}
+    check_sharing(callers.get)
+    steps = stamp('first') + SECRET
+    direct, served = with_key(tenants.direct(SHOP), steps, 'direct'), with_key(callers[SHOP], steps, 'served')
+    assert served['/key'].data == b'served' and not same(direct, served, 'first')
+    assert not same(with_key(callers[SHOP], stamp('own'), None), with_key(tenants.direct(CART), stamp('own'), None), 'own')
+
+
+def test_a_reviews_steps_reach_no_protected_ref_and_no_other_repository(world):
+    job = Tenants(world, rules=[rule | {'class': 'ci'} for rule in RULES]).start().direct
+    tenants = CART._replace(ref='fix'), FIX, CART
+    images = [with_key(job(tenant), stamp('plain'), None) for tenant in tenants]
+    assert len({image['/plain'].data for image in images}) == len(tenants)
+    for tenant in SHOP, FEATURE:
+        assert same(images[-1], with_key(job(tenant), stamp('plain'), None), 'plain')
+
+
+def check_colleagues(client):
+    """`client` gives a new build of a client without a login."""
+    steps = stamp('plain') + stamp('mounted', '--mount=type=cache,target=/m') + SECRET + stamp('above')
+    names = 'plain', 'mounted', 'above'
+    ann, bob = (with_key(client(name), steps, name) for name in ('ann', 'bob'))
+    assert same(ann, bob, *names) == ['plain', 'mounted'] and bob['/key'].data == b'bob'
+    for name, image in ('ann', ann), ('bob', bob):
+        assert same(image, with_key(client(name), steps, 'rotated'), *names) == list(names)
+    proxy = '--build-arg=HTTP_PROXY=http://user:password@proxy.invalid'
+    assert same(*(with_key(client(name), stamp('proxied'), None, proxy) for name in ('ann', 'bob')), 'proxied')
+    # A step with a secret finds what the steps below it wrote to a cache mount.
+    steps = MOUNT + 'RUN --mount=type=secret,id=key --mount=type=cache,target=/cache cp /cache/list /seen\n'
+    assert with_key(client('ann'), steps, 'ann', '--build-arg=WORD=below')['/seen'].data == b'below\n'
+
+
+def test_colleagues_share_all_steps_that_no_secret_has_touched(world):
+    check_colleagues(Tenants(world, 'ab').start().client)
+
+
+def test_a_server_keeps_the_secrets_of_colleagues_apart(world):
+    tenants = Tenants(world).start()
+    for name in 'ann', 'bob':
+        tenants.client(name)
+    check_colleagues({name: tenants.server.caller(name) for name in ('ann', 'bob')}.get)
+    assert with_key(tenants.server.caller('ann'), SECRET, 'served')['/key'].data == b'served'
+    assert with_key(tenants.client('ann'), SECRET, 'direct')['/key'].data == b'served'
+
+
+def test_a_remote_cache_gives_a_secret_step_only_to_its_client(world):
+    tenants = Tenants(world).start()
+    steps, cache = stamp('plain') + SECRET + stamp('above'), f'type=registry,ref={tenants.registry.host}/cache'
+    ann = with_key(tenants.client('ann'), steps, 'ann', f'--cache-to={cache},mode=max')
+    tenants.mesh['a'].stop()
+    shutil.rmtree(tenants.mesh['a'].store)
+    tenants.mesh['a'].start()
+    bob = with_key(tenants.client('bob'), steps, 'bob', f'--cache-from={cache}')
+    assert bob['/key'].data == b'bob' and same(ann, bob, 'plain', 'above') == ['plain']
+    assert same(ann, with_key(tenants.client('ann'), steps, 'rotated', f'--cache-from={cache}'), 'above')
+
+
 def test_a_review_starts_from_a_copy_of_the_protected_mounts(world):
     tenants = Tenants(world).start()
     job = tenants.direct
@@ -115,7 +178,9 @@ def test_the_policy_can_share_more(world):
     assert words(job(SHOP._replace(ref='next')), 'next') == ['shop', 'next'] and 'next' in words(job(SHOP), 'later')
     assert with_key(job(CART._replace(ref='fix')), steps, 'cart')['/key'].data == b'cart'
     assert words(job(Tenant('one', 30)), 'one') == ['one'] and words(job(Tenant('two', 31)), 'two') == ['one', 'two']
-    assert sorted(row['owner'] for row in tenants.records(Tenant('one', 30))) == ['gitlab.acme.one.30', 'gitlab.acme.two.31']
+    assert sorted(row['owner'] for row in tenants.records(Tenant('one', 30))) == ['gitlab.acme.one.30']
+    for tenant in Tenant('one', 30), Tenant('two', 31):
+        assert with_key(job(tenant), SECRET, tenant.project)['/key'].data == tenant.project.encode()
 
 
 def push_naming(registry, tag, victim):
@@ -149,7 +214,7 @@ def test_a_digest_is_not_enough_to_read_a_layer(world):
     direct = tenants.direct(SHOP)
     direct.build(direct.directory(SECRET), *flags, direct.name('direct'), env={'KEY': 'release'})
     blob = registry.manifest('app', 'direct')[0]['layers'][-1]['digest']
-    # This step's result is cached for the whole class, on the layer with the secret.
+    # This step's result is cached for all repositories, on the layer with the secret.
     reader = 'RUN cp /key /copy\n'
     with_key(tenants.direct(SHOP), f'FROM {direct.name("direct")}\n{reader}', None)
 
@@ -160,8 +225,10 @@ def test_a_digest_is_not_enough_to_read_a_layer(world):
     assert 200 in statuses(shop.keys, 'blobs')
     for other in cart, tenants.served(FIX):
         assert statuses(other.keys, 'blobs') == statuses(other.keys, 'part-digests') == {404}
+    colleague = tenants.client('ann')
+    assert {mesh.curl(mesh.url(node, f'/weft/blobs/{blob}'), client='ann')[0] for node in 'ab'} == {404}
     forged, out = push_naming(registry, '1', 'direct'), world.path('out')
-    for job in cart, tenants.direct(CART), tenants.direct(FIX):
+    for job in cart, tenants.direct(CART), tenants.direct(FIX), colleague, tenants.server.caller('ann'):
         for steps in reader, 'COPY Dockerfile /\n':
             run = job.run(job.directory(f'FROM {forged}\n{steps}'), '-o', out)
             assert run.code == 1 and not Path(out, 'key').exists() and not Path(out, 'copy').exists(), run
@@ -206,18 +273,13 @@ def test_a_revocation_drops_the_steps_that_its_holder_could_influence(world):
         image = with_key(job, steps, 'honest')
         assert image['/key'].data == b'honest' and same(first, image, 'plain')
 
-    # Clients without a login share their class's steps, until the one that gave the secret is revoked.
-    def client(name):
-        return Builder(world, tenants.registry, [*mesh.flags(**{'client': name, 'class': 'ci'}), '--require-mesh',
-                                                 '--insecure-registry'], world.path(f'store-{next(SERIALS)}'))
-
-    for name in 'ann', 'bob':
-        mesh.ca('issue', 'client', f'{name}=ci')
-    assert same(first, with_key(client('ann'), steps, 'ann'), 'plain')
-    assert with_key(client('bob'), steps, 'bob')['/key'].data == b'ann'
+    # Clients without a login share their class's steps, until the one that could influence them is revoked.
+    mounted = stamp('plain') + stamp('mounted', '--mount=type=cache,target=/m')
+    ann = with_key(tenants.client('ann'), mounted, None)
+    assert same(ann, with_key(tenants.client('bob'), mounted, None), 'plain', 'mounted') == ['plain', 'mounted']
     mesh.ca('deny', 'ann', space=CLIENT)
     wait_until(lambda: mesh['a'].log.count('revocation list updated') == 2, 'the node has the list')
-    assert with_key(client('bob'), steps, 'bob')['/key'].data == b'bob'
+    assert same(ann, with_key(tenants.client('bob'), mounted, None), 'plain', 'mounted') == ['plain']
 
 
 def test_a_step_with_an_agent_is_a_hit_in_the_next_job_of_its_scope(world):

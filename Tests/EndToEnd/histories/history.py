@@ -15,6 +15,7 @@ LONG_TESTS, LONG_HISTORIES = 24, 4
 # A pass says little unless a test's builds have all these counts. A test that lacks one plays spare histories.
 REQUIRED = ['cached steps', 'reused werf images', 'listed layers', 'mirrors of layers', 'mirrors', 'steps on nodes',
             'files with attributes', 'images with a kept digest', 'warm objects', 'builds with a scope', 'probes of scopes',
+            'probes of clients', 'probes on kept runners',
             *(f'{way} on {place}' for way in WAYS for place in ('one host', 'a mesh'))]
 REQUIRED_IN_LONG = [*REQUIRED, 'imported steps', 'warm cache mounts', 'evicted layers', 'damaged files', 'lost nodes',
                     'returned nodes', 'listed layers on nodes', 'mirrors on nodes', 'hits above a rebuilt stage', 'hard links',

@@ -9,7 +9,7 @@ from histories.history_events import EVENTS
 from histories.history_jobs import SERVED_WAYS, WAYS, server_of
 from histories.history_recipes import BULK_IMAGES, DOCKERFILE_IMAGES, SERVICES, STAPEL_IMAGE, STEPS
 from histories.history_tenants import LOGINS
-from histories.history_world import NODES
+from histories.history_world import COLLEAGUES, NODES
 
 # Setting → the share of the histories that have it.
 SETTINGS = {'three_nodes': 0.3, 'nodes_pull': 0.5, 'cache_repo': 0.2, 'on_disk': 0.25,
@@ -123,10 +123,11 @@ class Generator:
 
     def probe(self):
         """Rounds repeat, so that some probes are cache hits. The protected branch comes first, for reviews to start from."""
-        logins = self.deal('probes', [LOGINS[1:3], LOGINS[3:], [LOGINS[0], LOGINS[4]]]) if self.has_probed else LOGINS[:1]
+        groups = [LOGINS[1:3], LOGINS[3:], [LOGINS[0], LOGINS[4]], COLLEAGUES]
+        logins = self.deal('probes', groups) if self.has_probed else LOGINS[:1]
         self.has_probed = True
         return {'do': 'probe', 'logins': logins, 'way': 'buildx' if self.usual['way'] in SERVED_WAYS else 'docker',
-                'number': self.random.randrange(3)}
+                'number': self.random.randrange(3), 'is_kept': self.deal('kept', [True, False])}
 
     def series(self, way, on_mesh):
         self.usual = self.usual_job(way, on_mesh)

@@ -6,7 +6,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from mesh_world import Mesh
+from mesh_world import CLIENT, Mesh
 from support.buildx_mesh_world import NetworkServer
 from support.buildx_world import Server, docker_variables
 from support.docker_world import SERIALS, pulling_from
@@ -24,6 +24,8 @@ NODES = ['n1', 'n2', 'n3']
 FIRST_NODE, LAPTOP = NODES[:2]
 # The same in every play, so that the base has one name and a shrinking run can reuse clean builds.
 REGISTRY_PORT, CACHE_PORT, SERVER_PORT = 5001, 5002, 5003
+# Clients without a login.
+COLLEAGUES = ['client-ann', 'client-bob']
 PROJECT_IDS = {'shop': 20, 'cart': 21}
 
 
@@ -61,11 +63,12 @@ def own_world(parent, is_on_disk, keeps):
 
 class Hosts:
     """`settings` are those of a history. A host's name is `client`, `runner`, `server`, `mesh-server`, `login-server`, or one
-    of NODES. A login is `PROJECT-REF`."""
+    of NODES. A login is `PROJECT-REF`. In a probe, one of COLLEAGUES may stand in its place."""
 
     def __init__(self, world, settings):
         self.world, self.settings, self.images = world, settings, Images()
-        self.mesh = Mesh(world, NODES[:3 if 'three_nodes' in settings else 2], start=False)
+        self.mesh = Mesh(world, NODES[:3 if 'three_nodes' in settings else 2], start=False,
+                         clients=dict.fromkeys([CLIENT, 'server', *COLLEAGUES], 'default'))
         self.laptop = None
         if {'rootless_node', 'moving_node'} & set(settings):
             self.laptop = self.mesh.nodes[LAPTOP] = Laptop(self.mesh[LAPTOP], self.mesh[FIRST_NODE], settings)
@@ -107,6 +110,7 @@ class Hosts:
             node.settings = settings
         # One class for all, so that only their scopes keep the jobs apart.
         rules = [rule | {'class': 'default'} for rule in RULES]
+        self.mesh.ca('issue', 'client', 'server', '--force', '--server')
         self.gitlab = GitLab(self.mesh)
         moves = 'moving_node' in self.settings
         with_key = [name for name in self.mesh.nodes if not (moves and name == LAPTOP)]
@@ -117,6 +121,8 @@ class Hosts:
 
     def login_variables(self, login, here='never'):
         self.start_nodes()
+        if login in COLLEAGUES:
+            return {'WEFT_MESH': self.mesh.config(client=login, work={'here': here})}
         project, ref = login.split('-')
         config = Path(self.unique('job.yaml'))
         config.write_text(f'work: {{here: {here}}}\n')
@@ -144,7 +150,8 @@ class Hosts:
             return Server(self.world, *self.flags(host == 'mesh-server'), store=self.store(host),
                           listen=f'unix://{self.world.path(host)}.sock')
         self.start_nodes()
-        return NetworkServer(self.world, self.mesh, store=self.store(host), listen=f'tcp://127.0.0.1:{SERVER_PORT}')
+        return NetworkServer(self.world, self.mesh, store=self.store(host), listen=f'tcp://127.0.0.1:{SERVER_PORT}',
+                             client='server')
 
     def buildx_variables(self, host, caller, login=None):
         """The environment of a Docker config whose builder is the server `host`."""
@@ -152,11 +159,12 @@ class Hosts:
             self.servers[host] = self.start_server(host)
         if (host, caller, login) not in self.builders:
             variables = self.builders[host, caller, login] = docker_variables(self.unique('docker'))
-            if login:
+            if login and login not in COLLEAGUES:
                 self.as_job(login, 'mesh', 'login', *builder_flags(self.servers[host]), RUNNER_TEMP=self.unique('keys'),
                             **variables)
             else:
-                subprocess.run([*self.world.prefix, *self.buildx(variables), *self.servers[host].create.split()[2:]], check=True,
+                create = self.servers[host].create_for(login) if login else self.servers[host].create
+                subprocess.run([*self.world.prefix, *self.buildx(variables), *create.split()[2:]], check=True,
                                env=self.world.environment(**variables), capture_output=True, timeout=RUN_SECONDS_MAX)
         return self.builders[host, caller, login]
 

@@ -61,8 +61,8 @@ def renew_the_servers_identity(release, caller):
     def ends():
         return release.metric('buildx', 'weft_server_certificate_end_seconds{certificate="identity"}')
     before = ends()
-    release.kubectl('patch', 'secret/weft-ci', '--patch={"data": {"identity": null}}')
-    eventually(lambda: 'identity' in release.secret('ci'), 'the voters issue an identity')
+    release.kubectl('patch', 'secret/weft-ci', '--patch={"data": {"server": null}}')
+    eventually(lambda: 'server' in release.secret('ci'), 'the voters issue an identity')
     # The kubelet would update the volumes only after a minute.
     release.kubectl('annotate', 'pods', *before, 'renewed=true')
     eventually(lambda: all(end > before[name] for name, end in ends().items()), 'the servers have the new identity')

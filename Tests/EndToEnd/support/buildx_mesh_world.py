@@ -32,11 +32,14 @@ class NetworkServer(Server):
                          f'--tls-key={key}', *flags, listen=listen, env=env, store=store)
         assert self.create.startswith(f'{CREATE}--driver-opt {self.FILES} tcp://127.0.0.1:'), self.create
 
-    def caller(self, name):
-        self.registry = self.registry or self.mesh.registry()
+    def create_for(self, name):
         files = f'{self.mesh.tls}/clients/{name}/{name}'
         own = f',cert={files}.pem,key={files}.key' if name else ''
-        return Buildx(self.mesh.world, self.create.replace(self.FILES, f'cacert={self.certificate}{own}'), self.registry)
+        return self.create.replace(self.FILES, f'cacert={self.certificate}{own}')
+
+    def caller(self, name):
+        self.registry = self.registry or self.mesh.registry()
+        return Buildx(self.mesh.world, self.create_for(name), self.registry)
 
 
 def finish_releasing(mesh, bake):

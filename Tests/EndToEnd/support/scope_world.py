@@ -50,6 +50,7 @@ class DirectJob(Builder):
 class Tenants:
     def __init__(self, world, names='a', classes=CLASSES, rules=RULES, **settings):
         self.world, self.mesh = world, Mesh(world, names, start=False, classes=classes, clients=CLIENTS, **settings)
+        self.mesh.ca('issue', 'client', 'server', '--force', '--server')
         self.gitlab, self.registry = GitLab(self.mesh), self.mesh.registry()
         self.variables = accept_logins(self.mesh, names[0], {'issuers': [self.gitlab.config(*rules)]})
 
@@ -67,11 +68,18 @@ class Tenants:
     def direct(self, tenant):
         return DirectJob(self, tenant)
 
-    def served(self, tenant):
+    def client(self, name):
+        """`weft docker build` with an empty store, as a client of the class `ci` that has no login."""
+        if not Path(self.mesh.tls, 'clients', name).exists():
+            self.mesh.ca('issue', 'client', f'{name}=ci')
+        flags = [*self.mesh.flags(**{'client': name, 'class': 'ci'}), '--require-mesh', '--insecure-registry']
+        return Builder(self.world, self.registry, flags, self.world.path(f'store-{next(SERIALS)}'))
+
+    def served(self, tenant, server=None):
         """buildx after a login. `keys` is the directory of its certificate."""
         buildx, temporary = Buildx(self.world, 'true', self.registry), self.world.path(f'runner-{next(SERIALS)}')
-        run = attempt(self.world, 'mesh', 'login', *builder_flags(self.server), **self.variables_of(tenant), **buildx.variables,
-                      RUNNER_TEMP=temporary)
+        run = attempt(self.world, 'mesh', 'login', *builder_flags(server or self.server), **self.variables_of(tenant),
+                      **buildx.variables, RUNNER_TEMP=temporary)
         assert run.code == 0, run
         [buildx.keys] = Path(temporary).iterdir()
         return buildx

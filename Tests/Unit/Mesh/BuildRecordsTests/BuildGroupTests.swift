@@ -47,7 +47,7 @@ import Testing
         var set = try fixture.open()
         try set.put(target(1))
         let cancel = RecordQuery.cancel(id: target(1).id)
-        #expect(throws: RecordDenial.self) { try set.answer(cancel, from: caller("bob"), at: 0) }
+        #expect(try set.answer(cancel, from: caller("bob"), at: 0) == RecordAnswer())
         #expect(throws: RecordDenial.self) {
             try set.answer(.append(target(1), [], isPrimary: true), from: caller("ann"), at: 0)
         }

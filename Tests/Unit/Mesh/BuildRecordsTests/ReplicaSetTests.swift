@@ -35,15 +35,15 @@ import Testing
         #expect(try set.all().map(\.outcome) == [.failed])
     }
 
-    @Test func `are hidden from other classes, and changed only by their owner or an administrator`() throws {
+    @Test func `are hidden from other clients, and changed only by their owner or an administrator`() throws {
         var set = try fixture.open()
         try set.put(build(), [1])
         let (outsider, colleague, cancel) = (caller(of: "pr"), caller("dev"), RecordQuery.cancel(id: build().id))
-        #expect(try set.all(for: outsider) == [])
-        #expect(try set.log(for: outsider) == nil)
-        #expect(try set.answer(cancel, from: outsider, at: 0) == RecordAnswer())
-        #expect(try set.log(for: colleague) == [1])
-        #expect(throws: RecordDenial.self) { try set.answer(cancel, from: colleague, at: 0) }
+        for who in [outsider, colleague] {
+            #expect(try set.all(for: who) == [])
+            #expect(try set.log(for: who) == nil)
+            #expect(try set.answer(cancel, from: who, at: 0) == RecordAnswer())
+        }
         for who in [outsider, colleague, caller("ops", admin: true)] {
             #expect(throws: RecordDenial.self) {
                 try set.answer(.append(build(), [], isPrimary: true), from: who, at: 0)

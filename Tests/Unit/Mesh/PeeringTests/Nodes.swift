@@ -118,6 +118,7 @@ final class TestNode: Sendable {
     let distrust: PeerPenalties
     let beliefs: SameBeliefs
     let layers: PeerLayers
+    let access: ScopeAccess
     let uplink: Uplink
     let listener: Listener
 
@@ -142,10 +143,11 @@ final class TestNode: Sendable {
             nodes: { [weak nodes] in nodes?.holders.filter { $0.name != name } ?? [] },
             beliefs: beliefs, distrust: distrust, atOnce: atOnce, logger: nodes.logger)
         let refusals = Refusals(at: name, logger: nodes.logger)
+        access = ScopeAccess(
+            in: store, links: links, threads: threads, nodes: { [] }, scope: { StepScope(CachePartition(name: $0)) })
         var service = PeerService(
             system: system, blobs: BlobService(store: store, threads: threads, arriving: layers.arriving),
-            access: ScopeAccess(
-                in: store, links: links, threads: threads, nodes: { [] }, scope: { StepScope(partition: $0) }),
+            access: access,
             registry: nodes.registry, denied: denied, refusals: refusals, logger: nodes.logger)
         service.incompatible = links.incompatible
         uplink = Uplink(service, partTime: partTime, instead)
@@ -226,6 +228,10 @@ final class TestNodes: Sendable {
     func settings(_ side: TLSSettings.Side, _ name: String) throws -> TLSSettings {
         let subject = try CertificateSubject(
             name: name, role: .node, classes: [], addresses: [HostAddress("127.0.0.1"), HostAddress("localhost")])
+        return try settings(side, subject)
+    }
+
+    func settings(_ side: TLSSettings.Side, _ subject: CertificateSubject) throws -> TLSSettings {
         let key = NodeKey()
         let issued = try authority.issue(
             subject, to: key.publicKey, seconds: MeshAuthority.day, now: Int64(Date().timeIntervalSince1970))

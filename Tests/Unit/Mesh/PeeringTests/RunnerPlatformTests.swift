@@ -10,7 +10,7 @@ import SystemPackage
 import TestSupport
 import Testing
 
-private struct NoInputs: StageInputs {
+struct NoInputs: StageInputs {
     struct Absent: Error {}
 
     func snapshot(of stage: StageIndex, _ key: ContextKey) throws -> ContextSnapshot { throw Absent() }

@@ -33,21 +33,53 @@ import Testing
     }
 
     @Test func `give a job only its own partition, and a server any of its class`() {
-        let names = ["ci", "ci/shop", "ci/cart", "ci/shop.fix", "pr/shop", "ci/a\nb"]
-        #expect(
-            names.map { Self.peer(scope: "shop").partition(named: $0)?.name } == [
-                "ci/shop", "ci/shop", nil, nil, nil, nil,
-            ])
-        #expect(
-            names.map { Self.peer(scope: "").partition(named: $0)?.name } == [
-                "ci", "ci/shop", "ci/cart", "ci/shop.fix", nil, nil,
-            ])
+        let names = ["ci", "ci/shop", "ci/cart", "ci/shop.fix", "ci/*", "pr/shop", "ci/a\nb"]
+        func given(_ peer: PeerIdentity) -> [String] { names.map { peer.partition(named: $0)?.name ?? "-" } }
+        var client = Self.peer(scope: "")
+        let home = client.home(in: "ci").name
+        #expect(given(Self.peer(scope: "shop")) == ["ci/shop", "ci/shop", "-", "-", "-", "-", "-"])
+        #expect(given(client) == [home, "-", "-", "-", "-", "-", "-"])
+        client.isServer = true
+        #expect(given(client) == [home, "ci/shop", "ci/cart", "ci/shop.fix", "ci/*", "-", "-"])
     }
 
-    @Test func `give a job without a scope none of them`() {
+    @Test func `keep the ID of a client's partition`() {
         var job = Self.peer(scope: "")
+        #expect(job.home(in: "ci").name == "ci/~f0e3c2543a6bea3ea2a6123a")
         job.isJob = true
-        #expect(["ci", "ci/shop"].map { job.partition(named: $0)?.name } == ["ci", nil])
+        #expect(job.home(in: "ci").name == "ci/~c971c3da960c2c399ca2385e")
+    }
+
+    @Test func `let any client keep its callers apart, out of reach of their own scopes`() {
+        let keeper = PeerIdentity(name: "keeper", role: .client, classes: ["ci"])
+        let callers = ["shop", "shop.fix", ""].map { keeper.home(for: Self.peer(scope: $0), in: "ci") }
+        #expect(
+            callers.map(\.isProtected) == [true, false, false] && callers.map(\.isPersonal) == [false, false, true])
+        for partition in callers {
+            #expect(keeper.partition(named: partition.name) == partition)
+            #expect(Self.peer(scope: "").partition(named: partition.name) == nil)
+        }
+        let read = StepScope(callers[1]).partitions.map { CachePartition(name: $0) }
+        #expect(read.count == 3 && read.contains(callers[0]) && read.allSatisfy { $0.keeper == callers[0].keeper })
+    }
+
+    @Test func `give no client a step that a release cached for the whole class with a secret`() throws {
+        let client = StepScope(Self.peer(scope: "").home(in: "ci"), reusing: ["other"])
+        for producer in ["other", "ci"] {
+            try save(StepTaint(), for: producer, in: steps)
+            #expect(steps.records([Self.digest], by: client).isEmpty)
+        }
+        let record = try save(StepTaint(audience: .repository), for: "ci", in: steps)
+        #expect(steps.records([Self.digest], by: client)[Self.digest] == record)
+    }
+
+    @Test(arguments: [true, false]) func `give a client the later refresh of its own and its class's`(_ isOwn: Bool)
+        throws
+    {
+        let home = Self.peer(scope: "").home(in: "ci")
+        let own = try save(StepTaint(), for: home.name, refreshedAt: isOwn ? 5 : 0, in: steps)
+        let common = try save(.clean, for: "ci", refreshedAt: isOwn ? 0 : 5, in: steps)
+        #expect(steps.records([Self.digest], by: StepScope(home))[Self.digest] == (isOwn ? own : common))
     }
 
     private func admitted(
@@ -97,8 +129,9 @@ import Testing
     private var steps: StepStore { StepStore(store: temporary.store, witness: makers.verdicts(nil)) }
 
     @Test(arguments: [
-        ("pr/shop.fix", StepAudience.scope), ("ci/shop", .repository), ("pr/shop", .repository), ("ci", .buildClass),
-        ("pr", .buildClass), ("ci/cart", nil), ("pr/shop.other", nil), ("other/shop", nil), ("other", nil),
+        ("pr/shop.fix", StepAudience.scope), ("ci/shop", .repository), ("pr/shop", .repository), ("ci/*", .buildClass),
+        ("pr/*", .buildClass), ("ci", nil), ("pr", nil), ("other/*", nil), ("ci/cart", nil), ("pr/shop.other", nil),
+        ("other/shop", nil), ("other", nil),
     ])
     func `give a review the records that their audience allows`(_ producer: String, _ least: StepAudience?) throws {
         for audience in [StepAudience.scope, .repository, .buildClass] {
@@ -119,7 +152,7 @@ import Testing
     @Test(arguments: ["name ann gone", "serial 4142 stolen"]) func `drop a record when an actor is revoked`(
         _ line: String
     ) throws {
-        let record = try save(StepTaint(actors: ["bob:4143", "ann:4142"]), for: "ci", in: steps)
+        let record = try save(StepTaint(audience: .repository, actors: ["bob:4143", "ann:4142"]), for: "ci", in: steps)
         try makers.deny("name an other\nserial 41 other\n")
         #expect(steps.records([Self.digest], by: StepScope(partition: "ci"))[Self.digest] == record)
         try makers.deny(line)
@@ -130,7 +163,8 @@ import Testing
     @Test(arguments: [StepTaint.actorsMax - 1, StepTaint.actorsMax + 9])
     func `drop a record when an actor is revoked that it had no room for`(_ number: Int) throws {
         let record = try save(
-            StepTaint(actors: (0..<StepTaint.actorsMax + 10).map { "job\($0):41" }), for: "ci", in: steps)
+            StepTaint(audience: .repository, actors: (0..<StepTaint.actorsMax + 10).map { "job\($0):41" }), for: "ci",
+            in: steps)
         #expect(steps.records([Self.digest], by: StepScope(partition: "ci"))[Self.digest] == record)
         try makers.deny("name job\(number) gone")
         #expect(steps.records([Self.digest], by: StepScope(partition: "ci")).isEmpty)
