@@ -1,4 +1,4 @@
-"""Lists of nodes' registries: tags, catalogs and referrers are the same on every node, whoever built or was pushed to."""
+"""Lists of nodes' registries: tags, catalogs and referrers are the same on every node, whichever was pushed to."""
 import json, re, subprocess
 from images import HandMade, entry, push_shell, sha256, tar
 from mesh_world import Mesh
@@ -22,7 +22,8 @@ class Listed:
         self.token = re.search(r'weft_\S+', self.weft_ca_token(users))[0]
         for node in self.mesh.nodes.values():
             node.settings = {'registry': {
-                'listen': LISTEN, 'auth': {'users': users}, 'push': [{'repos': ['**'], 'who': [f'user:{USER}']}],
+                'listen': LISTEN, 'auth': {'users': users, 'anonymousPull': True}, 'localImages': ['anyone'],
+                'push': [{'repos': ['**'], 'who': [f'user:{USER}']}],
                 'pull': [{'repos': ['shop', 'open/**', 'base.example/**'], 'who': ['anyone']}],
                 'upstreams': [{'name': upstream, 'url': f'http://{self.hub.host}', 'allow': list(allow)}] if upstream else []}}
         self.mesh.start()
@@ -73,7 +74,7 @@ class Listed:
 
 @slow
 def test_all_nodes_list_the_same(world):
-    """One was pushed to, another one built, the third neither."""
+    """One was pushed to, another one built, the third neither. Only the node that has `:local` images lists them."""
     listed = Listed(world)
     listed.push('a', 'open/app:v1', 'open/app:v2', 'secret/app:v1')
     listed.push('b', 'open/app:v2', 'open/app:v10', 'open/other:x')
@@ -83,14 +84,15 @@ def test_all_nodes_list_the_same(world):
     assert built, 'nothing was built'
     for name in 'abc':
         assert listed.tags(name, 'open/app') == ['v1', 'v10', 'v2'], name
-        assert listed.tags(name, 'shop') == built, name
+        local = ['shop'] if name == 'b' else []
+        assert listed.curl(name, '/v2/shop/tags/list')[0] == (200 if local else 404), name
         for count in (1, 2, 3, 4):
             pages = listed.pages(name, f'/v2/open/app/tags/list?n={count}', 'tags')
             assert sum(pages, []) == ['v1', 'v10', 'v2'] and all(pages), (name, pages)
             pages = listed.pages(name, f'/v2/_catalog?n={count}', 'repositories')
-            assert sum(pages, []) == ['open/app', 'open/other', 'shop'] and all(pages), (name, pages)
+            assert sum(pages, []) == ['open/app', 'open/other', *local] and all(pages), (name, pages)
         full = listed.pages(name, '/v2/_catalog?n=2', 'repositories', user=USER)
-        assert sum(full, []) == ['open/app', 'open/other', 'secret/app', 'shop'], (name, full)
+        assert sum(full, []) == ['open/app', 'open/other', 'secret/app', *local], (name, full)
         status, _, body = listed.curl(name, '/v2/open/none/tags/list')
         assert status == 404 and 'NAME_UNKNOWN' in body, body
     # What is listed can be pulled.

@@ -17,7 +17,7 @@ def mirror(world, names='ab', allow=('team/**',), upstream='base.example'):
     mesh = Mesh(world, names, start=False)
     registry = mesh.registry()
     for node in mesh.nodes.values():
-        node.settings = {'registry': {'listen': LISTEN, 'names': ['registry.corp'], 'upstreams': [
+        node.settings = {'registry': {'listen': LISTEN, 'auth': {'anonymousPull': True}, 'names': ['registry.corp'], 'upstreams': [
             {'name': upstream, 'url': f'http://{registry.host}', 'allow': list(allow)}]}}
     mesh.start()
     return mesh, registry

@@ -40,8 +40,6 @@ registry:
   advertise: a.example.com:5080
   # Authentication. Mesh certificates are always accepted.
   auth:
-    # Whether anonymous pulls are allowed. Default: true on 127.0.0.1, false elsewhere.
-    anonymousPull: false
     # File of user tokens, written by `weft ca token`. Default: none.
     users: users
   # Push permissions. Default: all pushes are denied.

@@ -58,8 +58,8 @@ registry:
   #   key: tls/registry.key
   # Authentication. Mesh certificates are always accepted.
   # auth:
-  #   # Whether anonymous pulls are allowed. Default: true on 127.0.0.1, false elsewhere.
-  #   anonymousPull: true
+  #   # Whether `anyone` includes callers without a login, as a mirror for dockerd needs.
+  #   anonymousPull: false
   #   # File of user tokens, written by `weft ca token`. Default: none.
   #   users: users
   # Push permissions. Default: all pushes are denied.
@@ -74,6 +74,9 @@ registry:
   #   - repos: ['**']
   #     # As for push, or `anyone`: every admitted client.
   #     who: [anyone]
+  # Who also gets the images that were built in this store without `--repo`, as for pull.
+  # Default: only the holder of the store's `registry-token`.
+  # localImages: ['user:ann']
   # Cache repos, for `--cache-repo` and BuildKit: their least recently used images are evicted
   # when disk space is low. Other repos keep all tagged images.
   # caches: ['cache/**']
@@ -245,8 +248,9 @@ capacity:
 #           # Of the certificate, up to 24h. Default: 2h on GitHub, otherwise that of the token, up to
 #           # 6h.
 #           lifetime: 2h
-#           # The job's part of the cache: auto (its repository's, and its ref's unless that is
-#           # protected), protected (as for a protected ref), none (the whole class's).
+#           # The job's part of the cache: protected (its repository's), review (its ref's), none (the
+#           # whole class's), auto (protected for GitLab's protected refs and for service accounts,
+#           # otherwise review).
 #           scope: auto
 #   # The servers that `weft mesh login --buildx` uses. Default: none.
 #   builders:

@@ -77,7 +77,7 @@ struct BuildCaches: Sendable {
         if let build = mesh?.remoteBuild(fetcher, inputs), let signed = build.signedSteps {
             sources.append(signed.source(for: build))
         }
-        var runner = environment.host.runner(inputs, fetcher)
+        var runner = environment.host.runner(inputs, fetcher, partition: environment.repos.partition)
         let isUnused = mesh != nil || readers.isEmpty && exports.isEmpty
         mounts = isUnused ? nil : LocalCacheMounts(imports, exports: exports, caches: runner.hostCaches)
         runner.remoteMounts = mounts

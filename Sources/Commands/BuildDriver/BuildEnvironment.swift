@@ -85,7 +85,8 @@ package struct BuildEnvironment: Sendable {
         configuration.warn = warn
         let client = RegistryClient(configuration.withIdentity(ofMesh: flags.mesh))
         repos = BuildRepos(
-            flags: flags, others: others, lockPlace: lockPlace, client: client, store: host.store, report: report)
+            flags: flags, others: others, lockPlace: lockPlace, client: client, store: host.store,
+            partition: StorePartition.name(mesh: flags.mesh), report: report)
         if !isReadOnly { repos.expectPushes() }
         remotes = RemoteFiles(store: host.store, sharing: client, threads: host.threads)
     }
@@ -116,7 +117,7 @@ package struct BuildEnvironment: Sendable {
             flags: flags, others: try OtherRepos(flags, configuration, report: report),
             lockPlace: try LockPlace(flags, variables),
             client: RegistryClient(caller.isConfined ? configuration : configuration.withIdentity(ofMesh: flags.mesh)),
-            store: host.store, report: report)
+            store: host.store, partition: StorePartition.name(mesh: flags.mesh), report: report)
         remotes = RemoteFiles(store: host.store, sharing: repos.client, threads: host.threads)
     }
 

@@ -44,10 +44,10 @@ package struct BuildHost: Sendable {
 
     package var stateRoot: String { RuntimeState.root(of: store.work.path) }
 
-    func runner(_ inputs: any StageInputs, _ fetcher: LayerFetcher) -> NodeRunner {
+    func runner(_ inputs: any StageInputs, _ fetcher: LayerFetcher, partition: String) -> NodeRunner {
         NodeRunner(
             store: store, fetcher: fetcher, runtimes: runtimes, inputs: inputs, threads: threads,
-            stateRoot: stateRoot,
+            stateRoot: stateRoot, partition: partition,
             policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()), shared: runners)
     }
 

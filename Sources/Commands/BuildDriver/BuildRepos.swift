@@ -22,6 +22,8 @@ package struct BuildRepos: Sendable {
     let lockPlace: LockPlace
     let client: RegistryClient
     let store: Store
+    /// The build's `StorePartition`.
+    let partition: String
     let report: @Sendable (BuildEvent) -> Void
 
     /// The first token for each repo then includes the permission to push.
@@ -44,9 +46,16 @@ package struct BuildRepos: Sendable {
             now: Clock.milliseconds)
     }
 
+    func localImages(of project: String) -> LocalImages {
+        LocalImages(store: store, project: project, partition: partition)
+    }
+
+    /// The name under which the store keeps what it remembers of the project's last build.
+    package func memoryName(of project: Project) -> String { TagFolder.of(project: project.name, partition: partition) }
+
     func ownStages(_ project: Project) throws -> any OwnStages & PublishedLayers {
         isLocal
-            ? LocalImages(store: store, project: project.name)
+            ? localImages(of: project.name)
             : RegistryImages(client: client, repository: try repository(), store: store)
     }
 
@@ -89,7 +98,8 @@ package struct BuildRepos: Sendable {
     ) throws -> any AdoptingRepo {
         guard !isLocal else {
             return LocalRepo(
-                store: store, project: opened.project.name, locks: try lockPlace.files(), fetcher: fetcher,
+                store: store, project: opened.project.name, partition: partition, locks: try lockPlace.files(),
+                fetcher: fetcher,
                 platform: HostPlatforms.host, now: Clock.milliseconds, report: report)
         }
         let repository = try repository()
@@ -114,7 +124,7 @@ package struct BuildRepos: Sendable {
         guard project.hasRepo else { return BaseImages(registry: client, own: nil, check: check) }
         var own: any OwnStages = try ownStages(project)
         if isDryRun {
-            let local = LocalImages(store: store, project: project.name)
+            let local = localImages(of: project.name)
             own = PlannedStages(
                 own, named: name(of: project), in: try isLocal ? local.repository() : repository(),
                 others.secondaries(of: project.name, self))

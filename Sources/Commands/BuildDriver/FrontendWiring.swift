@@ -60,7 +60,8 @@ struct FrontendWiring {
         settings.cachePaths = backend.cachePaths
         settings.isDryRun = mode != .build
         settings.gitResults = reading.sources.gitResults
-        settings.lastBuildLabels = { [root = environment.store.root, project = opened.project.name, reading] in
+        let project = environment.repos.memoryName(of: opened.project)
+        settings.lastBuildLabels = { [root = environment.store.root, reading] in
             (try? LastBuildInputs(root: root, project: project))?.read(reading.images[$0].memoryName)?.commitLabels
                 ?? [:]
         }

@@ -15,7 +15,8 @@ struct InputHistory {
     func remember(_ outcome: BuildOutcome, _ images: [ImageRequest]) {
         guard outcome.failure == nil, opened.project.hasRepo else { return }
         do {
-            let memory = try LastBuildInputs(root: environment.store.root, project: opened.project.name)
+            let memory = try LastBuildInputs(
+                root: environment.store.root, project: environment.repos.memoryName(of: opened.project))
             var tags = memory.tags()
             let before = tags
             for (request, solved) in zip(images, outcome.images) {

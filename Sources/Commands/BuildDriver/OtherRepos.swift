@@ -78,7 +78,7 @@ struct OtherRepos {
 
     /// As in werf, `:local` is the first of them.
     func secondaries(of project: String, _ repos: BuildRepos) -> [SecondaryRepo] {
-        let local: [SecondaryRepo] = repos.isLocal ? [] : [.local(LocalImages(store: repos.store, project: project))]
+        let local: [SecondaryRepo] = repos.isLocal ? [] : [.local(repos.localImages(of: project))]
         return local + secondaries.map { SecondaryRepo($0, client: repos.client, store: repos.store) }
     }
 

@@ -39,8 +39,10 @@ struct StapelQueries {
             remote: remote,
             report: environment.report
         )
+        // The record of an import from a tag that can move decides which files later builds import.
         return RepoImportChecksums(
-            repo: environment.repos.name(of: project), tags: repo?.importTags, writesTags: mode == .build,
+            repo: environment.repos.partition + environment.repos.name(of: project), tags: repo?.importTags,
+            writesTags: mode == .build,
             records: records
         ) { try await hashing.checksum(of: $0) }
     }

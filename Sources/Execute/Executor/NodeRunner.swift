@@ -20,6 +20,8 @@ package struct NodeRunner: StageRunner {
     private(set) var inputs: any StageInputs
     private(set) var policy: StepPolicy
     private(set) var scope: StepScope
+    /// False for the steps that a node runs for others.
+    private(set) var mayMountHostPaths = true
     package var steps: StepStore
     /// The remote caches that running steps are looked up in.
     package var stepSources: [any StepSource] = []
@@ -51,7 +53,8 @@ package struct NodeRunner: StageRunner {
 
     package init(
         store: Store, fetcher: LayerFetcher, runtimes: RuntimeChoice, inputs: any StageInputs,
-        threads: BlockingThreads, stateRoot: String, policy: StepPolicy = .owner, witness: (any StepSigner)? = nil,
+        threads: BlockingThreads, stateRoot: String, partition: String = "", policy: StepPolicy = .owner,
+        witness: (any StepSigner)? = nil,
         shared: Shared? = nil
     ) {
         self.store = store
@@ -59,7 +62,7 @@ package struct NodeRunner: StageRunner {
         self.runtimes = runtimes
         self.inputs = inputs
         self.policy = policy
-        scope = .owner
+        scope = StepScope(partition: partition)
         steps = StepStore(store: store, witness: witness)
         self.threads = threads
         self.stateRoot = stateRoot
@@ -80,6 +83,7 @@ package struct NodeRunner: StageRunner {
         runner.policy = policy
         runner.fetcher = fetcher(under: policy)
         runner.scope = scope
+        runner.mayMountHostPaths = scope == .owner
         return runner
     }
 

@@ -18,7 +18,7 @@ extension StepMountBuilder {
     }
 
     func addHostPath(_ path: String, at target: String, to set: inout StepMountSet) throws {
-        guard runner.scope == .owner else { throw BuildingError("a node never mounts its own files: \(target)") }
+        guard runner.mayMountHostPaths else { throw BuildingError("a node never mounts its own files: \(target)") }
         do {
             if (try? Kernel.realPath(FilePath(path))) == nil {
                 _ = try Kernel.ensureDirectoryAndParents(FilePath(path), mode: 0o755)

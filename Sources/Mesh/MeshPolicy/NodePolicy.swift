@@ -34,7 +34,7 @@ package struct NodePolicy: Sendable {
         settings = config.applying(policy)
         guard let error = Self.objection(of: config, to: yaml, at: signed.source), policy != .closed else { return }
         lastObjection = "\(error)"
-        if policy.login?.ambiguity(among: config.principals, file: signed.source) != nil {
+        if policy.login?.conflict(with: config, file: signed.source) != nil {
             settings = settings.withoutLogin
         }
     }
@@ -77,7 +77,7 @@ package struct NodePolicy: Sendable {
         guard config.policyMode != .ignored else { return nil }
         do {
             let policy = try SettingsFile.policy(yaml, at: source, checksFiles: config.tls?.authorityKey != nil)
-            return policy.login?.ambiguity(among: config.principals, file: source)
+            return policy.login?.conflict(with: config, file: source)
         } catch { return error }
     }
 

@@ -10,12 +10,12 @@ package struct PolicyDraft: Codable, Sendable {
     /// An absolute path, or the name of a Secret.
     let source: String
 
-    /// Throws its first mistake, or all its rules that can never match.
+    /// Throws its first mistake, or all its rules that can never match or are unsafe.
     package init(_ yaml: String, source: String) throws {
         self.yaml = yaml
         self.source = source
-        let dead = try policy().login?.deadRules ?? []
-        guard dead.isEmpty else { throw UsageError(dead.map(\.description).joined(separator: "\n")) }
+        let faults = try policy().login.map { $0.deadRules + $0.unsafeRules } ?? []
+        guard faults.isEmpty else { throw UsageError(faults.map(\.description).joined(separator: "\n")) }
     }
 
     package init(file: String) throws {

@@ -14,13 +14,15 @@ import Transport
 struct NodeRegistry {
     /// For docker and people, with what peers have.
     let service: RegistryService
-    /// For peers: only what is here, so that nobody is asked in a circle.
+    /// For peers: only what is here, so that nobody is asked in a circle, and no `:local` image.
     let forPeers: RegistryService
     /// What it shows its clients, and whose certificates it believes. Nil: it speaks plain HTTP.
     private let tls: CurrentTLSContext?
     private let authority: String?
     private let settings: RegistrySettings
     private let rights: SettingsRights
+    /// Nil if the store had no room for it.
+    private let hostToken: HostToken?
     /// Of the listener, and of the service behind it.
     private let refusals: Refusals
 
@@ -39,13 +41,22 @@ struct NodeRegistry {
         self.authority = authority
         self.settings = settings
         tls = try settings.tls.map { try CurrentTLSContext(Self.tls($0, authority)) }
-        let contents = StoredContents(store: store, cores: Self.compressionCores)
-        rights = SettingsRights(try Self.rights(settings)) { refusal($0) == nil ? Self.names(in: $0) : [] }
+        let contents = StoredContents(store: store)
+        var hostToken: HostToken?
+        do { hostToken = try HostToken(in: store.root) } catch {
+            logger.warning("the registry has no token for this host: \(error)")
+        }
+        self.hostToken = hostToken
+        let login = settings.listen.isLoopback ? hostToken?.loginCommand(for: settings.listen) : nil
+        if let login { logger.info("to pull from the registry on this host, run: \(login)") }
+        rights = SettingsRights(try Self.rights(settings, hostToken)) { refusal($0) == nil ? Self.names(in: $0) : [] }
         let own = settings.addresses
         let refusals = Refusals(at: "registry", logger: logger)
         self.refusals = refusals
         service = RegistryService(
-            contents: contents, missing: missing, rights: rights, upstreams: Set(settings.upstreams.map(\.name)),
+            contents: contents, projects: ProjectImages(store: store, cores: Self.compressionCores), missing: missing,
+            rights: rights, loginHint: login.map { "log in with a user's token, or to pull, run: " + $0 },
+            upstreams: Set(settings.upstreams.map(\.name)),
             isOwn: { name in
                 guard let address = Endpoint(registry: name) else { return false }
                 return own.contains(address) || members().contains(address.description)
@@ -60,7 +71,7 @@ struct NodeRegistry {
         return Set([peer.name] + peer.classes.map { "class:" + $0 })
     }
 
-    private static func rights(_ settings: RegistrySettings) throws -> RightsSettings {
+    private static func rights(_ settings: RegistrySettings, _ hostToken: HostToken?) throws -> RightsSettings {
         var rights = RightsSettings()
         if let users = settings.users {
             rights.tokens = try RegistryTokens(file: FilePath(users)).hashesByName.compactMap {
@@ -69,21 +80,29 @@ struct NodeRegistry {
         }
         for rule in settings.push { rights.grants += grants(rule, [.pull, .push, .delete], settings) }
         for rule in settings.pull { rights.grants += grants(rule, [.pull], settings) }
+        rights.localImageReaders = settings.localImages.map { who($0, settings) }
+        if let record = hostToken?.record {
+            rights.tokens.append(record)
+            rights.grants += grants(.everything(for: .user(record.user)), [.pull], settings)
+            rights.localImageReaders.append(.user(record.user))
+        }
         return rights
     }
 
     private static func grants(
         _ rule: RepoRule, _ actions: Set<RegistryAction>, _ settings: RegistrySettings
     ) -> [RightsSettings.Grant] {
-        rule.who.flatMap { principal -> [RightsSettings.Grant] in
-            let who: RightsSettings.Who =
-                switch principal {
-                case .user(let name): .user(name)
-                case .client(let name), .node(let name): .certificate(name)
-                case .ofClass(let name): .certificate("class:" + name)
-                case .anyone: settings.anonymousPull ? .anyone : .anyoneKnown
-                }
-            return rule.repos.map { RightsSettings.Grant(who: who, actions: actions, repos: $0) }
+        rule.who.flatMap { principal in
+            rule.repos.map { RightsSettings.Grant(who: who(principal, settings), actions: actions, repos: $0) }
+        }
+    }
+
+    private static func who(_ principal: Principal, _ settings: RegistrySettings) -> RightsSettings.Who {
+        switch principal {
+        case .user(let name): .user(name)
+        case .client(let name), .node(let name): .certificate(name)
+        case .ofClass(let name): .certificate("class:" + name)
+        case .anyone: settings.anonymousPull ? .anyone : .anyoneKnown
         }
     }
 
@@ -104,7 +123,7 @@ struct NodeRegistry {
         let certificates = Result {
             if let tls, let files = settings.tls { try tls.replace(by: Self.tls(files, authority)) }
         }
-        rights.replace(by: try Self.rights(settings))
+        rights.replace(by: try Self.rights(settings, hostToken))
         try certificates.get()
     }
 

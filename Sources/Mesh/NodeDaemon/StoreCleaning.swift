@@ -42,7 +42,7 @@ package struct StoreCleaning: Sendable {
     /// Nil while another process cleans the store.
     package func clean(_ request: CleaningRequest, checkpoint: () throws -> Void = {}) throws -> CleaningReport? {
         let pushed = RegistryClaims(
-            StoredContents(store: store, cores: 1), manifests, caches: caches, now: Clock.milliseconds() / 1_000)
+            StoredContents(store: store), manifests, caches: caches, now: Clock.milliseconds() / 1_000)
         let cleaner = StoreCleaner(
             store, owners: [TagClaims(store), pushed], layersOfStep: { StepStore.layers(ofRecord: $0) })
         return try cleaner.clean(request, checkpoint: checkpoint)

@@ -73,8 +73,16 @@ struct JobClaims {
         }
     }
 
-    /// An outsider's job never is, even where its token names a protected ref. A service account has no refs.
-    var isProtected: Bool { kind == .kubernetes || untrustedTrigger == nil && claims["ref_protected"] == "true" }
+    /// Whether the token alone shows that the job's code was reviewed. An outsider's job never is, even where its token names
+    /// a protected ref. A service account has no refs.
+    var isProtected: Bool {
+        switch kind {
+        // GitHub's `ref_protected` is true for any ref that any ruleset covers, and no claim names the default branch.
+        case .github: false
+        case .gitlab: untrustedTrigger == nil && claims["ref_protected"] == "true"
+        case .kubernetes: true
+        }
+    }
 
     func scope(isProtected: Bool) -> JobScope {
         func texts(_ names: String...) -> [String] { names.map { claims[$0] ?? "" } }
@@ -83,7 +91,8 @@ struct JobClaims {
         let ref: [String]
         switch kind {
         case .github:
-            repository = texts("repository_id")
+            // Up to 0.4.0, any branch under a ruleset could write the scope of the ID alone.
+            repository = texts("repository_id") + ["2"]
             path = claims["repository"] ?? ""
             // `pull_request_target` and comments have the default branch as their ref, whoever's code they build.
             let isOfOneReview = untrustedTrigger == nil || claims["ref"]?.hasPrefix("refs/pull/") == true

@@ -15,7 +15,15 @@ package struct RuleChoice: Sendable {
         let job = JobClaims(claims, issuer.kind)
         mismatches = issuer.rules.map { Self.mismatches(of: job, $0) }.prefix { !$0.isEmpty }
         rule = issuer.rules.dropFirst(mismatches.count).first
-        isProtected = rule.flatMap { $0.scope == .none ? nil : $0.scope == .protected || job.isProtected }
+        isProtected = rule.flatMap { rule -> Bool? in
+            switch rule.scope {
+            case .auto: job.isProtected
+            // A node's config, or a policy that an earlier release has checked, may have one of `LoginSettings.unsafeRules`.
+            case .protected: job.untrustedTrigger == nil && !rule.protectsEveryBranch(of: issuer.kind)
+            case .review: false
+            case .none: nil
+            }
+        }
         name = rule.flatMap { try? job.name(prefix: $0.name) }
     }
 

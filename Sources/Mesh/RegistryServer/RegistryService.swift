@@ -21,9 +21,10 @@ package struct RegistryService: HTTPService {
     /// `upstreams`: registries that this node is a mirror of; a client that says which one it means (`?ns=docker.io`, as
     /// containerd does) gets the repo with that name before its path. `isOwn`: whether a client may mean this registry by
     /// a name. `threads`: for work that waits for the disk. `log` hears of what is wrong with the node, `refused` of what
-    /// callers do wrong.
+    /// callers do wrong. `projects` and `loginHint`: as for `RegistryGate`.
     package init(
-        contents: any RegistryContents, missing: (any MissingContents)? = nil, rights: any RegistryRights,
+        contents: any RegistryContents, projects: ProjectImages? = nil, missing: (any MissingContents)? = nil,
+        rights: any RegistryRights, loginHint: String? = nil,
         limits: RegistryLimits = RegistryLimits(), upstreams: Set<String> = [],
         isOwn: @escaping @Sendable (String) -> Bool = { _ in false }, threads: any TaskExecutor,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now },
@@ -37,7 +38,7 @@ package struct RegistryService: HTTPService {
         self.refused = refused
         callers = CallerLimits(limits.requestsMax, perAddress: limits.requestsPerAddressMax)
         let parts = PullThrough(contents: contents, missing: missing, counters: counterBook)
-        gate = RegistryGate(rights: rights, contents: contents, counterBook: counterBook)
+        gate = RegistryGate(rights: rights, projects: projects, loginHint: loginHint, counterBook: counterBook)
         lists = ListHandler(
             gate: gate, contents: contents, missing: missing,
             listers: CallerLimits(limits.listsMax, perAddress: limits.listsPerAddressMax),

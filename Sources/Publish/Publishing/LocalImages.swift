@@ -12,17 +12,21 @@ import SystemPackage
 package struct LocalImages: PublishedLayers, OwnStages {
     private let store: Store
     private let project: String
+    /// The directory of its tags.
+    let folder: String
     private let known = KnownStages()
     package var isLocal: Bool { true }
 
-    package init(store: Store, project: String) {
+    /// - Parameter partition: as for `TagFolder`.
+    package init(store: Store, project: String, partition: String) {
         self.store = store
         self.project = project
+        folder = TagFolder.of(project: project, partition: partition)
     }
 
     /// Reads the stage's tag, and checks nothing.
     func storedSummary(_ id: StageID) throws -> StageSummary? {
-        try store.tags.read(id.description, of: project).flatMap(StageSummary.init)
+        try store.tags.read(id.description, of: folder).flatMap(StageSummary.init)
     }
 
     /// Nil when the stage is not there, or a document or layer of it is gone.
@@ -48,7 +52,7 @@ package struct LocalImages: PublishedLayers, OwnStages {
         return try stored(id)?.summary
     }
 
-    func tags() throws -> [String] { try store.tags.list(project) }
+    func tags() throws -> [String] { try store.tags.list(folder) }
 
     private func stored(_ id: StageID) throws -> StoredImage? {
         guard let summary = try summary(id) else { return nil }

@@ -19,8 +19,9 @@ extension LocalRepo {
         let digest = stages.index(of: manifests).encoded().digest
         let facts = StageFacts(index: stages.id, repo: project, digest: digest, isRemote: false)
         // The tag's name determines its contents, and a damaged one reads as missing.
-        if try store.tags.read(tag, of: project) != nil { return IndexOutcome(facts: facts, isWritten: false) }
+        if try store.tags.read(tag, of: images.folder) != nil { return IndexOutcome(facts: facts, isWritten: false) }
         guard !request.isCheck else { return nil }
-        return IndexOutcome(facts: facts, isWritten: try store.tags.create(tag, of: project, stages.stored) == .created)
+        return IndexOutcome(
+            facts: facts, isWritten: try store.tags.create(tag, of: images.folder, stages.stored) == .created)
     }
 }

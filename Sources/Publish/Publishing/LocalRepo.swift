@@ -25,14 +25,15 @@ package struct LocalRepo: AdoptingRepo {
     private let used: UsedLocalStages
 
     package init(
-        store: Store, project: String, locks: any PublishLock, fetcher: LayerFetcher, platform: Platform,
+        store: Store, project: String, partition: String, locks: any PublishLock, fetcher: LayerFetcher,
+        platform: Platform,
         now: @escaping @Sendable () -> Int64, report: @escaping @Sendable (BuildEvent) -> Void
     ) {
         self.store = store
         self.project = project
         self.locks = locks
         self.fetcher = fetcher
-        images = LocalImages(store: store, project: project)
+        images = LocalImages(store: store, project: project, partition: partition)
         used = UsedLocalStages(of: images, in: store)
         self.platform = platform
         self.now = now
@@ -45,7 +46,7 @@ package struct LocalRepo: AdoptingRepo {
     /// A build that starts over lists again, perhaps because a layer is gone.
     package func tags() async throws -> [String] {
         recentLayers.removeAll()
-        return try store.tags.list(project)
+        return try store.tags.list(images.folder)
     }
 
     package var broken: BrokenStages { fetcher.broken }
@@ -91,7 +92,7 @@ package struct LocalRepo: AdoptingRepo {
     }
 
     package func reject(_ id: StageID, reason: String) async throws {
-        _ = try store.tags.create(id.description + TagListing.rejectedSuffix, of: project, Array("rejected".utf8))
+        _ = try store.tags.create(id.description + TagListing.rejectedSuffix, of: images.folder, Array("rejected".utf8))
     }
 
     package func publish(_ order: PublishRequest) async throws -> PublishOutcome {
@@ -132,7 +133,7 @@ package struct LocalRepo: AdoptingRepo {
             let id = try PublishProtocol.stageID(order, timestamp)
             // A tag that exists is never touched: another moment is tried.
             if case .created = try store.tags.create(
-                id.description, of: project, Array(summary.text.utf8))
+                id.description, of: images.folder, Array(summary.text.utf8))
             {
                 used.insert(id)
                 let added = order.content.layers.last?.byteCount
@@ -172,12 +173,12 @@ package struct LocalRepo: AdoptingRepo {
             try await adoption.isStillChosen(beside: listing.candidates(of: id.digest), reading: describeFromDisk)
         else { return nil }
         // Another build may have copied it meanwhile.
-        _ = try store.tags.create(id.description, of: project, Array(adoption.summary.text.utf8))
+        _ = try store.tags.create(id.description, of: images.folder, Array(adoption.summary.text.utf8))
         return adoption.accepted(try await describeFromDisk(id))
     }
 
     private func listing(of digest: StageDigest) throws -> TagListing {
-        TagListing(try store.tags.list(project, startingWith: digest.hex), now: now())
+        TagListing(try store.tags.list(images.folder, startingWith: digest.hex), now: now())
     }
 
     private func keep(_ manifest: Manifest, _ config: ImageConfig, _ document: EncodedDocument) throws -> StoredImage {

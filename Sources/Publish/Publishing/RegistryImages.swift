@@ -14,16 +14,14 @@ package struct RegistryImages: PublishedLayers, OwnStages {
     let client: RegistryClient
     let repository: RepositoryName
     private let store: Store
-    /// The directory of cached tags. It is named by the repository's hash, since a repository's name may be too long
-    /// for a file.
+    /// The directory of cached tags.
     private let cache: String
-    static let cachePrefix = "cache-"
 
     package init(client: RegistryClient, repository: RepositoryName, store: Store) {
         self.client = client
         self.repository = repository
         self.store = store
-        cache = Self.cachePrefix + BlobDigest(of: Array(repository.description.utf8)).hex.prefix(32)
+        cache = TagFolder.of(repository: repository.description)
     }
 
     /// What is known of a stage; errors of the registry say whether it is gone or broken.

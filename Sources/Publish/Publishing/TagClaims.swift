@@ -39,7 +39,7 @@ package struct TagClaims: StoreClaims {
         guard let summary = StageSummary(seen.contents) else { return nil }
         let documents = [summary.manifestDigest, summary.configDigest].map(ItemName.blob)
         // Layers of a registry's stage are the registry's to keep.
-        let isMemory = project.hasPrefix(RegistryImages.cachePrefix) && summary.boot == nil
+        let isMemory = TagFolder.isOfRegistry(project) && summary.boot == nil
         return StoreClaim(
             project + "/" + tag, isMemory ? .memory : .image, lastUse: seen.lastUse,
             needs: isMemory ? documents : documents + summary.diffIDs.map(ItemName.layer))

@@ -149,7 +149,8 @@ struct ExplainCommand: AsyncParsableCommand {
                 guard let image = platforms.first(where: { $0.solved.published == nil }) ?? platforms.first else {
                     throw UsageError("no image \(name.image.displayName)")
                 }
-                let memory = try LastBuildInputs(root: environment.store.root, project: opened.project.name)
+                let memory = try LastBuildInputs(
+                    root: environment.store.root, project: environment.repos.memoryName(of: opened.project))
                 var explanation = try name.explained(
                     image, memory: memory.read(image.memoryName), repo: environment.repos.name(of: opened.project),
                     mask: mask)

@@ -62,6 +62,9 @@ struct NodeCommand: AsyncParsableCommand {
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
         if reap { return try NodeReaping.run(settings, logger) }
         for rule in settings.login?.deadRules ?? [] { logger.warning("\(rule)") }
+        for rule in settings.login?.unsafeRules ?? [] {
+            logger.warning("\(rule) Until then, those jobs count as reviews.")
+        }
         if check {
             let moved = AddressChange(settings, config: config)
             if let moved, !moved.preventsStart { throw moved }

@@ -169,13 +169,15 @@ def test_a_review_finds_a_hit_steps_writes_on_another_node(world):
 def test_the_policy_can_share_more(world):
     classes = [*CLASSES[:2], CLASSES[2] | {'reuseSecrets': True}]
     unscoped = {'class': 'ci', 'scope': 'none', 'claims': {'project_id': [30, 31]}}
-    trusted = {'class': 'ci', 'scope': 'protected', 'claims': {'project_id': 20, 'ref': 'next', 'pipeline_source': '*'}}
+    trusted = {'class': 'ci', 'scope': 'protected', 'claims': {'project_id': 20, 'ref': 'next'}}
     tenants = Tenants(world, classes=classes, rules=[unscoped, trusted, *RULES]).start()
     job = tenants.direct
     steps = SECRET + MOUNT
     assert words(job(SHOP), 'shop', steps, 'release') == ['shop']
     assert with_key(job(FIX), steps, 'fix')['/key'].data == b'release' and words(job(FIX), 'fix', steps, 'fix')[0] == 'shop'
-    assert words(job(SHOP._replace(ref='next')), 'next') == ['shop', 'next'] and 'next' in words(job(SHOP), 'later')
+    pushed = job(SHOP)
+    pushed.variables = tenants.gitlab.job(tenants.variables, ref='next', ref_path='refs/heads/next', ref_protected='false')
+    assert words(pushed, 'next') == ['shop', 'next'] and 'next' in words(job(SHOP), 'later')
     assert with_key(job(CART._replace(ref='fix')), steps, 'cart')['/key'].data == b'cart'
     assert words(job(Tenant('one', 30)), 'one') == ['one'] and words(job(Tenant('two', 31)), 'two') == ['one', 'two']
     assert sorted(row['owner'] for row in tenants.records(Tenant('one', 30))) == ['gitlab.acme.one.30']

@@ -13,7 +13,7 @@ from support.chart_world import manual_block
 from support.docker_world import STAMP, assert_error
 from support.guide_runner import MANUAL
 from support.manual_pages import FENCE
-from support.oidc_world import GitLab
+from support.oidc_world import GitHub, GitLab
 from support.programs import output
 from support.recorded_builds import BLOCKED, project
 from support.released_world import attempt
@@ -154,10 +154,15 @@ def test_policies_that_are_applied_at_once_end_as_one(world):
 def test_what_is_refused_changes_nothing(world):
     tenants = Governed(world, 'ab')
     mesh, issuer = tenants.mesh, tenants.policy['login']['issuers'][0]
-    mesh['b'].settings = mesh['b'].settings | {'administrators': [f'client:{CLIENT}', 'client:gitlab.acme.shop.20']}
+    mesh['b'].settings = mesh['b'].settings | {'administrators': [f'client:{CLIENT}', 'client:ops.ann.1'], 'registry': {
+        'push': [{'repos': ['shop'], 'who': ['client:gitlab.acme.shop.20']}]}}
     tenants.start()
     assert_error(tenants.apply(), 'b: ', 'several classes log in as `gitlab.acme.shop.20`')
-    issuer['rules'][1]['name'] = 'review'
+    issuer['rules'][1]['name'] = 'ops'
+    assert_error(tenants.apply(), 'b: ', 'log in as `client:ops.ann.1`, who is in `administrators`')
+    issuer['rules'][1] |= {'name': 'review', 'scope': 'protected'}
+    assert_error(tenants.apply(), '`merge_request_event`, which outsiders can start')
+    issuer['rules'][1]['scope'] = 'review'
     assert_error(tenants.apply(policy=tenants.policy | {'login': {'issuers': [issuer | {'authority': 'gone.pem'}]}}),
                  'a: ', "can't be opened")
     assert_error(tenants.apply(client='server', **{'class': 'ci'}), 'permission denied')
@@ -240,4 +245,32 @@ def test_the_manuals_policies_and_claims(world):
     github, gitlab = json.loads(attempt(world, *match).output)
     assert 'class' not in github and (gitlab['class'], gitlab['scope'], gitlab['name']) == (
         'ci', 'protected', 'gitlab.acme.shop.20'), gitlab
-    assert attempt(world, *match, 'namespace_id=73').code == 1
+    assert attempt(world, *match, 'project_path=acme2/shop').code == 1
+
+
+@quick
+def test_the_guides_policy_gives_each_job_its_class_and_scope(world):
+    Path(world.path('policy.yaml')).write_text(manual_block('CI.md', '# policy.yaml'))
+    github = GitHub.CLAIMS | {'iss': 'https://token.actions.githubusercontent.com'}
+    gitlab = GitLab.CLAIMS | {'iss': 'https://gitlab.example.com'}
+    release, review = ('ci', 'protected'), ('review', 'review')
+    subgroup = {'namespace_id': '99', 'namespace_path': 'acme/web/team', 'project_path': 'acme/web/team/shop'}
+    fork = GitLab.MERGE_REQUEST | {'project_id': '7', 'project_path': 'ann/shop', 'job_project_id': '20'}
+    # GitHub's claims have `ref_protected` unless a row says otherwise, as under a ruleset for all branches.
+    rows = [
+        (github, release), (github | {'ref_protected': 'false'}, release), (github | GitHub.PULL_REQUEST, review),
+        (github | {'ref': 'refs/heads/feature'}, None), (github | {'event_name': 'pull_request_target'}, None),
+        (github | {'ref': 'refs/heads/gh-readonly-queue/main/pr-7-5f1c', 'event_name': 'merge_group'}, review),
+        (github | {'ref': 'refs/tags/v1.2', 'ref_type': 'tag'}, ('ci', 'review')),
+        (github | {'ref': 'refs/tags/v1.2', 'ref_type': 'tag', 'ref_protected': 'false'}, review),
+        (github | {'ref': 'refs/tags/try', 'ref_type': 'tag'}, review),
+        (github | {'ref': 'refs/tags/v1.2', 'ref_type': 'tag', 'repository_owner_id': '66'}, None),
+        (gitlab, release), (gitlab | subgroup, release), (gitlab | subgroup | GitLab.MERGE_REQUEST, review),
+        (gitlab | fork | {'job_project_path': 'acme/web/team/shop'}, review),
+        (gitlab | fork | {'job_project_path': 'ann/shop'}, None),
+        (gitlab | {'project_path': 'acme-evil/shop'}, None), (gitlab | {'project_path': 'evil/acme/shop'}, None)]
+    for claims, expected in rows:
+        Path(world.path('claims.json')).write_text(json.dumps(claims))
+        run = attempt(world, 'mesh', 'policy', 'match', '--policy=policy.yaml', '--claims=claims.json', '--json')
+        [found] = json.loads(run.output)
+        assert ((found['class'], found['scope']) if 'class' in found else None) == expected, (claims, found)

@@ -15,7 +15,7 @@ func checkRegistry(_ bytes: [UInt8]) throws(BrokenProperty) {
     let wrong = try MemoryStore.use { store throws(BrokenProperty) in
         do {
             return try Simulation.run(seed: 1) { clock in
-                await RegistryTalk(StoredContents(store: store, cores: 1), on: clock.executor).wrong(with: requests)
+                await RegistryTalk(StoredContents(store: store), on: clock.executor).wrong(with: requests)
             }
         } catch {
             throw BrokenProperty(description: "a request has no end: \(error)")

@@ -13,6 +13,7 @@ final class StoreMigration {
     private static let steps: [@Sendable (Store) throws -> Void] = [
         {
             try UnversionedRecords(store: $0).migrate()
+            try UnversionedRegistry(store: $0).migrate()
             try UnversionedLayers(layers: $0.layers).migrate()
         }
     ]

@@ -141,13 +141,15 @@ package struct PeerRegistries: MissingContents {
     }
 }
 
-/// Nodes of the mesh may pull everything from each other, and nothing more.
+/// Nodes of the mesh may pull from each other all that was pushed or fetched, and nothing more.
 package struct NodeRights: RegistryRights {
     package init() {}
 
     package func may(_ action: RegistryAction, _ repo: RepoName?, _ asker: RegistryAsker) async -> RightsAnswer {
         action == .pull ? .allowed : .denied(reason: "peers have pull access only")
     }
+
+    package func mayReadLocalImages(_ asker: RegistryAsker) -> Bool { false }
 
     package func token(for asker: RegistryAsker) async -> RegistryToken? { nil }
 }

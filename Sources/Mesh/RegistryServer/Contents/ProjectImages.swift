@@ -1,5 +1,5 @@
-// The images that were built here, as repos: a project's tags, with layers packed as registries have them.
-import BlobStore
+// The `:local` images of the host's user, as repos: a project's tags, with layers packed as registries have them.
+package import BlobStore
 import Digests
 import Images
 import Layers
@@ -8,34 +8,51 @@ import Tasks
 
 /// A local image names its layers by their tars, and has them as directories. What is served is a manifest made of it
 /// once, with the compressed form of each layer; it is kept, so that one tag always has one digest.
-struct ProjectImages: Sendable {
-    let store: Store
-    let files: RegistryFiles
+///
+/// Its links lie apart from those of pushed images. So no mount, no pushed manifest and no peer reaches these images: only
+/// a request that `RegistryGate.localImages` admits does.
+package struct ProjectImages: Sendable {
+    private let store: Store
+    private let links: StoredContents
     /// Threads that compress one layer.
-    let cores: Int
+    private let cores: Int
     private let flights = SingleFlight<BlobDigest>()
 
     /// A stage's tag with this end says that the stage is not to be used.
     private static let rejectedSuffix = "-rejected"
 
-    init(store: Store, files: RegistryFiles, cores: Int) {
+    package init(store: Store, cores: Int) {
         self.store = store
-        self.files = files
+        links = StoredContents(store: store, folder: "registry-local")
         self.cores = cores
     }
 
     /// Projects whose names no registry takes are left out.
-    func repos() throws -> [RepoName] { try store.tags.projects().compactMap { RepoName($0) } }
+    func repos() throws -> [RepoName] { try store.tags.projects().compactMap { RepoName($0) }.filter(Self.isProject) }
 
-    func contains(_ repo: RepoName) throws -> Bool { try store.tags.projects().contains(repo.text) }
+    private static func isProject(_ repo: RepoName) -> Bool {
+        repo.parts.count == 1 && repo.text.utf8.count <= ImageReference.tagBytesMax && TagFolder.isOfHostUser(repo.text)
+    }
+
+    /// The manifests that were served, which cleaning keeps.
+    func servedManifests() throws -> [BlobDigest] { try links.allRepos().flatMap { try links.folder($0).packed() } }
 
     func tags(of repo: RepoName) throws -> [String] {
-        guard !repo.text.contains("/") else { return [] }
+        guard Self.isProject(repo) else { return [] }
         let all = Set(try store.tags.list(repo.text))
         return all.filter { !$0.hasSuffix(Self.rejectedSuffix) && !all.contains($0 + Self.rejectedSuffix) }.sorted()
     }
 
-    func manifest(_ tag: String, of repo: RepoName) async throws -> StoredManifest? {
+    func blob(_ digest: BlobDigest, of repo: RepoName) async throws -> StoredBlob? {
+        if let blob = try await links.blob(digest, of: repo) { return blob }
+        guard let layer = try links.folder(repo).layer(digest), try await packAgain(layer, as: digest) else {
+            return nil
+        }
+        return try await links.blob(digest, of: repo)
+    }
+
+    func manifest(_ reference: ManifestReference, of repo: RepoName) async throws -> StoredManifest? {
+        guard case .tag(let tag) = reference else { return try await links.manifest(reference, of: repo) }
         guard let text = try contents(of: tag, in: repo) else { return nil }
         if let stages = IndexedStages(stored: text) { return try await index(of: stages, in: repo) }
         return try await image(text, of: repo)
@@ -51,7 +68,7 @@ struct ProjectImages: Sendable {
             manifests.append(EncodedDocument(bytes: served.bytes, mediaType: served.mediaType).descriptor)
         }
         let index = stages.index(of: manifests).encoded()
-        let folder = RepoDirectory(repo, in: files)
+        let folder = links.folder(repo)
         if try !folder.hasManifest(index.digest) || store.blobs.verifiedSize(index.digest) == nil {
             try keep(index, for: index.digest, in: folder)
         }
@@ -69,7 +86,7 @@ struct ProjectImages: Sendable {
 
     /// Nil when the tag is missing or rejected.
     private func contents(of tag: String, in repo: RepoName) throws -> [UInt8]? {
-        guard !repo.text.contains("/"), tag.utf8.count + Self.rejectedSuffix.utf8.count <= ImageReference.tagBytesMax,
+        guard Self.isProject(repo), tag.utf8.count + Self.rejectedSuffix.utf8.count <= ImageReference.tagBytesMax,
             try !store.tags.contains(tag + Self.rejectedSuffix, of: repo.text)
         else { return nil }
         return try store.tags.read(tag, of: repo.text)
@@ -84,7 +101,7 @@ struct ProjectImages: Sendable {
 
     /// Nil when a part of the image is gone.
     private func packed(_ local: BlobDigest, of repo: RepoName) throws -> BlobDigest? {
-        let folder = RepoDirectory(repo, in: files)
+        let folder = links.folder(repo)
         if let known = try folder.packed(local), folder.hasManifest(known), try store.blobs.verifiedSize(known) != nil {
             return known
         }
@@ -136,7 +153,7 @@ struct ProjectImages: Sendable {
     }
 
     /// Makes an evicted blob of a layer again; false when this host's compressor gives other bytes.
-    func packAgain(_ diffID: BlobDigest, as blob: BlobDigest) async throws -> Bool {
+    private func packAgain(_ diffID: BlobDigest, as blob: BlobDigest) async throws -> Bool {
         try await blob
             == flights.share(blob) {
                 do {

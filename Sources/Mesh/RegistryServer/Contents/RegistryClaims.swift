@@ -43,15 +43,17 @@ package final class RegistryClaims: StoreClaims {
 
     package func claims() throws -> [StoreClaim] {
         loose.withLock { $0 = [:] }
-        return try contents.allRepos().flatMap { try claims(of: $0) }
+        let pushed = try contents.allRepos().flatMap { try claims(of: $0) }
+        let served = try ProjectImages(store: contents.store, cores: 1).servedManifests()
+        guard !served.isEmpty else { return pushed }
+        return pushed + [StoreClaim("registry-local", .root, lastUse: now, needs: served.map(ItemName.blob))]
     }
 
     private func claims(of repo: RepoName) throws -> [StoreClaim] {
         let folder = contents.folder(repo)
         let manifests = Set(try folder.manifests())
-        let packed = Set(try folder.packed())
-        // What is kept of elsewhere, or packed of a local image, comes again.
-        let pushed = manifests.subtracting(packed).filter { !folder.isFetched($0) }
+        // What is kept of elsewhere comes again.
+        let pushed = manifests.filter { !folder.isFetched($0) }
         let tags = try Self.tags(in: folder)
         let isCache = caches.contains { $0.matches(repo.text) }
         let roots: Set<BlobDigest> =
@@ -70,7 +72,7 @@ package final class RegistryClaims: StoreClaims {
             guard let time = folder.blobTime(blob), now - time < patience else { return false }
             return !(isCache && named.contains(blob))
         }
-        let needed = kept.union(young).union(packed)
+        let needed = kept.union(young)
         guard !needed.isEmpty else { return claims }
         return claims + [StoreClaim("registry/" + repo.text, .root, lastUse: now, needs: needed.map(ItemName.blob))]
     }

@@ -9,11 +9,9 @@ package protocol RegistryContents: Sendable {
 
     /// In byte order; at most `count` of those after `last`.
     func repos(after last: String?, count: Int) throws -> [RepoName]
-    /// Whether the builds of this node alone publish there.
-    func isReadOnly(_ repo: RepoName) throws -> Bool
     /// In byte order; nil when there is no such repo.
     func tags(of repo: RepoName) throws -> [String]?
-    /// A tag that was pushed or built here, or a manifest that the repo has.
+    /// A tag that was pushed here, or a manifest that the repo has.
     func manifest(_ reference: ManifestReference, of repo: RepoName) async throws -> StoredManifest?
     func blob(_ digest: BlobDigest, of repo: RepoName) async throws -> StoredBlob?
     /// Digests of the manifests of `repo` whose subject is `subject`, in byte order.

@@ -1,4 +1,4 @@
-// Repos in the node's store: what was pushed, what was kept of elsewhere, and the images of the projects built here.
+// Repos in the node's store: what was pushed, and what was kept of elsewhere.
 package import BlobStore
 package import Digests
 import Images
@@ -8,14 +8,14 @@ import Tasks
 package struct StoredContents: RegistryContents {
     let store: Store
     let files: RegistryFiles
-    let projects: ProjectImages
     private let verifying = SingleFlight<BlobDigest>()
 
-    /// `cores`: threads that compress one layer.
-    package init(store: Store, cores: Int) {
+    package init(store: Store) { self.init(store: store, folder: "registry") }
+
+    /// - Parameter folder: of the links, in the store.
+    init(store: Store, folder: String) {
         self.store = store
-        files = RegistryFiles(root: store.root.appending("registry"), work: store.work)
-        projects = ProjectImages(store: store, files: files, cores: cores)
+        files = RegistryFiles(root: store.root.appending(folder), work: store.work)
     }
 
     func folder(_ repo: RepoName) -> RepoDirectory { RepoDirectory(repo, in: files) }
@@ -23,38 +23,28 @@ package struct StoredContents: RegistryContents {
     // MARK: Reading
 
     package func repos(after last: String?, count: Int) throws -> [RepoName] {
-        var found = Set(try projects.repos().filter { repo in last.map { repo.text > $0 } ?? true })
+        var found: [RepoName] = []
         var walk = RepoWalk(files, after: last)
-        var walked = 0
-        while walked < count, let repo = try walk.next() {
-            walked += 1
-            found.insert(repo)
-        }
-        return Array(found.sorted().prefix(count))
+        while found.count < count, let repo = try walk.next() { found.append(repo) }
+        return found
     }
 
     /// All that have anything, for those who clean: what is missing here would be lost.
     func allRepos() throws -> [RepoName] {
-        var found = Set(try projects.repos())
+        var found: [RepoName] = []
         var walk = RepoWalk(files, after: nil, isWhole: true)
-        while let repo = try walk.next() { found.insert(repo) }
-        return found.sorted()
+        while let repo = try walk.next() { found.append(repo) }
+        return found
     }
 
-    package func isReadOnly(_ repo: RepoName) throws -> Bool { try projects.contains(repo) }
-
     package func tags(of repo: RepoName) throws -> [String]? {
-        let own = try projects.tags(of: repo)
         let folder = folder(repo)
-        guard !own.isEmpty || folder.exists else { return nil }
-        let pushed = try folder.tags()
-        return own.isEmpty ? pushed : Set(own).union(pushed).sorted()
+        return folder.exists ? try folder.tags() : nil
     }
 
     package func manifest(_ reference: ManifestReference, of repo: RepoName) async throws -> StoredManifest? {
         switch reference {
         case .tag(let tag):
-            if let own = try await projects.manifest(tag, of: repo) { return own }
             guard let digest = try folder(repo).tag(tag) else { return nil }
             return try manifest(digest, of: repo)
         case .digest(let digest): return try manifest(digest, of: repo)
@@ -77,10 +67,7 @@ package struct StoredContents: RegistryContents {
         let folder = folder(repo)
         guard folder.hasBlob(digest) || folder.hasManifest(digest) else { return nil }
         // A client rejects wrong bytes without telling the registry, which would serve them again and again.
-        let stored = try await verifying.run(digest) { try store.blobs.verifiedSize(digest) }
-        if stored == nil, let layer = try folder.layer(digest) {
-            guard try await projects.packAgain(layer, as: digest) else { return nil }
-        }
+        _ = try await verifying.run(digest) { try store.blobs.verifiedSize(digest) }
         do {
             guard let size = store.blobs.size(digest) else { return nil }
             return StoredBlob(digest, size: size, file: try store.blobs.open(digest))

@@ -13,7 +13,7 @@ struct BlobHandler: Sendable {
 
     func blob(_ digest: BlobDigest, _ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
         try await gate.require(.pull, repo, request)
-        guard let place = try await parts.blob(digest, of: repo) else { throw Self.unknown(digest, repo) }
+        guard let place = try await place(of: digest, repo, request) else { throw Self.unknown(digest, repo) }
         let size = place.size
         var fields: HTTPFields = [
             .contentDigest: digest.description, .eTag: EntityTags.text(digest), .acceptRanges: "bytes",
@@ -31,6 +31,13 @@ struct BlobHandler: Sendable {
                 .sizeInvalid, "the blob has \(size) bytes", status: .rangeNotSatisfiable,
                 fields: [.contentRange: "bytes */\(size)"])
         }
+    }
+
+    private func place(
+        of digest: BlobDigest, _ repo: RepoName, _ request: RegistryRequest
+    ) async throws -> PullThrough.BlobPlace? {
+        if let local = try await gate.localImages(for: request)?.blob(digest, of: repo) { return .here(local) }
+        return try await parts.blob(digest, of: repo)
     }
 
     /// A range is ignored if `If-Range` names other content.
@@ -69,7 +76,6 @@ struct BlobHandler: Sendable {
         _ digest: BlobDigest, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
         try await gate.require(.delete, repo, request)
-        try gate.requireWritable(repo)
         guard try contents.unlink(digest, from: repo) else { throw Self.unknown(digest, repo) }
         return .empty(.accepted)
     }

@@ -23,7 +23,8 @@ struct ListHandler: Sendable {
         defer { withExtendedLifetime(permit) {} }
         let upstream = await upstreamTags(of: repo, page)
         let withRemembered = missing == nil ? isPeerAsking(request) : upstream.failure != nil
-        let names = try tags(of: repo, upstream.tags, withRemembered: withRemembered).map { page.window(of: $0) }
+        let local = try gate.localImages(for: request)?.tags(of: repo) ?? []
+        let names = try tags(of: repo, local, upstream.tags, withRemembered: withRemembered).map { page.window(of: $0) }
         let answer = try await merged(.tags(repo, withRemembered: withRemembered)) { last, count in
             names.map { ListPage($0, after: last, count: count) }
         }.answer(page)
@@ -38,8 +39,11 @@ struct ListHandler: Sendable {
     }
 
     /// Returns nil if this node has no such repo.
-    private func tags(of repo: RepoName, _ upstream: [String]?, withRemembered: Bool) throws -> [String]? {
-        let own = try contents.tags(of: repo)
+    private func tags(of repo: RepoName, _ local: [String], _ upstream: [String]?, withRemembered: Bool) throws
+        -> [String]?
+    {
+        let pushed = try contents.tags(of: repo)
+        let own = local.isEmpty ? pushed : Set(local).union(pushed ?? []).sorted()
         let others = try upstream ?? (withRemembered ? contents.rememberedTags(of: repo) : [])
         guard own != nil || upstream != nil || !others.isEmpty else { return nil }
         guard let own, !own.isEmpty else { return others }
@@ -65,8 +69,10 @@ struct ListHandler: Sendable {
         let permit = try permitForList(request)
         defer { withExtendedLifetime(permit) {} }
         let asker = request.asker
+        let local = try gate.localImages(for: request)?.repos() ?? []
         let answer = try await merged(.catalog) { last, count in
-            ListPage(try contents.repos(after: last, count: count + 1).map(\.text), after: nil, count: count)
+            let repos = Set(try contents.repos(after: last, count: count + 1)).union(local)
+            return ListPage(repos.map(\.text).sorted(), after: last, count: count)
         }.answer(page) { name in
             guard let repo = RepoName(name) else { return false }
             return await gate.rights.may(.pull, repo, asker) == .allowed

@@ -16,9 +16,10 @@ struct ManifestHandler: Sendable {
         _ reference: ManifestReference, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
         try await gate.require(.pull, repo, request)
-        guard let found = try await found(reference, repo) else { throw Self.unknown(reference, repo) }
+        let local = gate.localImages(for: request)
+        guard let found = try await found(reference, repo, orIn: local) else { throw Self.unknown(reference, repo) }
         let accepted = AcceptedTypes(request.fields[values: .accept])
-        let manifest = try await readable(found.manifest, reference, repo, accepted)
+        let manifest = try await readable(found.manifest, reference, repo, accepted, local)
         var fields: HTTPFields = [
             .contentDigest: manifest.digest.description, .eTag: EntityTags.text(manifest.digest),
             .vary: "Accept",
@@ -36,8 +37,11 @@ struct ManifestHandler: Sendable {
     /// This warning marks a response that could not be revalidated (RFC 7234 5.5.1).
     static let staleWarning = "110 - \"Response is Stale\""
 
-    private func found(_ reference: ManifestReference, _ repo: RepoName) async throws -> PullThrough.StoredAnswer? {
+    private func found(
+        _ reference: ManifestReference, _ repo: RepoName, orIn local: ProjectImages? = nil
+    ) async throws -> PullThrough.StoredAnswer? {
         do {
+            if let built = try await local?.manifest(reference, of: repo) { return .init(manifest: built) }
             return try await parts.manifest(reference, of: repo)
         } catch let error as ImageError {
             throw RegistryRefusal(.manifestInvalid, "the fetched manifest is invalid. \(error)", status: .badGateway)
@@ -46,12 +50,14 @@ struct ManifestHandler: Sendable {
 
     /// Old clients read no index: by a tag they get the image for the most common platform, as registries do.
     private func readable(
-        _ manifest: StoredManifest, _ reference: ManifestReference, _ repo: RepoName, _ accepted: AcceptedTypes
+        _ manifest: StoredManifest, _ reference: ManifestReference, _ repo: RepoName, _ accepted: AcceptedTypes,
+        _ local: ProjectImages?
     ) async throws -> StoredManifest {
         if accepted.contains(manifest.mediaType) { return manifest }
         if case .index(let index) = manifest.document, case .tag = reference,
             let entry = try? index.manifest(for: Self.platformOfOldClients),
-            let image = try await found(.digest(entry.digest), repo)?.manifest, accepted.contains(image.mediaType)
+            let image = try await found(.digest(entry.digest), repo, orIn: local)?.manifest,
+            accepted.contains(image.mediaType)
         {
             return image
         }
@@ -71,7 +77,6 @@ struct ManifestHandler: Sendable {
         _ reference: ManifestReference, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
         try await gate.require(.push, repo, request)
-        try gate.requireWritable(repo)
         let manifest = try await received(request)
         var tag: String?
         switch reference {
@@ -132,7 +137,6 @@ struct ManifestHandler: Sendable {
         _ reference: ManifestReference, _ repo: RepoName, _ request: RegistryRequest
     ) async throws -> ServedResponse {
         try await gate.require(.delete, repo, request)
-        try gate.requireWritable(repo)
         let isRemoved =
             switch reference {
             case .tag(let tag): try contents.removeTag(tag, from: repo)

@@ -5,17 +5,24 @@ import HTTPTypes
 /// `RegistryGate` refuses callers that lack a right, and counts those refusals. Handlers call it before they read the store.
 struct RegistryGate: Sendable {
     let rights: any RegistryRights
-    let contents: any RegistryContents
+    /// Nil where no caller gets `:local` images.
+    let projects: ProjectImages?
+    /// Tells a caller without credentials how to get some.
+    let loginHint: String?
     let counterBook: CounterBook
 
     /// The refusal is the same whether or not the repo exists.
     func require(_ action: RegistryAction, _ repo: RepoName?, _ request: RegistryRequest) async throws {
-        switch await rights.may(action, repo, request.asker) {
+        try require(await rights.may(action, repo, request.asker))
+    }
+
+    private func require(_ answer: RightsAnswer) throws {
+        switch answer {
         case .allowed: return
         case .unauthorized(let challenge):
             counterBook.change { $0.refusedByRights += 1 }
             throw RegistryRefusal(
-                .unauthorized, "authentication required: credentials are missing or insufficient",
+                .unauthorized, "authentication required: " + (loginHint ?? "credentials are missing or insufficient"),
                 fields: [.wwwAuthenticate: challenge])
         case .denied(let reason):
             counterBook.change { $0.refusedByRights += 1 }
@@ -23,15 +30,16 @@ struct RegistryGate: Sendable {
         }
     }
 
-    /// Only builds publish into a project of this node.
-    func requireWritable(_ repo: RepoName) throws {
-        guard try !contents.isReadOnly(repo) else {
-            throw RegistryRefusal(.denied, "\(repo) is read-only: it is a project that is built on this node")
-        }
+    /// The only way to the store's `:local` images. It is nil for a caller that may not have them, who then gets the same
+    /// answers as if there were none.
+    func localImages(for request: RegistryRequest) -> ProjectImages? {
+        rights.mayReadLocalImages(request.asker) ? projects : nil
     }
 
     func base(_ request: RegistryRequest) async throws -> ServedResponse {
-        try await require(.pull, nil, request)
+        var asker = request.asker
+        asker.asksHowToLogIn = true
+        try require(await rights.may(.pull, nil, asker))
         return .document(Array("{}".utf8))
     }
 

@@ -16,7 +16,6 @@ struct UploadHandler: Sendable {
 
     func beginUpload(_ repo: RepoName, _ request: RegistryRequest) async throws -> ServedResponse {
         try await gate.require(.push, repo, request)
-        try gate.requireWritable(repo)
         if let mounted = try await mounted(repo, request) { return mounted }
         let digest = try request.digest()
         let host = request.served.caller.host

@@ -5,6 +5,9 @@ package protocol RegistryRights: Sendable {
     /// `repo`: nil asks whether the caller may come in at all.
     func may(_ action: RegistryAction, _ repo: RepoName?, _ asker: RegistryAsker) async -> RightsAnswer
 
+    /// Whether the caller also gets the `:local` images of the host's user, in the repos that it may pull.
+    func mayReadLocalImages(_ asker: RegistryAsker) -> Bool
+
     /// A token that stands for the caller's credentials for `seconds`, for clients that send passwords only to get one;
     /// nil when the credentials are wrong.
     func token(for asker: RegistryAsker) async -> RegistryToken?
@@ -20,6 +23,8 @@ package struct RegistryAsker: Sendable {
     package let authorization: String?
     /// `http://HOST:PORT` as the caller sees this server, for the way to the tokens; nil when it did not say.
     package let origin: String?
+    /// The request is for `/v2/`, whose answer tells clients whether to send credentials later.
+    var asksHowToLogIn = false
 
     package init(caller: Caller, authorization: String?, origin: String?) {
         self.caller = caller

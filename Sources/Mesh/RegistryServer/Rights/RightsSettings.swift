@@ -25,6 +25,8 @@ package struct RightsSettings: Hashable, Sendable {
     }
 
     package var grants: [Grant] = []
+    /// Those who get the `:local` images of the host's user.
+    package var localImageReaders: [Who] = []
     package var tokens: [TokenRecord] = []
     /// Shown by clients that ask for a password.
     package var realm = "weft"

@@ -51,13 +51,18 @@ package final class SettingsRights: RegistryRights {
         return .denied(reason: "permission denied: no rule allows you to \(action.rawValue) here")
     }
 
-    /// Clients learn from this answer how to identify themselves later, and send nothing when it was `allowed`: so
-    /// everybody who could have credentials is asked for them, and gets a token without, too.
+    /// Clients send no credentials after `/v2/` has allowed them in. So everybody who could have some is asked for them there,
+    /// and gets a token without, too.
     private func mayComeIn(_ identity: Identity, _ asker: RegistryAsker) -> RightsAnswer {
-        guard case .nobody = identity, hasCredentials, Credentials(asker.authorization) == .none else {
-            return .allowed
-        }
-        return unauthorized(.pull, nil, asker)
+        guard identity == .nobody else { return .allowed }
+        let isInvited = asker.asksHowToLogIn && hasCredentials && Credentials(asker.authorization) == .none
+        return !isInvited && settings.grants.contains { $0.who == .anyone } ? .allowed : unauthorized(.pull, nil, asker)
+    }
+
+    /// These images belong to the user of the host, so no class, scope or role in the mesh gives a right to them.
+    package func mayReadLocalImages(_ asker: RegistryAsker) -> Bool {
+        let identity = identity(asker)
+        return identity != .unknown && settings.localImageReaders.contains { Self.isMeant(identity, by: $0) }
     }
 
     package func token(for asker: RegistryAsker) async -> RegistryToken? {

@@ -53,8 +53,8 @@ extension KeyTable {
         DocumentedKey("registry.tls.key", "tls/registry.key", "Its private key; mode 0600."),
         DocumentedKey("registry.auth", "", "Authentication. Mesh certificates are always accepted."),
         DocumentedKey(
-            "registry.auth.anonymousPull", "true",
-            "Whether anonymous pulls are allowed. Default: true on 127.0.0.1, false elsewhere."),
+            "registry.auth.anonymousPull", "false",
+            "Whether `anyone` includes callers without a login, as a mirror for dockerd needs."),
         DocumentedKey(
             "registry.auth.users", "users", "File of user tokens, written by `weft ca token`. Default: none."),
         DocumentedKey("registry.push", "", "Push permissions. Default: all pushes are denied."),
@@ -65,6 +65,10 @@ extension KeyTable {
         DocumentedKey("registry.pull", "", "Pull permissions. Default: every admitted client may pull every repo."),
         DocumentedKey("registry.pull[].repos", "['**']", "Repo patterns, as for push."),
         DocumentedKey("registry.pull[].who", "[anyone]", "As for push, or `anyone`: every admitted client."),
+        DocumentedKey(
+            "registry.localImages", "['user:ann']",
+            "Who also gets the images that were built in this store without `--repo`, as for pull. Default: only the "
+                + "holder of the store's `registry-token`."),
         DocumentedKey(
             "registry.caches", "['cache/**']",
             "Cache repos, for `--cache-repo` and BuildKit: their least recently used images are evicted when disk "

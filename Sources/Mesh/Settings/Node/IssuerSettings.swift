@@ -49,6 +49,10 @@ package struct IssuerSettings: Equatable, Sendable {
         return rules.indices.compactMap { check.problem(of: rules[$0], after: Array(rules[..<$0]), in: source) }
     }
 
+    func unsafeRules(in source: SettingsSource) -> [SettingsError] {
+        rules.compactMap { RuleCheck(kind, url: url, unchecked: uncheckedClaims).danger(of: $0, in: source) }
+    }
+
     private static func url(_ key: String, _ section: SectionReader) throws(SettingsError) -> String? {
         guard let (text, node) = try section.scalar(key) else { return nil }
         let host = text.dropFirst("https://".count).prefix { $0 != "/" }

@@ -9,7 +9,7 @@ package struct LoginRule: Equatable, Sendable {
         let place: SettingsPlace
     }
 
-    package enum Scope: String, CaseIterable, Sendable { case auto, protected, none }
+    package enum Scope: String, CaseIterable, Sendable { case auto, protected, review, none }
 
     /// Leaves room for the repository in a certificate's name.
     private static let nameBytesMax = 20
@@ -27,6 +27,12 @@ package struct LoginRule: Equatable, Sendable {
 
     /// Nil unless the rule names the claim.
     package func patterns(of claim: String) -> [ClaimPattern]? { conditions.first { $0.claim == claim }?.patterns }
+
+    /// Whether the rule has `scope: protected`, and relies on GitHub's `ref_protected` to say which branches that is for.
+    package func protectsEveryBranch(of kind: IssuerSettings.Kind) -> Bool {
+        kind == .github && scope == .protected && patterns(of: "ref_protected") != nil
+            && patterns(of: "ref")?.contains { $0.covers(ClaimPattern("refs/heads/*")) } != false
+    }
 
     init(_ section: SectionReader, _ kind: IssuerSettings.Kind, classes: [String], allowsAnyOwner: Bool)
         throws(SettingsError)

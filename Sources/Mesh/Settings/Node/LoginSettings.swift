@@ -14,6 +14,8 @@ package struct LoginSettings: Equatable, Sendable {
     private(set) var builders: [Builder] = []
     /// One error for each rule that can never match.
     package private(set) var deadRules: [SettingsError] = []
+    /// One error for each rule whose `scope: protected` covers unreviewed jobs. Those jobs get the scope of a review.
+    package private(set) var unsafeRules: [SettingsError] = []
 
     package func builder(for buildClass: String) -> Builder? {
         builders.first { $0.buildClass == buildClass } ?? builders.first { $0.buildClass == nil }
@@ -24,9 +26,33 @@ package struct LoginSettings: Equatable, Sendable {
         issuers.flatMap(\.rules).filter { name.hasPrefix($0.name + ".") }
     }
 
+    /// The error for a rule that would give a job permissions of `node` that no such job may have.
+    package func conflict(with node: NodeSettings, file: String) -> SettingsError? {
+        administration(by: node.administrators, file: file) ?? ambiguity(among: node.principals, file: file)
+    }
+
+    /// An administrator reads the builds of every scope, so no job may be one.
+    private func administration(by administrators: [Principal], file: String) -> SettingsError? {
+        for administrator in administrators {
+            let found: LoginRule? =
+                switch administrator {
+                case .client(let name): rules(naming: name).first
+                case .ofClass(let name): issuers.flatMap(\.rules).first { $0.buildClass == name }
+                case .node, .user, .anyone: nil
+                }
+            guard let rule = found else { continue }
+            return SettingsError(
+                file: file, line: rule.place.line, column: rule.place.column,
+                problem:
+                    "this rule lets a job log in as `\(administrator)`, who is in `administrators` and reads every scope.",
+                hint: "Give the rule another `name` or `class`, or make only clients that joined administrators.")
+        }
+        return nil
+    }
+
     /// The error for a client of `principals` whose name the jobs of several classes can get: a review would have the
     /// permissions that were meant for a release.
-    package func ambiguity(among principals: [Principal], file: String) -> SettingsError? {
+    private func ambiguity(among principals: [Principal], file: String) -> SettingsError? {
         for case .client(let name) in principals {
             let rules = rules(naming: name)
             guard let other = rules.first(where: { $0.buildClass != rules[0].buildClass }) else { continue }
@@ -56,6 +82,7 @@ package struct LoginSettings: Equatable, Sendable {
             builders.append(builder)
         }
         deadRules = issuers.flatMap { $0.deadRules(in: root.source) }
+        unsafeRules = issuers.flatMap { $0.unsafeRules(in: root.source) }
     }
 
     private mutating func add(_ issuer: IssuerSettings, from item: SectionReader) throws(SettingsError) {

@@ -50,7 +50,7 @@ extension NodeSettings {
                 "Set `tls.authorityKey`, or move `login` to a node that has it.")
         }
         let login = try LoginSettings(root, classes: node.classes.map(\.name))
-        if let error = login?.ambiguity(among: node.principals, file: root.source.file) { throw error }
+        if let error = login?.conflict(with: node, file: root.source.file) { throw error }
         return login
     }
 

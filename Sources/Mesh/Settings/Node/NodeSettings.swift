@@ -38,7 +38,7 @@ package struct NodeSettings: Equatable, Sendable {
 
     /// All to whom this config gives a permission.
     package var principals: [Principal] {
-        administrators + (tls?.renews ?? []) + (registry.push + registry.pull).flatMap(\.who)
+        administrators + (tls?.renews ?? []) + (registry.push + registry.pull).flatMap(\.who) + registry.localImages
     }
 
     package func buildClass(_ name: String) -> BuildClass? { classes.first { $0.name == name } }

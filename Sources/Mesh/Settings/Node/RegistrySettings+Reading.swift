@@ -14,10 +14,11 @@ extension RegistrySettings {
                 "Add `tls`, or listen on 127.0.0.1.")
         }
         let auth = try section.inside("auth")
-        anonymousPull = try auth.bool("anonymousPull") ?? isLocal
+        anonymousPull = try auth.bool("anonymousPull") ?? false
         users = try auth.file("users")
         push = try RepoRule.all(section, "push", allowsAnyone: false) ?? []
-        pull = try RepoRule.all(section, "pull", allowsAnyone: true) ?? RepoRule.everything
+        pull = try RepoRule.all(section, "pull", allowsAnyone: true) ?? [.everything(for: .anyone)]
+        localImages = try RepoRule.principals(section, "localImages", allowsAnyone: true) ?? []
         upstreams = try Upstream.all(section)
         caches = try section.patterns("caches") ?? Self.usualCaches
     }
@@ -49,34 +50,36 @@ extension KeyPair {
 }
 
 extension RepoRule {
-    static var everything: [RepoRule] { RepoPattern("**").map { [RepoRule(repos: [$0], who: [.anyone])] } ?? [] }
+    package static func everything(for who: Principal) -> RepoRule {
+        RepoRule(repos: RepoPattern("**").map { [$0] } ?? [], who: [who])
+    }
 
     static func all(_ section: SectionReader, _ key: String, allowsAnyone: Bool) throws(SettingsError) -> [RepoRule]? {
         guard let sections = try section.sections(key) else { return nil }
         var rules: [RepoRule] = []
         for inner in sections {
             let repos = try inner.required("repos", try inner.patterns("repos"))
-            let who = try inner.required("who", try principals(inner, allowsAnyone: allowsAnyone))
+            let who = try inner.required("who", try principals(inner, "who", allowsAnyone: allowsAnyone))
             rules.append(RepoRule(repos: repos, who: who))
         }
         return rules
     }
 
-    private static func principals(
-        _ section: SectionReader, allowsAnyone: Bool
+    fileprivate static func principals(
+        _ section: SectionReader, _ key: String, allowsAnyone: Bool
     ) throws(SettingsError) -> [Principal]? {
-        guard let items = try section.list("who") else { return nil }
+        guard let items = try section.list(key) else { return nil }
         var principals: [Principal] = []
         for item in items {
-            let text = try section.text(of: item, "who")
+            let text = try section.text(of: item, key)
             guard let principal = Principal(text) else {
                 throw section.refuse(
-                    "who", item, "has `\(SettingsText.shown(text))`.",
+                    key, item, "has `\(SettingsText.shown(text))`.",
                     "Write user:NAME, client:NAME, node:NAME or class:NAME" + (allowsAnyone ? ", or anyone." : "."))
             }
             guard allowsAnyone || principal != .anyone else {
                 throw section.refuse(
-                    "who", item, "has `anyone`: anonymous pushes are not allowed.",
+                    key, item, "has `anyone`: anonymous pushes are not allowed.",
                     "Name users, clients, nodes or classes.")
             }
             principals.append(principal)

@@ -12,6 +12,8 @@ package struct RegistrySettings: Equatable, Sendable {
     package let users: String?
     package let push: [RepoRule]
     package let pull: [RepoRule]
+    /// Those who get the `:local` images of the node's store, besides the owner of that store.
+    package let localImages: [Principal]
     package let upstreams: [Upstream]
     /// Repos whose images can be had again.
     package let caches: [RepoPattern]

@@ -1,4 +1,4 @@
-// Finds the login rules that no token can match.
+// Finds the login rules that no token can match, and those that would open a protected scope to unreviewed code.
 
 struct RuleCheck {
     private let kind: IssuerSettings.Kind
@@ -40,6 +40,28 @@ struct RuleCheck {
         return error(
             rule.place, "the rule in line \(first.place.line) comes first, and takes all its tokens",
             "Move this rule above that one, or remove it.")
+    }
+
+    /// Nil unless the rule asks for the protected scope for jobs that must not have it.
+    func danger(of rule: LoginRule, in source: SettingsSource) -> SettingsError? {
+        func error(_ jobs: String, _ hint: String) -> SettingsError {
+            SettingsError(
+                file: source.file, line: rule.place.line, column: rule.place.column,
+                problem: "`scope: protected` would give the steps that secrets have touched to \(jobs).", hint: hint)
+        }
+        if rule.protectsEveryBranch(of: kind) {
+            return error(
+                "every branch that a ruleset covers, since GitHub sets `ref_protected` for those",
+                "Name the branches, as in `ref: refs/heads/main`.")
+        }
+        guard rule.scope == .protected, let trigger = claims.trigger else { return nil }
+        let needsProtectedRef = rule.patterns(of: "ref_protected") == [ClaimPattern("true")]
+        let trusted = claims.trustedTriggers.union(needsProtectedRef ? claims.downstreamTriggers : [])
+        return rule.patterns(of: trigger)?.first { !trusted.contains("\($0)") }.map { value in
+            error(
+                "jobs with the `\(trigger)` `\(SettingsText.shown("\(value)"))`, which outsiders can start",
+                "Move that value to a rule without `scope: protected`.")
+        }
     }
 
     private func form(of claim: String) -> IssuerClaims.Form? {

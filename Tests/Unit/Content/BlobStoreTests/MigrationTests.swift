@@ -72,6 +72,36 @@ import Testing
         #expect(try migrated().reapDead().map(\.path) == [area])
     }
 
+    // MARK: The registry
+
+    @Test func `keeps only what was pushed in the repos that can be projects`() throws {
+        func manifest(_ text: String) throws -> String {
+            try scratch.store.blobs.write { try $0.append(Array(text.utf8)) }
+            return BlobDigest(of: Array(text.utf8)).hex
+        }
+        let (base, secret, fetched) = (BlobDigest(of: [1]).hex, BlobDigest(of: [2]).hex, BlobDigest(of: [3]).hex)
+        let child = try manifest(#"{"layers":["sha256:\#(base)","sha256:\#(fetched)"]}"#)
+        let index = try manifest(#"{"manifests":["sha256:\#(child)"]}"#)
+        let local = try manifest(#"{"layers":["sha256:\#(base)","sha256:\#(secret)"]}"#)
+        let kept = [
+            "shop/_manifests/\(index)", "shop/_manifests/\(child)", "shop/_fetched/\(child)", "shop/_blobs/\(base)",
+            "shop/_fetched/\(fetched)", "shop/api/_fetched/\(secret)",
+        ]
+        let gone = [
+            "shop/_manifests/\(local)", "shop/_blobs/\(secret)", "shop/_packed/\(base)", "shop/_layers/\(secret)",
+            "cart/_manifests/\(local)", "cart/_fetched/\(local)", "cart/_fetched/\(secret)", "cart/_seen/tag",
+        ]
+        for name in kept + gone {
+            let file = URL(filePath: root.appending("registry/" + name).string)
+            try FileManager.default.createDirectory(
+                at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
+            try Data("sha256:\(local)".utf8).write(to: file)
+        }
+        _ = try migratedTwice()
+        #expect(
+            (kept + gone + ["cart/_manifests"]).filter { Disk.status(root.appending("registry/" + $0)) != nil } == kept)
+    }
+
     // MARK: Records
 
     @Test func `gives steps a line of details, and keeps their last use`() throws {

@@ -125,15 +125,38 @@ import Testing
     }
 
     @Test func `keep GitHub's events that build a fork's code out of the protected scope`() throws {
-        let issuer = "{kind: github, rules: [{class: ci, claims: {repository_owner_id: 65, event_name: '*'}}]}"
+        let issuer = """
+            {kind: github, rules: [{class: ci, scope: protected, claims: {repository_owner_id: 65, ref: refs/heads/main, \
+            event_name: '*'}}, {class: ci, claims: {repository_owner_id: 65, event_name: '*'}}]}
+            """
         let changes: [[String: String]] = [
-            [:], ["ref_protected": "false"], ["event_name": "pull_request_target", "actor_id": "1"],
+            [:], ["ref": "refs/heads/feature"], ["event_name": "pull_request_target", "actor_id": "1"],
             ["event_name": "pull_request_target", "actor_id": "2"],
             ["event_name": "pull_request", "ref": "refs/pull/7/merge"],
         ]
         let claims = Self.github.merging(["ref_protected": "true"]) { $1 }
         let ids = try changes.map { try #require(try grant(issuer, claims, $0).subject.scope).id }
         #expect(Set(ids).count == ids.count && ids.map { $0.contains(".") } == [false, true, true, true, true])
+    }
+
+    @Test(arguments: [
+        ("", "", false), ("", ", ref: refs/heads/main", false), ("scope: protected,", ", ref_protected: true", false),
+        ("scope: protected,", ", ref: refs/heads/main", true),
+    ])
+    func `count a ref on GitHub as protected only where a rule says so`(
+        _ scope: String, _ claims: String, _ isProtected: Bool
+    ) throws {
+        let issuer = "{kind: github, rules: [{class: ci, \(scope) claims: {repository_owner_id: 65\(claims)}}]}"
+        let id = try #require(try grant(issuer, Self.github, ["ref_protected": "true"]).subject.scope).id
+        #expect(id.contains(".") != isProtected)
+        // Feature branches could write the scope that 0.4.0 gave this repository.
+        let old = JobScope(repository: ["https://token.actions.githubusercontent.com", "4711"], ref: nil, path: "")
+        #expect(!id.hasPrefix(old.certified(after: DenyList()).id))
+    }
+
+    @Test func `give a protected ref the scope of a review where a rule says so`() throws {
+        let issuer = Self.anyGitLabJob.replacing("class: ci", with: "class: ci, scope: review")
+        #expect(try #require(try grant(issuer, Self.gitlab).subject.scope).id.hasPrefix(try scope() + "."))
     }
 
     @Test func `start a scope anew when one of its jobs is revoked`() throws {
@@ -230,9 +253,14 @@ import Testing
         ]
         for (issuers, expected) in mistakes { #expect(refusal { try read(issuers) }.contains(expected), "\(issuers)") }
         #expect(refusal { try read(twoRules, key: "") }.contains("tls.authorityKey"))
-        let administrator = "administrators: ['client:github.acme.shop.1']"
-        #expect(refusal { try read(twoRules, administrator) }.contains("several classes"))
-        #expect(refusal { try read(twoRules.replacing("class: pr", with: "class: pr, name: pr"), administrator) } == "")
+        let pusher = "registry: {push: [{repos: [shop], who: ['client:github.acme.shop.1']}]}"
+        let apart = twoRules.replacing("class: pr", with: "class: pr, name: pr")
+        #expect(refusal { try read(twoRules, pusher) }.contains("several classes"))
+        #expect(refusal { try read(apart, pusher) } == "")
+        for name in ["client:github.acme.shop.1", "client:pr.ann.1", "class:pr"] {
+            #expect(refusal { try read(apart, "administrators: ['\(name)']") }.contains("log in as `\(name)`"))
+        }
+        #expect(refusal { try read(apart, "administrators: ['client:pr', 'node:pr.a', 'class:ops']") } == "")
     }
 
     @Test func `give a certificate that has the job and is never renewed`() throws {

@@ -29,8 +29,11 @@ struct ServedNode: Sendable {
         try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: false)
         defer { try? FileManager.default.removeItem(atPath: folder.string) }
         let store = try Store(root: folder.appending("store"))
+        var rights = rights
+        rights.localImageReaders = [.anyone]
         let service = RegistryService(
-            contents: StoredContents(store: store, cores: 2), missing: missing, rights: SettingsRights(rights),
+            contents: StoredContents(store: store), projects: ProjectImages(store: store, cores: 2), missing: missing,
+            rights: SettingsRights(rights),
             threads: globalConcurrentExecutor)
         let listener = try await Listener.bind(
             address: "127.0.0.1", port: 0, tls: nil, service: service, limits: .registry,

@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test(.enabled(if: Programs.areExpected("weft", "git", "skopeo"), "weft, git or skopeo is not there"))
-    func `leave local images that anybody pulls: weft and skopeo`() async throws {
+    func `leave local images that a registry serves: weft and skopeo`() async throws {
         try await ServedNode.run { node in
             let project = try await node.makeProject()
             let built = try await node.program(

@@ -117,7 +117,7 @@ extension CalledRegistry {
         let store = try Store(root: scratch.store.root)
         return CalledRegistry(
             service: RegistryService(
-                contents: StoredContents(store: store, cores: 1), missing: missing, rights: SettingsRights(.open),
+                contents: StoredContents(store: store), missing: missing, rights: SettingsRights(.open),
                 threads: globalConcurrentExecutor))
     }
 }

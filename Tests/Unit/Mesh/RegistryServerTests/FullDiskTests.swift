@@ -24,7 +24,7 @@ struct `A full disk` {
     ) {
         let store = try Store(root: disk.path.appending("store"))
         let service = RegistryService(
-            contents: StoredContents(store: store, cores: 1), missing: missing, rights: SettingsRights(.open),
+            contents: StoredContents(store: store), missing: missing, rights: SettingsRights(.open),
             threads: disk)
         return (store, CalledRegistry(service: service))
     }

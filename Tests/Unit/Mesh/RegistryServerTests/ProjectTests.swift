@@ -102,12 +102,34 @@ import Testing
         #expect(await registry(.get, "/v2/_catalog").text == #"{"repositories":["my-app"]}"#)
     }
 
-    @Test func `are changed by builds alone`() async throws {
+    @Test func `are changed by builds alone, and leave their name free for pushes`() async throws {
         try scratch.build("my-app")
-        #expect(await registry(.post, "/v2/my-app/blobs/uploads/").code == "DENIED")
-        #expect(await registry(.put, "/v2/my-app/manifests/v1").code == "DENIED")
-        #expect(await registry(.delete, "/v2/my-app/manifests/\(TestTag.one)").code == "DENIED")
-        #expect(await registry(.delete, "/v2/my-app/blobs/\(BlobDigest(of: []))").code == "DENIED")
+        let path = "/v2/my-app/manifests/\(TestTag.one)"
+        let reply = await registry(.get, path)
+        let layer = try #require(try pulled(reply).layers.first).digest
+        for target in [path, "/v2/my-app/manifests/\(BlobDigest(of: reply.bytes))", "/v2/my-app/blobs/\(layer)"] {
+            #expect(await registry(.delete, target).status == 404)
+            #expect(await registry(.get, target).status == 200)
+        }
+        await registry.push(TestImage("pushed"), to: "my-app", tag: "v1")
+        #expect(await registry(.get, "/v2/my-app/tags/list").text.hasSuffix(#"["\#(TestTag.one)","v1"]}"#))
+    }
+
+    @Test func `do not include those of jobs, or what the store remembers of registries`() async throws {
+        for name in [
+            TagFolder.of(project: "my-app", partition: "host:ci/a"), TagFolder.of(repository: "r.example/app"),
+        ] {
+            try scratch.build(name)
+            #expect(await registry(.get, "/v2/\(name)/manifests/\(TestTag.one)").status != 200)
+        }
+        #expect(await registry(.get, "/v2/my-app/manifests/\(TestTag.one)").status == 404)
+        #expect(await registry(.get, "/v2/_catalog").text == #"{"repositories":[]}"#)
+    }
+
+    @Test func `keep their served manifests through a cleaning`() async throws {
+        try scratch.build("my-app")
+        let served = BlobDigest(of: await registry(.get, "/v2/my-app/manifests/\(TestTag.one)").bytes)
+        #expect(try RegistryClaims(scratch.contents, now: 0).claims().flatMap(\.item.needs) == [.blob(served)])
     }
 
     @Test func `are packed again when a layer's blob was cleaned away`() async throws {

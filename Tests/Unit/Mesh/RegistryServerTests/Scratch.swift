@@ -34,7 +34,7 @@ final class Scratch: Sendable {
 
     deinit { try? FileManager.default.removeItem(atPath: path.string) }
 
-    var contents: StoredContents { StoredContents(store: store, cores: 2) }
+    var contents: StoredContents { StoredContents(store: store) }
 
     /// Under which clients know the registry.
     static let name = "node:5080"
@@ -48,7 +48,8 @@ final class Scratch: Sendable {
         let log = log
         return CalledRegistry(
             service: RegistryService(
-                contents: contents, missing: missing, rights: rights ?? SettingsRights(.open), limits: limits,
+                contents: contents, projects: ProjectImages(store: store, cores: 2), missing: missing,
+                rights: rights ?? SettingsRights(.open), limits: limits,
                 upstreams: upstreams, isOwn: { $0 == Self.name }, threads: globalConcurrentExecutor, now: now,
                 log: { line in log.lines.withLock { $0.append(line) } },
                 refused: { fault, _, _ in log.faults.withLock { $0.append(fault) } }))
@@ -70,6 +71,7 @@ extension RightsSettings {
     static var open: RightsSettings {
         var settings = RightsSettings()
         settings.grants = [.init(who: .anyone, actions: Set(RegistryAction.allCases), repos: repos("**"))]
+        settings.localImageReaders = [.anyone]
         return settings
     }
 }

@@ -55,7 +55,7 @@ import Testing
         #expect(node.peers?.join.count == 2)
         #expect(node.peers?.join.contains { $0 == node.peers?.listen } == false)
         #expect(node.registry.listen.host == node.peers?.listen.host)
-        #expect(node.registry.tls == nil && node.registry.anonymousPull)
+        #expect(node.registry.tls == nil && !node.registry.anonymousPull)
         guard case .voters(let voters, let own) = node.ledger else { throw WrongLedger() }
         #expect(voters == ["a", "b", "c"] && own?.listen.host == node.peers?.listen.host)
         #expect(

@@ -88,7 +88,7 @@ struct ExampleConfig: CustomTestStringConvertible {
             "peers.listen": "0.0.0.0:5090", "peers.advertise": "\(address):5090",
             "peers.join": others(of: name, among: ["a", "b", "c"], network: "10.0.0"),
             "registry.listen": "0.0.0.0:5080", "registry.advertise": "\(name).example.com:5080",
-            "registry.auth.anonymousPull": "false", "registry.auth.users": "users",
+            "registry.auth.users": "users",
             "registry.push": "- repos: ['shop/**', 'cache/**']\n  who: ['class:ci']",
             "registry.pull": "- repos: ['**']\n  who: [anyone]",
             "registry.upstreams": """

@@ -48,6 +48,25 @@ import Testing
     }
 
     @Test(arguments: [
+        ("github", "event_name: pull_request", "outsiders"),
+        ("github", "event_name: [push, 'workflow_*']", "outsiders"),
+        ("github", "ref: refs/heads/main, event_name: pull_request_target", "outsiders"),
+        ("gitlab", "ref_protected: true, pipeline_source: merge_request_event", "outsiders"),
+        ("gitlab", "ref: main, pipeline_source: '*'", "outsiders"),
+        ("gitlab", "ref: main, pipeline_source: parent_pipeline", "outsiders"),
+        ("github", "ref_protected: true", "ruleset"), ("github", "ref_protected: true, ref: 'refs/*'", "ruleset"),
+        ("github", "ref: refs/heads/main, event_name: [push, schedule]", ""),
+        ("github", "ref_protected: true, ref: 'refs/tags/v*'", ""), ("gitlab", "ref: main", ""),
+        ("gitlab", "ref_protected: true, pipeline_source: [push, parent_pipeline]", ""),
+    ])
+    func `refuse the protected scope for unreviewed jobs`(kind: String, claims: String, says: String) throws {
+        let text = policy(kind, [claims])
+        #expect(try read(text).login?.unsafeRules == [])
+        let found = try #require(try read(text.replacing("claims: {", with: "scope: protected, claims: {")).login)
+        #expect(found.unsafeRules.map { $0.line == 6 && $0.problem.contains(says) } == (says.isEmpty ? [] : [true]))
+    }
+
+    @Test(arguments: [
         ("github", "ref: ['refs/tags/v*', '*/main', 'ref*'], repository: 'acme/*', repository_id: '47*'"),
         ("github", "ref: 'refs/pull/*', event_name: 'pull_request*', repo_property_team: a"),
         ("github", "ref_type: [tag, branch], ref: refs/heads/main, iss: 'https://ci.example.com'"),

@@ -20,8 +20,8 @@ import Testing
             name: "a", zone: "default", store: "/var/lib/weft", tls: nil, peers: nil,
             registry: RegistrySettings(
                 listen: Endpoint(host: "127.0.0.1", port: 5080), advertise: Endpoint(host: "127.0.0.1", port: 5080),
-                names: [], tls: nil, anonymousPull: true, users: nil, push: [],
-                pull: [RepoRule(repos: [all], who: [.anyone])],
+                names: [], tls: nil, anonymousPull: false, users: nil, push: [],
+                pull: [RepoRule(repos: [all], who: [.anyone])], localImages: [],
                 upstreams: [], caches: [cache]),
             capacity: CapacitySettings(
                 slots: 4, transfers: 16, memory: 8 << 30, disk: nil, reserve: nil,
