@@ -36,7 +36,7 @@ package enum RemoteCacheTrust: Sendable {
     func accepts(_ entry: RemoteCacheEntry, of partition: String) -> Bool {
         func isSigned(_ check: Check) -> Bool {
             guard let record = entry.record else { return true }
-            return !record.isOwnerless(in: record.statement?.partition ?? "")
+            return !record.leaks(in: record.statement?.partition ?? "")
                 && entry.keys.allSatisfy { check(record, $0, partition) }
         }
         return switch self {

@@ -38,18 +38,30 @@ extension StepRecord {
         let named = keys.isEmpty ? [] : ["keys " + keys.map(\.hex).joined(separator: ",")]
         let audience = taint.audience == .scope ? [] : ["audience \(taint.audience.rawValue)"]
         let actors = taint.actors.isEmpty ? [] : ["actors " + taint.actors.joined(separator: ",")]
-        return ([Self.detailsWord] + created + named + audience + actors).joined(separator: " ")
+        let sharing = hasForeignActor && !mayComeFromReview ? ["sharing protected"] : []
+        return ([Self.detailsWord] + created + named + audience + actors + sharing).joined(separator: " ")
     }
 
     /// A value that can't be read counts as absent.
     package mutating func read(details line: Substring) {
         var words = line.split(separator: " ").dropFirst()
+        var isSharedByProtectedRefs = false
         while let name = words.popFirst(), let value = words.popFirst() {
             if name == "created" { createdAt = Self.creationTime(Int64(value)) }
             if name == "audience" { taint.audience = UInt8(value).flatMap(StepAudience.init) ?? .scope }
             if name == "actors" { taint.add(value.split(separator: ",").map(String.init)) }
             if name == "keys" { keys = value.split(separator: ",").prefix(Self.keysMax).compactMap { StageDigest($0) } }
+            if name == "sharing" { isSharedByProtectedRefs = value == "protected" }
         }
+        mayComeFromReview = hasForeignActor && !isSharedByProtectedRefs
+    }
+
+    /// Whether a scope's record names anybody but its own job. A shared step adds its signer to the actors of all that is
+    /// built on it, and a job adds itself only to a step that it could influence.
+    private var hasForeignActor: Bool {
+        guard let statement, CachePartition(name: statement.partition).isScoped else { return false }
+        let names = Set(taint.actors.map { $0.prefix { $0 != ":" } })
+        return names.count > (taint.audience < .buildClass || !sources.isEmpty ? 1 : 0)
     }
 
     /// The contents of the store's file: `details` in a line before `text`.

@@ -24,6 +24,8 @@ package struct StepRecord: Hashable, Sendable {
     package var cacheWrite: BlobDigest?
     /// Only nodes record it. Without it the result stays in its partition.
     package var taint = StepTaint()
+    /// 0.4.0 cached it in a scope, and it may be or depend on a step that a review shared with the whole class.
+    package internal(set) var mayComeFromReview = false
     /// A node's signature of `layer`, `base` and `sources` for one key: the one that this copy is held under. The other
     /// fields are not signed. They choose among results that are valid by themselves, and give an image its time.
     package var statement: StepSignature?

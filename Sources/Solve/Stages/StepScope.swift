@@ -58,7 +58,7 @@ package struct StepScope: Hashable, Sendable {
 
     /// Whether the build may use a record that was built for `producer`.
     package func permits(_ record: StepRecord, of producer: String) -> Bool {
-        guard !record.isOwnerless(in: producer) else { return false }
+        guard !record.leaks(in: producer) else { return false }
         return own.contains(producer) || trusted.contains(producer)
             || protected.contains(producer) && record.taint.audience >= .repository
             || shared.contains(producer) && record.taint.audience == .buildClass
@@ -84,9 +84,9 @@ package struct StepScope: Hashable, Sendable {
 }
 
 extension StepRecord {
-    /// Whether a secret may have touched the result, although its partition names no client. Stores and remote caches of
-    /// 0.4.0 and earlier have such records, and no build may use them.
-    package func isOwnerless(in partition: String) -> Bool {
-        taint.audience == .scope && CachePartition(name: partition).isCommon
+    /// Whether a secret may have touched the result although its partition names no client, or a review may have decided
+    /// it. Stores and remote caches of 0.4.0 and earlier have such records, and no build may use them.
+    package func leaks(in partition: String) -> Bool {
+        mayComeFromReview || taint.audience == .scope && CachePartition(name: partition).isCommon
     }
 }

@@ -73,6 +73,20 @@ import Testing
         #expect(steps.records([Self.digest], by: client)[Self.digest] == record)
     }
 
+    @Test(arguments: [
+        ("audience 2", true), ("audience 1 actors job:41,job:42", true), ("actors job:41", true),
+        ("audience 2 actors maker:43", false), ("audience 1 actors job:41,maker:43", false),
+    ])
+    func `give a scope no step that a release may have taken from a review`(_ details: String, _ isGiven: Bool) throws {
+        var record = try save(.clean, for: "ci/shop", in: steps)
+        let scope = StepScope(CachePartition(name: "ci/shop"))
+        try temporary.store.steps.write(scope.key(of: Self.digest), Array("details \(details)\n".utf8) + record.text)
+        #expect(steps.records([Self.digest], by: scope).isEmpty != isGiven)
+        record.taint = StepTaint(audience: .buildClass, actors: ["maker:43"])
+        try steps.save(record, as: Self.digest, by: scope)
+        #expect(steps.records([Self.digest], by: scope)[Self.digest] == record)
+    }
+
     @Test(arguments: [true, false]) func `give a client the later refresh of its own and its class's`(_ isOwn: Bool)
         throws
     {
