@@ -346,7 +346,7 @@ let modules: [Target] = [
             "PeerConnections", "Publishing", "RPC", "Registry", "RemoteCaching", "Reports", "Sandbox", "Settings",
             "Stages", "TLS", "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
-    module("WerfFlags", in: .commands, uses: ["BuildDriver", "CommandSupport", "GoCompat"]),
+    module("WerfFlags", in: .commands, uses: ["BuildDriver", "CommandSupport"]),
     module("DigestListing", in: .commands, uses: ["Digests", "FileTrees", "GoCompat"]),
     module(
         "HostChecks", in: .commands,

@@ -5,6 +5,8 @@ import Commit
 import DockerFlags
 import FoundationEssentials
 import Glibc
+import Registry
+import Reports
 import WerfFlags
 
 struct Weft: AsyncParsableCommand {
@@ -56,7 +58,7 @@ struct Weft: AsyncParsableCommand {
             let read = try CommandLineReader(environment: environment).read(arguments)
             for warning in read.warnings { Failure.note("Warning: " + warning) }
             let operands = DigestOperands(read.arguments)
-            var command = operands.completed(try parseAsRoot(operands.arguments))
+            var command = operands.completed(try CommandLineReader.parse(operands.arguments))
             try RootlessStart.prepare(command)
             try await JobLogin.prepare(command, environment)
             if var command = command as? any AsyncParsableCommand {
@@ -68,15 +70,20 @@ struct Weft: AsyncParsableCommand {
             exit(withError: error)
         } catch let error as ExitCode {
             Glibc.exit(error.rawValue)
-        } catch let error as DockerSyntaxError {
+        } catch  where error is DockerSyntaxError || error is BooleanText.Invalid {
             Failure.print("\(error)")
             Glibc.exit(ExitCode.validationFailure.rawValue)
         } catch {
             guard exitCode(for: error) == .validationFailure || exitCode(for: error) == .success else {
-                Failure.print(error is CancellationError ? "the operation was cancelled" : "\(error)")
+                Failure.print(error is CancellationError ? "the operation was cancelled" : masked("\(error)"))
                 Glibc.exit(1)
             }
             exit(withError: error)
         }
+    }
+
+    /// Hides the passwords of this process's proxies, which git quotes in some errors.
+    private static func masked(_ error: String) -> String {
+        SecretMask(values: ProxyPasswords.spellings(in: ProcessInfo.processInfo.environment)).hidingValues(in: error)
     }
 }

@@ -69,6 +69,8 @@ package struct BuildEnvironment: Sendable {
         stepProxies = DockerProxies.read(
             from: DockerConfigDirectory(flags.dockerConfig, environment: variables), environment: variables
         ) { report(.warning($0)) }
+        recordTap.hideProxyPasswords(
+            ProxyPasswords.spellings(in: variables) + ProxyPasswords.spellings(in: stepProxies))
         signals = StopSignals()
         siblings = nil
         attribution = nil
@@ -98,6 +100,7 @@ package struct BuildEnvironment: Sendable {
         variables = [:]
         toolVariables = server.toolVariables(for: caller)
         recordTap = RecordTap()
+        recordTap.hideProxyPasswords(ProxyPasswords.spellings(in: toolVariables))
         let report = recordTap.passing(to: caller.report)
         self.report = report
         compression = nil
@@ -136,6 +139,9 @@ package struct BuildEnvironment: Sendable {
         configuration.warn = warn
         return configuration
     }
+
+    /// For the error that ends a build. `report` hides them by itself.
+    package func hidingProxyPasswords(in text: String) -> String { recordTap.proxyMask.hidingValues(in: text) }
 
     /// Creates `Store.hashesDirectory`.
     package func openBlobHashes() throws -> BlobHashes {
@@ -198,9 +204,7 @@ package struct BuildEnvironment: Sendable {
     }
 
     /// As `StapelSettings.hashesImportSources`.
-    var hashesImportSources: Bool {
-        ["1", "true", "yes"].contains(variables["WERF_EXPERIMENTAL_IMPORT_BY_SOURCE_IMAGE_TAG"] ?? "")
-    }
+    var hashesImportSources: Bool { BooleanVariable.importBySourceTag.isOn(in: variables) }
 
     /// WERF_STAGED_DOCKERFILE_VERSION: whether a stage has a stage of its own for its base.
     static func isSecondVersion(_ environment: [String: String]) throws -> Bool {

@@ -18,22 +18,27 @@ import Solver
 import Synchronization
 import SystemPackage
 
-/// Passes a process's events on to the record of the build that is running, if there is one.
+/// Passes a process's events on to the record of the build that is running, if there is one. It hides the
+/// passwords of proxies in them first.
 final class RecordTap: Sendable {
     private static let earlyWarningsMax = 100
 
     private let state = Mutex<(recorder: BuildRecorder?, earlyWarnings: [BuildEvent])>((nil, []))
     private let secrets = Mutex<Set<[UInt8]>>([])
+    private let proxies = Mutex<(passwords: Set<[UInt8]>, mask: SecretMask)>(([], SecretMask(values: [])))
     let hasReachedMesh = Atomic(false)
 
     /// Of the secrets that `hide` got.
     var mask: SecretMask { SecretMask(values: secrets.withLock { Array($0) }) }
+
+    var proxyMask: SecretMask { proxies.withLock { $0.mask } }
 
     private var current: BuildRecorder? { state.withLock { $0.recorder } }
 
     /// Notes each event, and then reports it.
     func passing(to report: @escaping @Sendable (BuildEvent) -> Void) -> @Sendable (BuildEvent) -> Void {
         { event in
+            let event = self.proxyMask.hidingValues(in: event)
             self.note(event)
             report(event)
         }
@@ -50,6 +55,15 @@ final class RecordTap: Sendable {
         secrets.withLock { secrets in
             secrets.insert(secret)
             current?.replaceMask(by: SecretMask(values: Array(secrets)))
+        }
+    }
+
+    /// A step's node hides those in the step's own variables. These are also for other steps, for git and for errors.
+    func hideProxyPasswords(_ passwords: [[UInt8]]) {
+        guard !passwords.isEmpty else { return }
+        proxies.withLock {
+            $0.passwords.formUnion(passwords)
+            $0.mask = SecretMask(values: Array($0.passwords))
         }
     }
 
@@ -156,7 +170,7 @@ struct BuildRecording {
         defer { for path in spools { HostDirectory.removeTree(path) } }
         recorder.finish(
             failure == nil ? .succeeded : mesh.environment.signals.isStopped ? .cancelled : .failed,
-            error: failure ?? "")
+            error: mesh.environment.hidingProxyPasswords(in: failure ?? ""))
         guard let problem = await replicator.flush(), hasKeepers else { return }
         mesh.environment.report(.warning("the record of build \(mesh.name) is incomplete: \(problem)"))
     }

@@ -12,6 +12,7 @@ import GitMappings
 import Linux
 package import ProjectLoading
 package import Projects
+import Registry
 import Reports
 import SSH
 package import Stages
@@ -36,8 +37,10 @@ package struct ImageSources {
         let hashes = try environment.openBlobHashes()
         if noCache != .nothing { environment.remotes.ignoreCache() }
         let warn: @Sendable (String) -> Void = { [report = environment.report] in report(.warning($0)) }
-        let hasher = TreeHasher(
+        var hasher = TreeHasher(
             threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: directory))
+        hasher.skipsFolder = ContainedStores.isStore
+        environment.recordTap.hideProxyPasswords(ProxyPasswords.spellings(in: images.flatMap(\.argumentEntries)))
         self.opened = opened
         self.environment = environment
         self.images = images.map { environment.backendNetwork?.given(to: $0) ?? $0 }

@@ -25,7 +25,7 @@ struct TargetBuild: Sendable {
         String]
     {
         var wanted = request.build
-        wanted.caches = RemoteCacheOptions(clientImports: solve.caches.imports, exports: solve.caches.exports)
+        wanted.caches = try RemoteCacheOptions(clientImports: solve.caches.imports, exports: solve.caches.exports)
         wanted.scanner = outputs.scanner
         wanted.hostNetwork = solve.allowsHostNetwork ? .allowed : requiresEntitlements ? .refused : .warned
         let build = DockerBuild(
@@ -66,7 +66,7 @@ struct TargetBuild: Sendable {
         var request = request
         request.noCache = false
         request.noCacheFilter = []
-        request.caches = RemoteCacheOptions(clientImports: solve.caches.imports, exports: [])
+        request.caches = try RemoteCacheOptions(clientImports: solve.caches.imports, exports: [])
         let build = DockerBuild(request, namedBy: outputs, for: caller, facts: caller.facts, environment: environment)
         while try await image.waitForCheckRequest() {
             try await build.run(pushingTo: []) { images, _, export in

@@ -11,7 +11,6 @@ import FileTrees
 import FoundationEssentials
 import Git
 import Glibc
-import GoCompat
 import Layers
 import Linux
 import Projects
@@ -65,7 +64,8 @@ struct ContextFetcher: Sendable {
         case .directory(let path): return .local(try Self.directory(path, called: "the build context"))
         case .caller: return .withCaller
         case .git(let address):
-            let keeps = request.argument("BUILDKIT_CONTEXT_KEEP_GIT_DIR").flatMap(goBool)
+            let name = "BUILDKIT_CONTEXT_KEEP_GIT_DIR"
+            let keeps = try BooleanText.setting(request.argument(name), of: name)
             return .fetched(
                 try await repository(
                     address, isMain: true, keepsGitDirectory: keeps, place: "docker build"))

@@ -98,7 +98,7 @@ package struct DockerBuild {
                     opened?.remotes.forgetFailures()
                     continue
                 }
-                guard let path = changed.withLock({ $0.take() }) else { throw error }
+                guard let path = changed.withLock({ $0.take() }) else { throw masked(error) }
                 guard attempt < Self.attemptsMax else {
                     throw UsageError(
                         "\(path): the build context changed during each of \(attempt) attempts. Stop what writes to "
@@ -112,9 +112,19 @@ package struct DockerBuild {
 
     /// Answers `--call`, and builds nothing.
     package func answer(_ call: BuildCall) async throws -> CallAnswer {
-        let (project, dockerfile) = try await open { _ in }
-        return try await CallRunner(session: session(project), dockerfile: dockerfile, hasTarget: request.target != nil)
+        do {
+            let (project, dockerfile) = try await open { _ in }
+            return try await CallRunner(
+                session: session(project), dockerfile: dockerfile, hasTarget: request.target != nil
+            )
             .answer(call)
+        } catch { throw masked(error) }
+    }
+
+    /// An error without a proxy's password keeps its type, by which a server chooses its status.
+    private func masked(_ error: any Error) -> any Error {
+        let text = environment.hidingProxyPasswords(in: "\(error)")
+        return text == "\(error)" ? error : UsageError(text)
     }
 
     private func session(_ opened: OpenedProject) -> BuildSession {

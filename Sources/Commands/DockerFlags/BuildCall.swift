@@ -2,7 +2,6 @@
 
 package import CommandSupport
 import Dockerfiles
-import GoCompat
 
 package enum BuildCall: String, Sendable {
     case check, outline, plan, targets
@@ -30,7 +29,8 @@ package struct CallFlag: Sendable {
             switch field {
             case (let name, nil): names.append(name)
             case ("format", let format?): isJSON = format == "json"
-            case ("ignorestatus", let value?) where goBool(value) != nil: ignoresStatus = goBool(value) == true
+            case ("ignorestatus", let value?) where BooleanText.value(value) != nil:
+                ignoresStatus = BooleanText.value(value) == true
             default: throw invalid
             }
         }

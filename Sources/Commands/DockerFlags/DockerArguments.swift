@@ -104,7 +104,7 @@ private struct FlagScanner {
         guard let value = attached ?? (flag.kind == .boolean ? "true" : rest.popFirst()) else {
             throw DockerSyntaxError(description: "\(flag.name) needs a value: write one after it")
         }
-        guard let normal = flag.kind == .boolean ? goBool(value)?.description : value else {
+        guard let normal = flag.kind == .boolean ? BooleanText.value(value)?.description : value else {
             throw DockerSyntaxError(description: "\(flag.name)=\(value): must be true or false")
         }
         values[flag.name, default: []].append(normal)

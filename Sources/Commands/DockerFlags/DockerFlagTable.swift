@@ -1,6 +1,6 @@
 // Every flag of `docker build` and `docker buildx build`, hidden and removed ones too, and weft's own (DockerBuild.md).
+import CommandSupport
 import Dockerfiles
-import GoCompat
 
 package enum DockerFlagTable {
     package static let rows: [DockerFlag] = supported + own + limits + ignored + refused
@@ -21,8 +21,8 @@ package enum DockerFlagTable {
         DockerFlag("--ulimit", nil, .list),
         DockerFlag("--allow", nil, .list), DockerFlag("--call", nil, .single) { $0 == "build" },
         DockerFlag("--check", nil, .boolean),
-        DockerFlag("--provenance", nil, .single) { goBool($0) == false || isDisabled($0) },
-        DockerFlag("--sbom", nil, .single) { goBool($0) == false || isDisabled($0) },
+        DockerFlag("--provenance", nil, .single) { BooleanText.value($0) == false || isDisabled($0) },
+        DockerFlag("--sbom", nil, .single) { BooleanText.value($0) == false || isDisabled($0) },
         DockerFlag("--attest", nil, .list) { isDisabled($0) },
     ]
 
@@ -75,6 +75,6 @@ package enum DockerFlagTable {
     }()
 
     private static func isDisabled(_ attestation: String) -> Bool {
-        DockerValues.fields(attestation)?.last { $0.key == "disabled" }?.value.flatMap(goBool) == true
+        DockerValues.fields(attestation)?.last { $0.key == "disabled" }?.value.flatMap(BooleanText.value) == true
     }
 }

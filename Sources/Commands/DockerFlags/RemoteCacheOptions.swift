@@ -1,8 +1,7 @@
-// The caches that `--cache-from` and `--cache-to` name (RemoteCache.md). A value that is not understood is a warning.
-import CommandSupport
+// The caches that `--cache-from` and `--cache-to` name (RemoteCache.md).
+package import CommandSupport
 package import Digests
 import Dockerfiles
-import GoCompat
 package import Images
 
 package struct RemoteCacheAddress: Sendable, Equatable {
@@ -26,11 +25,19 @@ package struct RemoteCacheAddress: Sendable, Equatable {
     package let hasAllSteps: Bool
     package let hasMounts: Bool
     package let buildClass: String?
+    /// `registry.insecure=true`.
+    fileprivate let isInsecure: Bool
 
     package var directory: Directory? { if case .directory(let directory) = place { directory } else { nil } }
 
     /// Its errors quote no attribute but `type` and `mode`: others may be tokens.
     fileprivate init(_ attributes: [String: String], isExport: Bool) throws(UsageError) {
+        func boolean(_ key: String) throws(UsageError) -> Bool? {
+            guard let text = attributes[key] else { return nil }
+            guard let value = BooleanText.value(text) else { throw UsageError("\(key) is neither true nor false") }
+            return value
+        }
+        isInsecure = try boolean("registry.insecure") ?? false
         switch attributes["type", default: ""] {
         case "registry":
             guard let reference = try? ImageReference(attributes["ref", default: ""]) else {
@@ -42,20 +49,19 @@ package struct RemoteCacheAddress: Sendable, Equatable {
             guard let path = attributes[key], !path.isEmpty else {
                 throw UsageError("type=local needs \(key)=DIRECTORY")
             }
+            let isReset = try boolean("reset") ?? false
             place = .directory(
                 Directory(
                     path: path, tag: attributes["tag"] ?? "latest",
                     digest: attributes["digest"].flatMap { BlobDigest($0) },
-                    isReset: isExport && attributes["reset"].flatMap(goBool) == true))
+                    isReset: isExport && isReset))
         case let other: throw UsageError("weft has no cache of type \(PrintableText.quoted(other))")
         }
         let mode = attributes["mode"]?.lowercased() ?? "min"
         guard !isExport || ["min", "max", ""].contains(mode) else {
             throw UsageError("the mode \(PrintableText.quoted(mode)) is neither min nor max")
         }
-        guard let mounts = goBool(attributes["mounts"] ?? "true") else {
-            throw UsageError("mounts is neither true nor false")
-        }
+        let mounts = try boolean("mounts") ?? true
         hasAllSteps = mode == "max"
         hasMounts = mounts && (mode == "max" || !isExport)
         buildClass = isExport ? nil : attributes["class"]
@@ -65,6 +71,8 @@ package struct RemoteCacheAddress: Sendable, Equatable {
 package struct RemoteCacheOptions: Sendable, Equatable {
     /// Of each flag.
     private static let countMax = 64
+    /// Types that BuildKit has and weft lacks. A build without such a cache gives the same image, so they only warn.
+    private static let ignoredTypes: Set = ["azblob", "gha", "inline", "s3"]
 
     package private(set) var imports: [RemoteCacheAddress] = []
     package private(set) var exports: [RemoteCacheAddress] = []
@@ -72,15 +80,17 @@ package struct RemoteCacheOptions: Sendable, Equatable {
     /// Those of the caches with `registry.insecure=true`.
     package private(set) var insecureRegistries: [String] = []
 
-    package init(from imports: [String] = [], to exports: [String] = []) {
-        for attributes in imports.flatMap(Self.entries) { add(attributes, isExport: false) }
-        for attributes in exports.flatMap(Self.entries) { add(attributes, isExport: true) }
+    package init() {}
+
+    package init(from imports: [String] = [], to exports: [String] = []) throws(UsageError) {
+        for attributes in imports.flatMap(Self.entries) { try add(attributes, isExport: false) }
+        for attributes in exports.flatMap(Self.entries) { try add(attributes, isExport: true) }
     }
 
     /// What a BuildKit client has parsed, each with its `type`.
-    package init(clientImports: [[String: String]], exports all: [[String: String]]) {
-        for attributes in clientImports { add(attributes, isExport: false) }
-        for attributes in all { add(attributes, isExport: true) }
+    package init(clientImports: [[String: String]], exports all: [[String: String]]) throws(UsageError) {
+        for attributes in clientImports { try add(attributes, isExport: false) }
+        for attributes in all { try add(attributes, isExport: true) }
         guard let first = exports.firstIndex(where: { $0.directory != nil }), var directory = exports[first].directory
         else { return }
         // The client tells the index of a directory only where it imports that.
@@ -103,26 +113,31 @@ package struct RemoteCacheOptions: Sendable, Equatable {
         return [Dictionary(fields) { $1 }]
     }
 
-    private mutating func add(_ attributes: [String: String], isExport: Bool) {
+    private mutating func add(_ attributes: [String: String], isExport: Bool) throws(UsageError) {
         let list: WritableKeyPath<RemoteCacheOptions, [RemoteCacheAddress]> = isExport ? \.exports : \.imports
+        if let type = attributes["type"], Self.ignoredTypes.contains(type) {
+            return ignore(isExport: isExport, "weft has no cache of type \(PrintableText.quoted(type))")
+        }
+        let address: RemoteCacheAddress
+        do { address = try RemoteCacheAddress(attributes, isExport: isExport) } catch {
+            throw UsageError(Self.message(isExport: isExport, "is invalid: \(error)"))
+        }
         guard self[keyPath: list].count < Self.countMax else {
             return ignore(isExport: isExport, "a build may have \(Self.countMax)")
         }
-        do {
-            let address = try RemoteCacheAddress(attributes, isExport: isExport)
-            if !self[keyPath: list].contains(address) { self[keyPath: list].append(address) }
-            if case .registry(let repository, _) = address.place,
-                attributes["registry.insecure"].flatMap(goBool) == true
-            {
-                insecureRegistries.append(repository.registry)
-            }
-        } catch { ignore(isExport: isExport, "\(error)") }
+        if !self[keyPath: list].contains(address) { self[keyPath: list].append(address) }
+        if case .registry(let repository, _) = address.place, address.isInsecure {
+            insecureRegistries.append(repository.registry)
+        }
     }
 
     private mutating func ignore(isExport: Bool, _ reason: String) {
-        let text =
-            "\(isExport ? "--cache-to" : "--cache-from") is ignored: \(reason). Write type=registry,ref=REPO:TAG"
-            + (isExport ? ",mode=max or type=local,dest=DIRECTORY" : " or type=local,src=DIRECTORY")
+        let text = Self.message(isExport: isExport, "is ignored: \(reason)")
         if warnings.count < Self.countMax, !warnings.contains(text) { warnings.append(text) }
+    }
+
+    private static func message(isExport: Bool, _ finding: String) -> String {
+        "\(isExport ? "--cache-to" : "--cache-from") \(finding). Write type=registry,ref=REPO:TAG"
+            + (isExport ? ",mode=max or type=local,dest=DIRECTORY" : " or type=local,src=DIRECTORY")
     }
 }

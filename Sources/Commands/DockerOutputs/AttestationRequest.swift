@@ -2,7 +2,6 @@
 
 import CommandSupport
 import Dockerfiles
-import GoCompat
 import Images
 import Stages
 
@@ -39,11 +38,14 @@ struct AttestationRequest: Sendable {
     /// The same from `--attest` and its shorthands `--provenance` and `--sbom`, which are a boolean or attributes.
     init(_ flags: OutputFlags) throws(UsageError) {
         let shorthands = [("provenance", flags.provenance), ("sbom", flags.sbom)].compactMap { type, text in
-            text.map { "type=\(type)," + (goBool($0).map { "disabled=\(!$0)" } ?? $0) }
+            text.map { "type=\(type)," + (BooleanText.value($0).map { "disabled=\(!$0)" } ?? $0) }
         }
         var options: [String: String] = [:]
         for text in flags.attestations + shorthands {
-            guard let type = DockerValues.fields(text)?.last(where: { $0.key == "type" })?.value else {
+            // A misspelled boolean would otherwise be an attribute, and turn the attestation on.
+            guard let fields = DockerValues.fields(text), fields.allSatisfy({ $0.value != nil || $0.key.isEmpty }),
+                let type = fields.last(where: { $0.key == "type" })?.value
+            else {
                 throw UsageError("--attest \(text): expected type=provenance[,KEY=VALUE] or type=sbom[,KEY=VALUE]")
             }
             options["attest:" + type] = text

@@ -74,7 +74,7 @@ struct FlagAttributes {
     /// As in BuildKit, an output's empty value is true.
     mutating func takeBool(_ key: String) throws(UsageError) -> Bool? {
         guard let text = take(key) else { return nil }
-        guard let value = text.isEmpty && !isAttestation ? true : goBool(text) else {
+        guard let value = text.isEmpty && !isAttestation ? true : BooleanText.value(text) else {
             throw error("\(key)=\(text) is not a boolean: write true or false")
         }
         return value

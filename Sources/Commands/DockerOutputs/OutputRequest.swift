@@ -16,16 +16,22 @@ struct OutputRequest: Sendable {
     let build: BuildOutput.Build
 
     private static let exportersMax = 100
+    private static let multiPlatformArgument = "BUILDKIT_MULTI_PLATFORM"
 
     /// - Parameter platforms: empty for the host's own.
     init(_ flags: OutputFlags, platforms: [Platform]) throws(UsageError) {
+        let isForced = try Self.boolean(flags.multiPlatform, of: Self.multiPlatformArgument) ?? false
         build = BuildOutput.Build(
-            platforms: platforms, isMultiPlatform: platforms.count > 1 || flags.multiPlatform.flatMap(goBool) == true,
+            platforms: platforms, isMultiPlatform: platforms.count > 1 || isForced,
             attestations: try AttestationRequest(flags))
         tags = try ImageOptions.names(flags.tags, of: "--tag")
         imageIDFile = flags.imageIDFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
         metadataFile = flags.metadataFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
         metadataProvenance = flags.metadataProvenance
+        guard
+            ["", "min", "max", "disabled"].contains(flags.metadataProvenance)
+                || BooleanText.value(flags.metadataProvenance) != nil
+        else { throw UsageError("BUILDX_METADATA_PROVENANCE=\(metadataProvenance): must be min, max or disabled") }
         for text in flags.labels {
             let (key, value) = goCut(text, at: "=")
             guard !key.isEmpty else { throw UsageError("--label \(text): the label has no key: write KEY=VALUE") }
@@ -48,11 +54,10 @@ struct OutputRequest: Sendable {
         guard exporters.count <= Self.exportersMax else {
             throw UsageError("the build has \(exporters.count) outputs: give at most \(Self.exportersMax)")
         }
-        let argument = options["build-arg:BUILDKIT_MULTI_PLATFORM"].flatMap(goBool)
-        let text = argument?.description ?? options["multi-platform"] ?? ""
-        guard let isForced = text.isEmpty ? false : goBool(text) else {
-            throw UsageError("multi-platform=\(text) is not a boolean: write true or false")
-        }
+        let argument = try Self.boolean(
+            options["build-arg:" + Self.multiPlatformArgument], of: Self.multiPlatformArgument)
+        let option = try Self.boolean(options["multi-platform"], of: "multi-platform")
+        let isForced = argument ?? option ?? false
         build = BuildOutput.Build(
             platforms: platforms, isMultiPlatform: isForced || platforms.count > 1,
             attestations: try AttestationRequest(options: options))
@@ -89,6 +94,10 @@ struct OutputRequest: Sendable {
     }
 
     var streams: [StreamDestination] { outputs.compactMap(\.stream) + [imageIDFile, metadataFile].compactMap(\.self) }
+
+    private static func boolean(_ text: String?, of name: String) throws(UsageError) -> Bool? {
+        do { return try BooleanText.setting(text, of: name) } catch { throw UsageError(error.description) }
+    }
 
     /// As in buildx, `--push` and `--load` add an output only where none of their type is there.
     private static func outputs(of flags: OutputFlags, warnings: inout [String]) throws(UsageError) -> [BuildOutput] {

@@ -1,5 +1,5 @@
 // The provenance that a build's history and its metadata file have, whatever its outputs have.
-import GoCompat
+import CommandSupport
 package import Images
 
 /// It holds build arguments and labels only if the build asks for `mode=max`.
@@ -34,7 +34,7 @@ package struct RecordedProvenance: Sendable {
     ///
     /// - Parameter mode: `BUILDX_METADATA_PROVENANCE`.
     func metadata(mode: String) -> [String: CanonicalJSON] {
-        guard mode != "disabled", goBool(mode) != false else { return [:] }
+        guard mode != "disabled", BooleanText.value(mode) != false else { return [:] }
         var request = request
         request.version = .v02
         var members: [String: CanonicalJSON] = [:]

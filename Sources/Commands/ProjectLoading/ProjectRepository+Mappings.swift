@@ -33,7 +33,8 @@ extension ProjectRepository {
             repository, files: committed, commit: try mappingCommit(), changes: forbiddenChanges,
             shallowClone: policy)
         return MappingSources(
-            local, contexts: contexts, threads: threads, environment: environment, results: results,
+            local, contexts: contexts, threads: threads,
+            checksAncestry: !BooleanVariable.disableAncestryCheck.isOn(in: environment), results: results,
             secret: { try $0.bytes(environment: environment) },
             warn: warn)
     }

@@ -9,6 +9,7 @@ import FileTrees
 import FoundationEssentials
 package import Git
 import Includes
+import Linux
 import Projects
 import Reports
 import SSH
@@ -38,13 +39,17 @@ package struct ProjectRepository {
         let environment = ProcessInfo.processInfo.environment
         let repository = try repository(flags, store: store)
         let current = FilePath(FileManager.default.currentDirectoryPath)
-        // werf may have left the report, and it records none.
-        let written = flags.outputs + [flags.configRenderPath ?? "", BuildReportPath.standard]
-        let outputs = OutputFiles(written.filter { !$0.isEmpty }.map { current.pushing(FilePath($0)) }, in: repository)
-        // The loose mode reads configuration from the disk; contexts come from the commit all the same, as in werf.
-        let isChecked = !flags.dev && !flags.looseGiterminism
         // Before git looks for changes: the store may be in the project. Opening the store reports a failure.
         if let store { try? Store.makeRootIgnoredByGit(FilePath(store.backendStoragePath)) }
+        let storePath = try store.flatMap {
+            try path(ofStore: $0.backendStoragePath, in: repository, isDevelopment: flags.dev)
+        }
+        // werf may have left the report, and it records none.
+        let written = flags.outputs + [flags.configRenderPath ?? "", BuildReportPath.standard]
+        let outputs = OutputFiles(
+            written.filter { !$0.isEmpty }.map { current.pushing(FilePath($0)) }, store: storePath, in: repository)
+        // The loose mode reads configuration from the disk; contexts come from the commit all the same, as in werf.
+        let isChecked = !flags.dev && !flags.looseGiterminism
         let changes = SeenChanges(repository, outputs: outputs)
         if isChecked { try changes.ask() }
         let commit =
@@ -67,6 +72,19 @@ package struct ProjectRepository {
             repository: repository, committed: committed, changes: changes, history: history, outputs: outputs,
             isVirtualMerge: flags.virtualMerge, isDevelopment: flags.dev, forbiddenChanges: isChecked ? changes : nil)
         return (git, files, project)
+    }
+
+    /// From the top of the work tree. Nil for a store outside of it, and for one that holds the project, whose changes
+    /// must still count.
+    private static func path(ofStore store: String, in repository: Repository, isDevelopment: Bool) throws -> String? {
+        guard let root = try? Kernel.realPath(FilePath(store)) else { return nil }
+        var path = root
+        guard path.removePrefix(repository.workTree) else { return nil }
+        guard repository.projectDirectory.starts(with: root) else { return path.string }
+        guard isDevelopment else { return nil }
+        throw UsageError(
+            "the store \(root) holds the project, so --dev would put other builds' layers into images: give the store a "
+                + "directory of its own with --backend-storage-path")
     }
 
     static func repository(_ flags: ProjectOpening, store: RepoOptions? = nil) throws -> Repository {
@@ -96,7 +114,7 @@ package struct ProjectRepository {
         options.environmentName = flags.env
         options.platforms = flags.platform
         options.skipsImageSpec = flags.skipImageSpecStage
-        options.forceStaged = ["1", "true", "yes"].contains(environment["WERF_FORCE_STAGED_DOCKERFILE"] ?? "")
+        options.forceStaged = BooleanVariable.forceStaged.isOn(in: environment)
         options.homeDirectory = environment["HOME"]
         options.sha256 = { Digests.BlobDigest(of: $0).hex }
         options.templateHost = SystemTemplateHost()

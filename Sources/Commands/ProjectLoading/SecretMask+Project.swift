@@ -2,6 +2,7 @@
 import BuildInputs
 import Linux
 package import Projects
+import Registry
 package import Reports
 import Stages
 
@@ -17,10 +18,15 @@ extension SecretMask {
             }
             return try? secret.bytes(environment: environment ?? [:])
         }
-        self.init(values: values)
+        self.init(values: values + ProxyPasswords.spellings(in: images.flatMap(\.argumentEntries)))
     }
 
     private static func isRegularFile(_ path: String) -> Bool {
         (try? Kernel.status(of: Kernel.open(FileName(path), flags: Kernel.pathOnly)))?.kind == .regular
     }
+}
+
+extension ProjectImage {
+    /// The build arguments as `NAME=value`.
+    package var argumentEntries: [String] { (dockerfile?.args ?? []).map { $0.name + "=" + $0.value } }
 }

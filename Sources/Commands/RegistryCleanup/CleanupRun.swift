@@ -96,7 +96,8 @@ package struct CleanupRun: Sendable {
         -> (policy: CleanupPolicy, plan: CleanupPlan)
     {
         var inventory = try await inventory(reusing: nil)
-        let policy = try await makePolicy()
+        var policy = try await makePolicy()
+        policy.project = meta.primary.project
         if !isPurge { try policy.check(inventory, project: meta.primary.project, markerTag: meta.markerTag) }
         try await reader.resolve(policy.inUse, in: &inventory)
         let plan = policy.plan(inventory)
@@ -132,7 +133,8 @@ package struct CleanupRun: Sendable {
 
     /// The first build with --meta-repo may write its marker at any time.
     private func inventory(reusing earlier: Inventory?) async throws -> Inventory {
-        let inventory = try await reader.read(reusing: earlier)
+        var inventory = try await reader.read(reusing: earlier)
+        try await reader.readOwners(in: &inventory, project: meta.primary.project)
         try await meta.verify(among: inventory.primary.tags.keys.sorted())
         return inventory
     }

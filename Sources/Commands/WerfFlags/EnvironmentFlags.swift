@@ -1,12 +1,13 @@
 // Every flag has a form in the environment, as in werf: `WERF_` and the flag's name in capitals (Commands.md).
+import CommandSupport
 
 /// One flag's form in the environment.
 package struct EnvironmentFlag: Sendable {
     package enum Kind: Sendable {
         case text
-        /// True only for `1`, `true`, `yes`.
+        /// A boolean that is off by default.
         case isSet
-        /// False only for `0`, `false`, `no`.
+        /// A boolean that is on by default.
         case isNotCleared
         /// A family: `WERF_DEV_IGNORE_1`, `WERF_DEV_IGNORE_X`, read in the order of their names.
         case list
@@ -29,12 +30,12 @@ package struct EnvironmentFlag: Sendable {
     }
 
     /// The variable that changes the flag from its default. Of several names, the first that is not empty decides.
-    func variable(in environment: [String: String]) -> String? {
+    /// Throws for a boolean's variable that holds another word.
+    func variable(in environment: [String: String]) throws -> String? {
         if kind == .list { return members(in: environment).first }
         guard let name = names.first(where: { environment[$0]?.isEmpty == false }) else { return nil }
-        let value = environment[name, default: ""]
-        return kind == .text || (kind == .isSet ? EnvironmentFlags.isTrue(value) : EnvironmentFlags.isFalse(value))
-            ? name : nil
+        guard kind != .text else { return name }
+        return try BooleanText.parse(environment[name, default: ""], of: name) == (kind == .isSet) ? name : nil
     }
 
     /// The variables of a list, in order.
@@ -56,23 +57,17 @@ package enum EnvironmentFlags {
     /// - Parameter given: the flags of the command line. They replace their variables, except that lists are joined.
     package static func arguments(
         of flags: [EnvironmentFlag], in environment: [String: String], given: Set<String>
-    ) -> [String] {
-        flags.flatMap { flag -> [String] in
+    ) throws -> [String] {
+        try flags.flatMap { flag -> [String] in
             if flag.kind == .list {
                 // WERF_EXPORT_ADD_LABEL_SEPARATOR is another flag's, and no member of WERF_EXPORT_ADD_LABEL_*.
                 let members = flag.members(in: environment).filter { name in !flags.contains { $0.names.contains(name) }
                 }
                 return members.map { flag.flag + "=" + environment[$0, default: ""] }
             }
-            guard let name = flag.variable(in: environment), !given.contains(flag.flag) else { return [] }
+            guard !given.contains(flag.flag), let name = try flag.variable(in: environment) else { return [] }
             if flag.kind == .text { return [flag.flag + "=" + environment[name, default: ""]] }
             return [flag.kind == .isSet ? flag.flag : "--no-" + flag.flag.dropFirst(2)]
         }
     }
-
-    /// What sets a flag that is off by default; nothing else does, in whatever case.
-    package static func isTrue(_ value: String) -> Bool { ["1", "true", "yes"].contains(value) }
-
-    /// What clears a flag that is on by default.
-    static func isFalse(_ value: String) -> Bool { ["0", "false", "no"].contains(value) }
 }

@@ -14,9 +14,6 @@ package struct FlagResolver {
     private let declared: [EnvironmentFlag]
     private let environment: [String: String]
 
-    /// Booleans that some commands have without a variable. They take `=true` and `=false` too.
-    private static let booleans: Set<String> = ["--json", "--final-images-only", "--shell", "--bash"]
-
     /// - Parameter declared: the command's flags that have variables.
     package init(_ command: WerfCommands, declared: [EnvironmentFlag], environment: [String: String]) {
         self.command = command
@@ -49,7 +46,7 @@ package struct FlagResolver {
     package func resolve(_ arguments: [String]) throws -> Outcome {
         let items = try WrittenFlags(arguments, lookUp: flag(named:)).items
         let given = Set(items.filter { $0.value != "" }.compactMap(\.flag?.name))
-        var outcome = Outcome(arguments: EnvironmentFlags.arguments(of: declared, in: environment, given: given))
+        var outcome = Outcome(arguments: try EnvironmentFlags.arguments(of: declared, in: environment, given: given))
         if isFinalByDefault(items, given) { outcome.arguments.append("--final-images-only") }
         for item in items { try add(item, to: &outcome, given) }
         let ignored = try checkVariables(given)
@@ -65,7 +62,6 @@ package struct FlagResolver {
             ?? rows.first { row in row.treatment == .works && declared.contains { $0.flag == row.name } }
             ?? declared.first { $0.flag == name }.map { WerfFlag(name, $0.kind) }
             ?? rows.first(where: \.isGlobal)
-            ?? (Self.booleans.contains(name) ? WerfFlag(name, .isSet) : nil)
     }
 
     /// A command that declares a flag which it ignores or refuses says so itself.
@@ -78,7 +74,7 @@ package struct FlagResolver {
         guard !item.words.isEmpty else {
             // In werf an empty flag clears its variable; releases of weft took the variable.
             guard flag.kind == .text, !given.contains(flag.name),
-                let variable = declared.first(where: { $0.flag == flag.name })?.variable(in: environment)
+                let variable = try declared.first(where: { $0.flag == flag.name })?.variable(in: environment)
             else { return }
             return outcome.warnings.append("\(flag.name) is empty, so \(variable) applies; unset it for the default")
         }
@@ -98,13 +94,15 @@ package struct FlagResolver {
     private func checkVariables(_ given: Set<String>) throws -> [String] {
         let names = environment.filter { $0.key.hasPrefix("WERF_") && !$0.value.isEmpty }.keys
         guard !names.isEmpty else { return [] }
+        // Only commands that read a project have a use for these.
+        if declared.contains(where: { $0.flag == "--config" }) { try BooleanVariable.checkAll(in: environment) }
         var ignored = names.filter { name in
             !command.isDisjoint(with: .building) && WerfFlagTable.ignoredVariables.contains { name.hasPrefix($0) }
                 && !declared.contains { $0.names.contains(name) }
         }
         for flag in WerfFlagTable.rows where flag.treatment != .works || !flag.values.isEmpty {
-            guard !flag.commands.isDisjoint(with: command), !given.contains(flag.name),
-                let variable = flag.environment.variable(in: environment), applies(flag)
+            guard !flag.commands.isDisjoint(with: command), !given.contains(flag.name), applies(flag),
+                let variable = try flag.environment.variable(in: environment)
             else { continue }
             switch flag.treatment {
             case .works: try Self.check(environment[variable], of: flag, source: variable + ": ")
@@ -128,7 +126,7 @@ package struct FlagResolver {
     private func isFinalByDefault(_ items: [WrittenFlags.Item], _ given: Set<String>) -> Bool {
         guard [.build, .configList].contains(command), !given.contains("--final-images-only") else { return false }
         let written = items.last { $0.flag?.name == "--werf-version" && $0.value != "" }?.value
-        let isCleared = command == .build && EnvironmentFlags.isFalse(environment["WERF_FINAL_IMAGES_ONLY"] ?? "")
+        let isCleared = command == .build && BooleanText.value(environment["WERF_FINAL_IMAGES_ONLY"] ?? "") == false
         return written ?? environment["WEFT_WERF_VERSION"] == "3" && !isCleared
     }
 }

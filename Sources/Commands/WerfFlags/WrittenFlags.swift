@@ -1,6 +1,5 @@
 // Splits a command's arguments as werf's parser (pflag) does, and respells them for ArgumentParser.
 import CommandSupport
-import GoCompat
 
 struct WrittenFlags {
     struct Item {
@@ -39,10 +38,9 @@ struct WrittenFlags {
         let (name, value) = Self.split(word)
         if let flag = lookUp(name) {
             if flag.kind.takesValue { return try readValue(of: flag, joined: value) }
-            if value == nil { return set(flag, true) }
-            if word.contains("="), let isOn = value.flatMap({ goBool($0) }) { return set(flag, isOn) }
-            // The parser does not know the flag. Releases took `--log-project-dir=yes`.
-            if flag.treatment != .works { return set(flag, true) }
+            guard let value else { return set(flag, true) }
+            // Without `=`, the word is a group of short flags, which the parser reads.
+            if word.contains("=") { return set(flag, try BooleanText.parse(value, of: name)) }
         } else if word.hasPrefix("--no-"), let flag = lookUp("--" + word.dropFirst(5)), flag.kind == .isNotCleared {
             return set(flag, false)
         }

@@ -3,6 +3,9 @@ import Linux
 package import SystemPackage
 
 extension Store {
+    /// The stores of all releases have these directories at their root, so a directory with all of them counts as one.
+    package static let identifyingDirectories = ["layers", "blobs", "steps", "repos", "run", "trash"]
+
     /// Creates the directory and its parents; false when it exists.
     @discardableResult
     static func makeRoot(_ root: FilePath) throws(StoreError) -> Bool {
@@ -11,12 +14,13 @@ extension Store {
         }
     }
 
-    /// For a store that may be inside a project, where its files would count as uncommitted changes. A directory that exists
-    /// is left alone: it may hold the user's files.
+    /// For a store that may be inside a project, where its files would count as uncommitted changes. A directory that has
+    /// entries is left alone: they may be the user's files.
     package static func makeRootIgnoredByGit(_ root: FilePath) throws(StoreError) {
-        guard try makeRoot(root) else { return }
+        guard try makeRoot(root) || Disk.entries(of: root).isEmpty else { return }
         let file = root.appending(".gitignore")
-        try Disk.write(Array("*\n".utf8), to: file)
+        // Another process may have found the same directory empty.
+        do { try Disk.write(Array("*\n".utf8), to: file) } catch { if Disk.status(file) == nil { throw error } }
         try Disk.sync(file)
     }
 

@@ -86,6 +86,7 @@ package struct AddedFiles: Sendable {
             case .special(let kind): throw FileTreeError.specialFile(path: GoPath.text(path), kind: kind)
             case .directory:
                 let folder = try path.isEmpty ? open() : root.folder(path)
+                if hasher.skipsFolder?(PathBytes(folder.path.utf8)) == true { continue }
                 let top = try hasher.walk(folder, reading.below(path), .names)
                 add(top, below: path, to: &found)
             case .file, .link:

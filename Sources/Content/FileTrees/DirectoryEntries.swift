@@ -15,6 +15,8 @@ struct DirectoryEntries {
     /// The folder's path, for messages.
     private let path: String
     private let filter: Filter?
+    /// Gets the name of each folder that the filter accepts.
+    var skipsFolder: ((PathBytes) -> Bool)?
 
     /// Whether an entry is listed.
     typealias Filter = (_ name: PathBytes, _ isDirectory: Bool) -> Bool
@@ -75,7 +77,7 @@ struct DirectoryEntries {
         if let filter, !filter(name, kind == .directory) { return nil }
         switch DiskStatus.Kind(kind) {
         case .file: return .file
-        case .directory: return .folder
+        case .directory: return skipsFolder?(name) == true ? nil : .folder
         case .link: return .link
         case .special(let kind):
             guard filter != nil else { throw .specialFile(path: full(name), kind: kind) }

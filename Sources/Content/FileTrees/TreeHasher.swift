@@ -11,6 +11,8 @@ package struct TreeHasher: Sendable {
     private let threadCount: Int
     package let index: FileIndex?
     private let progress: HashProgress?
+    /// Walks neither list nor enter a folder for which this is true. It gets the root's path joined with the folder's.
+    package var skipsFolder: (@Sendable (PathBytes) -> Bool)?
 
     /// `threadCount`: usable cores are best for what is in memory.
     package init(threadCount: Int = 1, index: FileIndex? = nil, progress: HashProgress? = nil) {
@@ -48,7 +50,8 @@ package struct TreeHasher: Sendable {
         let snapshot = reading.isSomethingRead ? index?.snapshot() : nil
         let threads = name == nil ? threadCount : 1
         let walk = TreeWalk(
-            root, reading, order, only: name, matcher: matcher, threadCount: threads, index: snapshot,
+            root, reading, order, only: name, matcher: matcher, skipsFolder: skipsFolder, threadCount: threads,
+            index: snapshot,
             progress: progress)
         defer { if let snapshot { index?.remember(walk.read, since: snapshot) } }
         try walk.run()

@@ -77,6 +77,8 @@ final class TreeWalk: Sendable {
     private let only: PathBytes?
     /// What it rejects is neither entered nor read; nil accepts everything.
     private let matcher: (any PathMatcher)?
+    /// As `TreeHasher.skipsFolder`.
+    private let skipsFolder: (@Sendable (PathBytes) -> Bool)?
     private let reading: Reading
     private let order: WalkedDirectory.Order
     private let threadCount: Int
@@ -91,11 +93,13 @@ final class TreeWalk: Sendable {
 
     init(
         _ root: consuming DiskDirectory, _ reading: Reading, _ order: WalkedDirectory.Order, only: PathBytes?,
-        matcher: (any PathMatcher)?, threadCount: Int, index: FileIndex.Snapshot?, progress: HashProgress?
+        matcher: (any PathMatcher)?, skipsFolder: (@Sendable (PathBytes) -> Bool)?, threadCount: Int,
+        index: FileIndex.Snapshot?, progress: HashProgress?
     ) {
         self.root = root
         self.only = only
         self.matcher = matcher
+        self.skipsFolder = skipsFolder
         self.reading = reading
         self.order = order
         self.threadCount = threadCount
@@ -139,6 +143,10 @@ final class TreeWalk: Sendable {
         let text = path(folder.path)
         let handle = try root.handle(ofFolder: folder.path)
         var listing = DirectoryEntries(of: handle, path: text, filter: filter(in: folder.path))
+        if let skipsFolder {
+            let parent = PathBytes(root.path.utf8) + [GoPath.slash] + folder.path + [GoPath.slash]
+            listing.skipsFolder = { skipsFolder(parent + $0) }
+        }
         if let only { try listing.add(only, 0, kind: nil) } else { try listing.read(directories) }
         try count(listing)
         guard listing.folders.isEmpty || folder.depth + 1 < FileTree.depthMax else {

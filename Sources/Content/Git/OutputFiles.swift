@@ -18,13 +18,15 @@ package struct OutputFiles: Sendable {
     /// From the top of the work tree. A directory stands for all that it holds.
     private(set) var paths: [String] = []
 
-    /// - Parameter declared: absolute paths, which may be anywhere and need not exist.
-    package init(_ declared: [FilePath], in repository: Repository) {
+    /// - Parameters:
+    ///   - declared: absolute paths, which may be anywhere and need not exist.
+    ///   - store: the command's store, from the top of the work tree. It is never listed.
+    package init(_ declared: [FilePath], store: String? = nil, in repository: Repository) {
         self.repository = repository
         self.declared = declared
         let own = inWorkTree()
         for path in own { before[path] = identity(of: path) }
-        paths = Set(own + listed().keys).sorted()
+        paths = Set(own + listed().keys + [store].compactMap(\.self)).sorted()
     }
 
     /// Lists what this command wrote. A git directory that can't be written is no error.

@@ -2,6 +2,7 @@
 import BlobStore
 import Fetching
 import Linux
+import Registry
 import Reports
 import Sandbox
 import Stages
@@ -65,7 +66,8 @@ struct RunStep {
         let runtime = try await runner.warmRuntime()
         let agents = try StepAgents(work.mounts, inputs: runner.inputs, place: place)
         agents.add(to: &request)
-        let lines = OutputLines(title: order.title, secrets: mounts.secrets, report: report)
+        let hidden = mounts.secrets + ProxyPasswords.spellings(in: request.environment)
+        let lines = OutputLines(title: order.title, secrets: hidden, report: report)
         // The last output of a step that was stopped shows where it hung.
         defer { lines.finish() }
         // The network is taken last, because mounts may wait for other steps.

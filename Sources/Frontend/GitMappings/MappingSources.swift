@@ -51,7 +51,7 @@ package final class MappingSources: GitSources {
 
     /// - Parameter secret: reads the password of a remote.
     package init(
-        _ local: Local, contexts: GitContexts, threads: BlockingThreads, environment: [String: String],
+        _ local: Local, contexts: GitContexts, threads: BlockingThreads, checksAncestry: Bool,
         results: StoredTexts? = nil,
         secret: @escaping @Sendable (Secret) throws -> [UInt8], warn: @escaping @Sendable (String) -> Void
     ) {
@@ -61,7 +61,7 @@ package final class MappingSources: GitSources {
         self.warn = warn
         self.contexts = contexts
         self.results = results
-        checksAncestry = environment["WERF_DISABLE_GIT_COMMIT_ANCESTRY_CHECK"].flatMap(goBool) != true
+        self.checksAncestry = checksAncestry
     }
 
     package func open(_ mapping: GitMapping) async throws -> any MappedFiles {

@@ -89,6 +89,12 @@ extension KubernetesConfigs {
         if let only = options.scanContextOnly.first(where: { $0 != Self.podContext }) {
             throw KubernetesError("there is no kubeconfig with the context \"\(only)\"")
         }
+        // They may be meant for another cluster, whose images a scan of this one would not keep.
+        guard options.kubeToken == nil, options.kubeTokenPath == nil, options.kubeCAData == nil else {
+            throw KubernetesError(
+                "--kube-token, --kube-token-path or --kube-ca-data (or its WERF_ variable) is set, but names no cluster: "
+                    + "add --kube-api-server or a kubeconfig, or remove it to scan this pod's cluster")
+        }
         var target = ScanTarget(
             context: Self.podContext, origin: "the pod's service account", cluster: cluster, user: user)
         if options.scanContextNamespaceOnly { target.namespace = try podNamespace() }

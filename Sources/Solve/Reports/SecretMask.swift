@@ -21,10 +21,26 @@ package struct SecretMask: Sendable {
     }
 
     package func masked(_ text: String) -> String {
-        var text = text
         if !shortValues.isEmpty, shortValues.contains(Array(text.utf8)) { return Self.stars }
-        if !values.isEmpty { text = String(decoding: hidingValues(in: Array(text.utf8)), as: UTF8.self) }
+        let text = hidingValues(in: text)
         return text.utf8.contains(UInt8(ascii: "@")) ? Self.withoutCredentials(text) : text
+    }
+
+    package func hidingValues(in text: String) -> String {
+        values.isEmpty ? text : String(decoding: hidingValues(in: Array(text.utf8)), as: UTF8.self)
+    }
+
+    /// Hides the values in the texts that come from programs and errors.
+    package func hidingValues(in event: BuildEvent) -> BuildEvent {
+        switch event {
+        case .stageOutput(let title, let line, let isError):
+            .stageOutput(title, line: hidingValues(in: line), isError: isError)
+        case .stageProgress(let title, let line): .stageProgress(title, line: hidingValues(in: line))
+        case .stageFailed(let title, let message): .stageFailed(title, message: hidingValues(in: message))
+        case .warning(let text): .warning(hidingValues(in: text))
+        case .detail(let text): .detail(hidingValues(in: text))
+        default: event
+        }
     }
 
     /// Values that overlap are hidden as one.

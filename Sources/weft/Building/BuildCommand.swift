@@ -77,13 +77,13 @@ struct BuildCommand: AsyncParsableCommand {
             outcome = result.outcome
             records = result.records
         } catch {
-            console.end(failure: "\(error)")
+            console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
             await environment.close()
             try trace?.write()
             throw ExitCode(1)
         }
         let doubt = outcome.errorMessage ?? Self.doubt(of: outcome)
-        console.end(failure: doubt)
+        console.end(failure: doubt.map(environment.hidingProxyPasswords))
         await environment.close()
         try trace?.write()
         Ending.keep(opened, environment, outcome)

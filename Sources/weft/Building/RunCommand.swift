@@ -84,7 +84,7 @@ struct RunCommand: AsyncParsableCommand {
             built = try result.value()
             records = result.records
         } catch {
-            console.end(failure: "\(error)")
+            console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
             await environment.close()
             throw ExitCode(1)
         }

@@ -4,9 +4,10 @@ import ImageCommands
 
 struct PurgeCommand: AsyncParsableCommand, EnvironmentCommand {
     static let configuration = CommandConfiguration(
-        commandName: "purge", abstract: "Delete all stages of a repo, with their custom tags and service tags.",
+        commandName: "purge", abstract: "Delete the project's stages from a repo, with their custom and service tags.",
         discussion: """
-            Images that Kubernetes uses are deleted too. Tags that werf and weft did not write stay, with their images.
+            Images that Kubernetes uses are deleted too. Other projects' images stay, and so do tags that werf and \
+            weft did not write, with their images.
 
             EXAMPLES
               weft purge --repo r.example.com/shop --dry-run

@@ -14,5 +14,10 @@ struct CacheFlags: ParsableArguments {
                 + "Dockerfile stages, and cache mounts; may be repeated.", valueName: "cache"))
     var cacheTo: [String] = []
 
-    var options: RemoteCacheOptions { RemoteCacheOptions(from: cacheFrom, to: cacheTo) }
+    /// `validate` has refused the values that this would leave out.
+    var options: RemoteCacheOptions { (try? RemoteCacheOptions(from: cacheFrom, to: cacheTo)) ?? RemoteCacheOptions() }
+
+    func validate() throws {
+        do { _ = try RemoteCacheOptions(from: cacheFrom, to: cacheTo) } catch { throw ValidationError("\(error)") }
+    }
 }

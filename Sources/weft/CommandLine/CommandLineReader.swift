@@ -36,6 +36,16 @@ struct CommandLineReader {
         return outcome
     }
 
+    /// Parses what `read` gave.
+    static func parse(_ arguments: [String]) throws -> any ParsableCommand {
+        do { return try Weft.parseAsRoot(arguments) } catch {
+            guard arguments.contains(where: { $0.contains("=") }) else { throw error }
+            let respelled = try BooleanFlags(of: command(arguments).0).respelled(arguments)
+            guard respelled != arguments else { throw error }
+            return try Weft.parseAsRoot(respelled)
+        }
+    }
+
     /// What stands behind `--` is a container's.
     static func asksForHelp(_ arguments: [String]) -> Bool {
         arguments.prefix { $0 != "--" }.contains { ["--help", "-h", "--version"].contains($0) }

@@ -40,7 +40,7 @@ final class Console: Sendable {
     init(_ flags: LogFlags, isResult: Bool = true, showsCacheHits: Bool = false, isForDocker: Bool = false) throws {
         output = isResult ? STDOUT_FILENO : STDERR_FILENO
         let isTerminal = isatty(output) == 1
-        let colours = try Self.colours(flags.logColorMode, isTerminal: isTerminal)
+        let colours = Self.colours(flags.logColorMode, isTerminal: isTerminal)
         let size = Self.terminalSize(output)
         var options = LogOptions()
         options.level = Self.level(flags)
@@ -141,13 +141,8 @@ final class Console: Sendable {
         }
     }
 
-    private static func colours(_ mode: String, isTerminal: Bool) throws -> Bool {
-        switch mode {
-        case "on": return true
-        case "off": return false
-        case "auto": return isTerminal && (ProcessInfo.processInfo.environment["NO_COLOR"] ?? "").isEmpty
-        default: throw UsageError("--log-color-mode=\(mode): must be auto, on or off")
-        }
+    private static func colours(_ mode: String, isTerminal: Bool) -> Bool {
+        mode == "auto" ? isTerminal && (ProcessInfo.processInfo.environment["NO_COLOR"] ?? "").isEmpty : mode == "on"
     }
 
     /// RFC 3339 in UTC, as werf's --log-time has it.

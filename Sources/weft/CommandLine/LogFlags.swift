@@ -25,6 +25,12 @@ struct LogFlags: ParsableArguments {
     @Flag(help: "Prefix every line with the time.")
     var logTime = false
 
+    func validate() throws {
+        guard ["auto", "on", "off"].contains(logColorMode) else {
+            throw ValidationError("--log-color-mode=\(logColorMode): must be auto, on or off")
+        }
+    }
+
     /// -1 is werf's spelling of the default.
     var width: Int? { logTerminalWidth == -1 ? nil : logTerminalWidth }
 

@@ -67,7 +67,7 @@ struct HelmCommand: AsyncParsableCommand {
                 project: opened.project.name, environment: project.env, namespace: namespace, commit: opened.commitFacts
             )
             let environment = ProcessInfo.processInfo.environment
-            values.hasGlobal = !EnvironmentFlags.isTrue(environment["WERF_EXPERIMENT_NO_GLOBAL_SERVICE_VALUES"] ?? "")
+            values.hasGlobal = !BooleanVariable.noGlobalServiceValues.isOn(in: environment)
             if chart.setDockerConfigJsonValue {
                 let directory = DockerConfigDirectory(repo.dockerConfig, environment: environment)
                 values.dockerConfig = try directory.content()
@@ -126,7 +126,7 @@ struct HelmCommand: AsyncParsableCommand {
                 await environment.close()
                 return result.records
             } catch {
-                console.end(failure: "\(error)")
+                console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
                 await environment.close()
                 throw ExitCode(1)
             }

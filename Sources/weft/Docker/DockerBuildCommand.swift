@@ -108,7 +108,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
             await environment.close()
             return value
         } catch {
-            console.end(failure: "\(error)")
+            console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
             await environment.close()
             throw ExitCode(1)
         }

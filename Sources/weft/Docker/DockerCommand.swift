@@ -15,7 +15,7 @@ struct DockerCommand: ParsableCommand {
     static func read(_ arguments: [String], environment: [String: String]) throws -> FlagResolver.Outcome? {
         if arguments.starts(with: ["docker", "serve"]) {
             let given = Set(arguments.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) })
-            let inherited = EnvironmentFlags.arguments(
+            let inherited = try EnvironmentFlags.arguments(
                 of: DockerHostFlags.environment.filter { $0.flag != "--docker-config" }, in: environment, given: given)
             return FlagResolver.Outcome(arguments: arguments.prefix(2) + inherited + arguments.dropFirst(2))
         }
@@ -23,7 +23,7 @@ struct DockerCommand: ParsableCommand {
             let path = buildPaths.first(where: { arguments.dropFirst().starts(with: $0) })
         else { return nil }
         let written = try DockerArguments(Array(arguments.dropFirst(1 + path.count)))
-        let inherited = EnvironmentFlags.arguments(
+        let inherited = try EnvironmentFlags.arguments(
             of: DockerHostFlags.environment, in: environment, given: written.given)
         var outcome = FlagResolver.Outcome(arguments: ["docker", "build"] + inherited + written.canonical)
         outcome.warnings = written.warnings

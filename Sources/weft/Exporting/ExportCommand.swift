@@ -81,7 +81,7 @@ struct ExportCommand: AsyncParsableCommand {
             if let reportPath { try ReportFile.write(records, to: reportPath) }
             if !log.logQuiet { for line in summary { Output.line(line) } }
         } catch {
-            console.end(failure: "\(error)")
+            console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
             await environment.close()
             throw ExitCode(1)
         }

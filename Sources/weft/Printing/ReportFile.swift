@@ -13,8 +13,8 @@ enum ReportFile {
             switch path.format {
             case .json:
                 BuildReport.json(
-                    records, isInContainer: environment["WERF_CONTAINERIZED"] == "yes",
-                    isByPlatform: environment["WERF_ENABLE_REPORT_BY_PLATFORM"] == "1")
+                    records, isInContainer: BooleanVariable.containerized.isOn(in: environment),
+                    isByPlatform: BooleanVariable.reportByPlatform.isOn(in: environment))
             case .env: BuildReport.env(records)
             }
         do { try AtomicFile.writeReadableByAll(bytes, to: FilePath(path.path)) } catch {

@@ -31,14 +31,16 @@ CHAIN = f'{step("deps")}COPY source /\n{step("app", "cat /deps /source > /seen")
 
 
 @slow
-def test_other_types_and_malformed_values_are_ignored(world):
+def test_other_types_are_ignored_and_malformed_values_refused(world):
     builder = Builder(world)
     directory, cache = builder.directory('FROM scratch\nCOPY Dockerfile /\n'), RegistryCache(builder.registry)
-    for flag in ('--cache-from=type=gha', '--cache-to=type=s3', '--cache-from=type=azblob', '--cache-to=type=inline',
-                 '--cache-from=type=registry', '--cache-to=type=local', f'--cache-to={builder.registry.host}/UPPER',
-                 f'{cache.write_min},mode=most'):
+    for flag in ('--cache-from=type=gha', '--cache-to=type=s3', '--cache-from=type=azblob', '--cache-to=type=inline'):
         run = build(builder, directory, flag, runs='', warns=[IGNORED])
         assert 'type=registry' in run.errors, run
+    for flag in ('--cache-from=type=registry', '--cache-to=type=local', f'--cache-to={builder.registry.host}/UPPER',
+                 f'{cache.write_min},mode=most'):
+        run = builder.run(directory, flag)
+        assert run.code == 64 and 'is invalid' in run.errors and 'type=registry' in run.errors, run
     assert not cache.tags()
 
 

@@ -386,10 +386,11 @@ def test_the_wrong_repo_or_project(world):
     shop.refuses(blog, final, project=other, says=['final has stages of the project "shop"'])
     assert shop.stages('final') == {main} and len(shop.stages('blog')) == 1
 
-    # A renamed project has the history of its stages.
-    abandoned(shop)
+    # A renamed project cleans its old stages under its old name.
+    old = abandoned(shop)
     shop.commit({'werf.yaml': config().replace('shop', 'store')})
-    shop.cleanup(final)
+    assert items(shop.cleanup(final), 'kept') == {main: 'other project', old: 'other project'}
+    shop.cleanup(final, '--project-name=shop')
     assert shop.stages() == shop.stages('final') == {main}
 
 

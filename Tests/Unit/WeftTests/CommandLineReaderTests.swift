@@ -189,7 +189,7 @@ import Testing
         ("--dev --dev=F", ""), ("--dev=false --dev", "--dev"), ("--parallel=false", "--no-parallel"),
         ("--parallel=0 --parallel=TRUE", "--parallel"), ("-p=false", "--no-parallel"),
         ("--log-pretty=false", "--no-log-pretty"), ("--require-built-images=true", "--check-built-images"),
-        ("-Z=0", ""), ("--follow=false", ""), ("--dev=maybe", "--dev=maybe"), ("--env=true", "--env=true"),
+        ("-Z=0", ""), ("--follow=false", ""), ("--dev=Yes", "--dev"), ("--env=true", "--env=true"),
         ("--repo=1", "--repo=1"), ("--log-project-dir=yes", ""), ("-- --dev=true", "-- --dev=true"),
     ])
     func `a boolean may have its value`(written: String, meant: String) throws {
@@ -200,9 +200,27 @@ import Testing
         let environment = ["WERF_DEV": "1", "WERF_CHECK_BUILT_IMAGES": "1", "WERF_PARALLEL": "0"]
         let line = "build --dev=false --require-built-images=false --parallel=true"
         #expect(try read(line, environment).arguments == ["build", "--parallel"])
-        let list = try read("config list --final-images-only=true --json=0")
+        let list = try read("config list --final-images-only=true")
         #expect(list.arguments == ["config", "list", "--final-images-only"])
         #expect(failure("build --follow=true").hasPrefix("--follow is a flag of werf"))
+    }
+
+    @Test(arguments: [
+        ("--json=On", "--json"), ("--json --json=0", ""), ("--json=no --json", "--json"),
+        ("-- --json=1", "-- --json=1"),
+        ("--no-log-pretty --log-pretty=y", "--log-pretty"), ("--log-pretty=n", "--no-log-pretty"),
+        ("--env=1", "--env=1"),
+    ])
+    func `any flag without a value takes a boolean`(written: String, meant: String) throws {
+        let words = try BooleanFlags(of: ConfigCommand.Graph.self).respelled(
+            written.split(separator: " ").map(String.init))
+        #expect(words.joined(separator: " ") == meant)
+    }
+
+    @Test func `the parser gets such a flag respelled`() throws {
+        for (word, isOn) in [("--json=TRUE", true), ("--json=0", false)] {
+            #expect((try CommandLineReader.parse(["config", "graph", word]) as? ConfigCommand.Graph)?.json == isOn)
+        }
     }
 
     @Test func `a project's name may come from the environment`() throws {

@@ -19,7 +19,8 @@ import Testing
         "ci-env": ["gitlab"], "slugify": ["--format=tag", "text"],
     ]
     private static let values = [
-        "--filter": "source=a", "--backend-network": "host", "--format": "ns", "--docker-options": "--user=7",
+        "--log-color-mode": "off", "--filter": "source=a", "--backend-network": "host", "--format": "ns",
+        "--docker-options": "--user=7",
     ]
     /// `synchronization` parses these, and warns or refuses when it runs (werf_flags.py).
     private static let reportedLater = [

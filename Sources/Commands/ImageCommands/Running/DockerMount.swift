@@ -54,7 +54,7 @@ package struct DockerMount: Sendable, Equatable {
             case (_, "type"), (_, "consistency"): break
             case (_, "target"), (_, "dst"), (_, "destination"): target = value ?? ""
             case (_, "readonly"), (_, "ro"):
-                isReadOnly = try option.value("\(key)=true or \(key)=false") { _ in goBool(value ?? "true") }
+                isReadOnly = try option.value("\(key)=true or \(key)=false") { _ in BooleanText.value(value ?? "true") }
             case ("bind", "source"), ("bind", "src"): path = value ?? ""
             case ("bind", "bind-propagation") where value == "private" || value == "rprivate": break
             case ("tmpfs", "tmpfs-size"): size = try bytes(value, option)

@@ -60,7 +60,7 @@ struct DockerOption {
         return value
     }
 
-    func isOn() throws -> Bool { try value("true or false", goBool) }
+    func isOn() throws -> Bool { try value("true or false", BooleanText.value) }
 
     func invalid(_ reason: String) -> UsageError {
         UsageError("--docker-options: \(spelling) \(given ?? ""): \(reason)")

@@ -1,7 +1,6 @@
 // The images that clusters use, by repository.
 import Digests
 package import Images
-import Solver
 
 package struct ImagesInUse: Sendable {
     /// Each tag and digest with the first user that was inserted for it.
@@ -26,13 +25,13 @@ package struct ImagesInUse: Sendable {
         }
     }
 
-    /// A cluster may pull through a mirror, a proxy or another name of the host. Digests and stage tags are unique, so they
-    /// count for every name whose path ends with the repository's.
+    /// A cluster may pull through a mirror, a proxy or another name of the host. So tags and digests count for every name
+    /// whose path ends with the repository's. A namesake in another registry then keeps an image too many.
     subscript(repository: RepositoryName) -> Uses {
         var all = uses[repository] ?? Uses()
         let aliases = uses.filter { $0.key != repository && "/\($0.key.path)".hasSuffix("/" + repository.path) }
         for (_, alias) in aliases.sorted(by: { $0.key.description < $1.key.description }) {
-            all.tags.merge(alias.tags.filter { TagListing.isStageOrIndex($0.key) }) { first, _ in first }
+            all.tags.merge(alias.tags) { first, _ in first }
             all.digests.merge(alias.digests) { first, _ in first }
         }
         return all

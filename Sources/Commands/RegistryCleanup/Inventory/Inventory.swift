@@ -54,6 +54,14 @@ package struct TaggedManifest: Hashable, Sendable {
         self.created = created
         self.labels = labels.filter { CleanupLabel.isNeeded($0.key) }
     }
+
+    /// The project that wrote the tag, unless that is `project` or unknown. Other images only inherit the label.
+    func owner(otherThan project: String?) -> String? {
+        guard kind != .other, let project, let owner = labels[StageLabel.projectName], owner != project else {
+            return nil
+        }
+        return owner
+    }
 }
 
 package struct RepoInventory: Sendable {

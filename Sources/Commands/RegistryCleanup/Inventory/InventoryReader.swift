@@ -198,7 +198,7 @@ package struct InventoryReader: Sendable {
         }
     }
 
-    private static func isUnreadable(_ error: any Error) -> Bool {
+    static func isUnreadable(_ error: any Error) -> Bool {
         error is ImageError || (error as? RegistryError).map { $0.isBroken || $0.isNotFound } == true
     }
 }

@@ -8,6 +8,8 @@ import Stages
 package struct CleanupPolicy: Sendable {
     /// Unix milliseconds.
     package var now: Int64
+    /// What another project wrote stays. Nil takes every tag for the project's own.
+    package var project: String?
     /// Nil: no `meta-` tag protects anything, and all of them go.
     package var git: GitPolicy?
     /// Those of werf.yaml; the repo's managed images count too.
@@ -42,6 +44,8 @@ package struct CleanupPolicy: Sendable {
                 primary.keepUnlessRejected(stage, .concurrentBuild)
             }
         }
+        let usedByOthers = stagesOfOtherProjects(inventory)
+        for (stage, reason) in usedByOthers { primary.keepUnlessRejected(stage, reason) }
         keepForeignTags(&primary, repos.primary, earlier)
 
         var retentions = [repos.primary: primary]
@@ -52,6 +56,7 @@ package struct CleanupPolicy: Sendable {
             for (stage, reference) in byGit where isFinal && !primary.keeps(stage) {
                 copies.keep(stage, .gitPolicy(reference))
             }
+            for (stage, reason) in usedByOthers where isFinal && !primary.keeps(stage) { copies.keep(stage, reason) }
             for (tag, manifest) in copies.repo.tags.sorted(by: { $0.key < $1.key }) {
                 if !manifest.kind.isStageOrIndex {
                     if !repos.hasServiceTags(repository), manifest.kind != .other { copies.keep(tag, .needed) }
@@ -108,14 +113,24 @@ package struct CleanupPolicy: Sendable {
         }
     }
 
-    /// A record of an unknown image, or of a stage that is rejected or missing in the primary repo, takes no place among the
-    /// last ones.
+    /// The stages that another project's service tags name. A build reuses a stage whichever project made it.
+    private func stagesOfOtherProjects(_ inventory: Inventory) -> [(stage: String, reason: KeepReason)] {
+        inventory.serviceTags.compactMap { _, _, manifest -> (stage: String, reason: KeepReason)? in
+            guard let owner = manifest.owner(otherThan: project) else { return nil }
+            if case .imageMetadata(let record) = manifest.kind { return (record.stage, .otherProject(owner)) }
+            return manifest.labels[CleanupLabel.stage].map { ($0, .otherProject(owner)) }
+        }.sorted { ($0.stage, $0.reason.detail) < ($1.stage, $1.reason.detail) }
+    }
+
+    /// A record of another project, of an unknown image, or of a stage that is rejected or missing in the primary repo,
+    /// takes no place among the last ones.
     private func keptRecords(_ inventory: Inventory, rejected: Set<String>) -> [TagKind.ImageMetadata: String] {
         let images = Set(inventory.managedImages.union(imageNames).map(ServiceTags.metadataID))
         let stages = inventory.primary.tags
         let finalStages = inventory.repos.final.map { inventory[$0].tags } ?? [:]
         var records: Set<TagKind.ImageMetadata> = []
-        for case .imageMetadata(let record) in inventory.serviceTags.map(\.manifest.kind)
+        let own = inventory.serviceTags.filter { $0.manifest.owner(otherThan: project) == nil }
+        for case .imageMetadata(let record) in own.map(\.manifest.kind)
         where images.contains(record.imageID) && (stages[record.stage] ?? finalStages[record.stage]) != nil {
             records.insert(record)
         }
@@ -191,8 +206,10 @@ package struct CleanupPolicy: Sendable {
     private func keepForeignTags(
         _ retention: inout Retention, _ repository: RepositoryName, _ earlier: CleanupPlan?
     ) {
-        retention.close()
         let repo = retention.repo
+        let others = repo.tags.compactMapValues { $0.owner(otherThan: project) }
+        for (tag, owner) in others.sorted(by: <) { retention.keep(tag, .otherProject(owner)) }
+        retention.close()
         for (tag, manifest) in repo.tags.sorted(by: { $0.key < $1.key }) {
             if let earlier, !earlier.deletes(tag, manifest.digest, of: repository) {
                 retention.keep(tag, earlier.kept[repository]?[tag] ?? .concurrentBuild)

@@ -1,4 +1,5 @@
 // Why a tag stays.
+import Images
 
 package struct KeepReason: Hashable, Sendable {
     /// In werf's words where werf has the rule.
@@ -21,6 +22,7 @@ package struct KeepReason: Hashable, Sendable {
     static func platform(of index: String) -> Self { Self("image index platform", detail: index) }
     static func sharedManifest(with tag: String) -> Self { Self("shares a manifest", detail: tag) }
     static func variant(of tag: String) -> Self { Self("variant on a kept parent", detail: tag) }
+    static func otherProject(_ name: String) -> Self { Self("other project", detail: PrintableText.quoted(name)) }
     static let keptInPrimary = Self("found in repo")
     static let disabled = Self("cleanup disabled")
     static let concurrentBuild = Self("used during cleanup")

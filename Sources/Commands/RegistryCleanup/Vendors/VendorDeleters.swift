@@ -12,6 +12,8 @@ package struct VendorDeleters: ManifestDeleter {
         configuration: RegistryConfiguration, environment: [String: String]
     ) throws {
         repositories = repos.all
+        // An unknown name is an error even in a run without a final repo.
+        _ = try final.vendor(of: repos.primary)
         for repository in repos.all {
             let options =
                 if repository == repos.primary {

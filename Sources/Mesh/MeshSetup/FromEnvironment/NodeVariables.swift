@@ -28,8 +28,7 @@ struct NodeVariables: Sendable {
 
     func flag(_ name: String) throws -> Bool? {
         try value(name) { text in
-            let words = ["1": true, "true": true, "yes": true, "0": false, "false": false, "no": false]
-            guard let flag = words[text.lowercased()] else { throw UsageError("write true or false") }
+            guard let flag = BooleanText.value(text) else { throw UsageError("write true or false") }
             return flag
         }
     }

@@ -83,7 +83,8 @@ final class DirectoryContext: ContextListing, Sendable {
             folders.append(ContextDirectory(path: [], modified: files.modified.clamped))
             // Directories that were only entered, and count if something in them does.
             var entered: [DirectoryFiles.Entry] = []
-            for entry in try files.entries(matching: AllOf([selection, ignore]), isHashed: true) {
+            let found = try files.entries(matching: AllOf([selection, ignore]), isHashed: true)
+            for entry in try ContainedStores.removing(from: found) {
                 while let last = entered.last, !GoPath.isStrictlyInside(entry.path, base: last.path) {
                     entered.removeLast()
                 }

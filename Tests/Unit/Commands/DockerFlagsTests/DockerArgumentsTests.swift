@@ -12,7 +12,8 @@ import Testing
         ("--tag x .", "--tag=x -- ."), (". --tag=x", "--tag=x -- ."), ("-qt x .", "--tag=x --quiet -- ."),
         ("-qtq .", "--tag=q --quiet -- ."), ("-t b . -t a", "--tag=b --tag=a -- ."), ("-q=false .", "-- ."),
         ("--push --push=false .", "-- ."), ("--push=0 --push .", "--push -- ."), ("--push false", "--push -- false"),
-        ("--no-cache=True .", "--no-cache -- ."), ("-f a -f b .", "--file=b -- ."), ("-f - .", "--file=- -- ."),
+        ("--no-cache=True .", "--no-cache -- ."), ("--push=Yes --load=off .", "--push -- ."),
+        ("-f a -f b .", "--file=b -- ."), ("-f - .", "--file=- -- ."),
         ("-o- -", "--output=- -- -"), ("--target a --target= .", "-- ."), ("--secret= .", "-- ."),
         ("--build-arg=A=b=c .", "--build-arg=A=b=c -- ."), ("--label --help .", "--label=--help -- ."),
         ("--label -- .", "--label=-- -- ."), ("-- -t --", "-- -t --"), ("--sbom=true -h --what", "--help"),
@@ -25,7 +26,7 @@ import Testing
 
     @Test(arguments: [
         ("--platfrom x .", "did you mean --platform?"), ("-qz .", "unknown flag -z"), (". -t", "--tag needs a value"),
-        ("--push=yes .", "must be true or false"), ("--tag= .", "--tag has an empty value"),
+        ("--push=maybe .", "must be true or false"), ("--tag= .", "--tag has an empty value"),
         ("--repo x .", "unknown flag --repo"),
     ])
     func `reports bad syntax`(line: String, message: String) {

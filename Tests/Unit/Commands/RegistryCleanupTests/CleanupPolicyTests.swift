@@ -103,7 +103,7 @@ import Testing
         for image in [name, "\(name):\(byTag)", "\(name)@\(SampleRepo.digest(byDigest))"] {
             repo.policy.inUse.insert(try ImageReference(image), user: "pod/web")
         }
-        #expect(try repo.keptStages() == (isAlias ? [byTag, byDigest] : []))
+        #expect(try repo.keptStages() == (isAlias ? [byTag, byDigest, latest] : []))
     }
 
     @Test(arguments: [true, false])

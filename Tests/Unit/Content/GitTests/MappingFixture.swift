@@ -21,14 +21,14 @@ extension GitFixture {
     /// What one build sees.
     func sources(
         as commit: MappingCommit? = nil, shallowClone: ShallowClonePolicy = .unshallow,
-        environment: [String: String] = [:], git: GitProgram? = nil, results: StoredTexts? = nil
+        checksAncestry: Bool = true, git: GitProgram? = nil, results: StoredTexts? = nil
     ) throws -> MappingSources {
         let repository = try Repository.discover(from: path, git: git ?? program)
         let local = MappingSources.Local(
             repository, files: try repository.files(of: repository.head), commit: try commit ?? head,
             changes: SeenChanges(repository), shallowClone: shallowClone)
         return MappingSources(
-            local, contexts: GitContexts(), threads: threads, environment: environment, results: results,
+            local, contexts: GitContexts(), threads: threads, checksAncestry: checksAncestry, results: results,
             secret: { _ in [] }, warn: { _ in })
     }
 

@@ -34,7 +34,7 @@ extension GitFixture {
         let (head, tree) = (try fixture.head, try fixture.git("rev-parse", "HEAD^{tree}"))
         let unknown = [String(repeating: "1", count: 40), String(repeating: "1", count: 64), tree, "HEAD", "--all", ""]
         for isDisabled in [false, true] {
-            let sources = try fixture.sources(environment: ["WERF_DISABLE_GIT_COMMIT_ANCESTRY_CHECK": "\(isDisabled)"])
+            let sources = try fixture.sources(checksAncestry: !isDisabled)
             for commit in [root, head.id] { #expect(try await sources.isAncestor(commit, of: head)) }
             #expect(try await sources.isAncestor(sibling, of: head) == isDisabled)
             for commit in unknown { #expect(try await !sources.isAncestor(commit, of: head)) }
@@ -78,7 +78,7 @@ extension GitFixture {
         let clone = try fixture.clone("--filter=blob:none")
         let later = try fixture.commit(file: "b")
         for isDisabled in [false, true] {
-            let sources = try clone.sources(environment: ["WERF_DISABLE_GIT_COMMIT_ANCESTRY_CHECK": "\(isDisabled)"])
+            let sources = try clone.sources(checksAncestry: !isDisabled)
             #expect(try await !sources.isAncestor(later, of: clone.head))
         }
         #expect(try await clone.sources().text(mapping(), since: earlier).contains("\n-old\n"))

@@ -48,6 +48,14 @@ import Testing
         #expect(throws: KubernetesError.self) { try scans(files, inPod: true) { $0.scanContextOnly = ["prod"] } }
     }
 
+    @Test(arguments: [0, 1, 2]) func `refuses a login that names no cluster, in a pod too`(flag: Int) throws {
+        let flags: [WritableKeyPath<ScanOptions, String?>] = [\.kubeToken, \.kubeTokenPath, \.kubeCAData]
+        let error = try #require(throws: KubernetesError.self) {
+            try scans([:], inPod: true) { $0[keyPath: flags[flag]] = "x" }
+        }
+        #expect("\(error)".contains("add --kube-api-server"))
+    }
+
     @Test(arguments: [
         "- {name: dev, context: {cluster: c}}", "- {context: {cluster: c}}", "- {name: x, context: {cluster: y}}",
     ])
