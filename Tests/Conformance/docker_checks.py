@@ -80,6 +80,7 @@ class Builder:
 
     def build_case(self, name, runtime):
         flags = [f'--build-arg={key}={value}' for key, value in suite.pairs(name, 'args')]
+        flags.append('--allow=network.host')
         flags += [f'--target={suite.target(name)}'] if suite.target(name) else []
         variables = {}
         for number, (key, value) in enumerate(suite.pairs(name, 'secrets')):

@@ -225,7 +225,7 @@ def test_a_step_has_a_network_of_its_own(world):
         run = world.build(made, *flags, env=env)
         expect(run, 'from the loopback')
         return run
-    hears(ask('step', '--network=host'))
+    hears(ask('step', '--network=host'), '--allow=network.host')
     hears(ask('flag'), '--backend-network=host')
     hears(ask('variable'), env={'WERF_BACKEND_NETWORK': 'host'})
     hears(ask('image'), network='host')

@@ -146,6 +146,9 @@ capacity:
 #     # Its reviews may reuse steps and cache mounts of their repository's protected refs that a
 #     # secret has touched.
 #     reuseSecrets: false
+#     # Registries that nodes may pull its bases from, although `network` blocks them. Default:
+#     # none; with nat, a node that listens on loopback may use those on loopback.
+#     registries: [registry.example.com]
 
 # Identities that may drain this node, see and cancel all builds, initialize the ledger and
 # change its voters: client:NAME, node:NAME, class:NAME. Default: none, but any peer may

@@ -25,6 +25,7 @@ struct BuildBackend {
     var noteHolders: @Sendable ([String], BlobDigest) -> Void = { _, _ in }
     /// `work.cachePaths` of the client's config.
     var cachePaths: [String] = []
+    var defaultAgent = DefaultAgentUse.anyHost
     var meshDurations = MeshBooks()
     /// Nil without a mesh.
     var explainer: MissExplainer?

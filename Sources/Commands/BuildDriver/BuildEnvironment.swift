@@ -37,6 +37,8 @@ package struct BuildEnvironment: Sendable {
     let obstacle: String?
     /// Nil where each image's own network counts.
     let backendNetwork: BackendNetwork?
+    /// A Docker build has its own in its request.
+    let entitlements: Set<Entitlement>
     let recordTap: RecordTap
     /// Nil in a command's own build.
     let siblings: BuildServer.Shared?
@@ -55,7 +57,8 @@ package struct BuildEnvironment: Sendable {
     ///   - network: --backend-network.
     ///   - isReadOnly: the command pushes nothing, so it never asks for the permission to.
     package init(
-        _ flags: RepoOptions, network: String? = nil, compression: CompressionOptions = CompressionOptions(),
+        _ flags: RepoOptions, network: String? = nil, allowing entitlements: [Entitlement] = [],
+        compression: CompressionOptions = CompressionOptions(),
         isReadOnly: Bool = false, report: @escaping @Sendable (BuildEvent) -> Void
     ) throws {
         variables = ProcessInfo.processInfo.environment
@@ -66,6 +69,7 @@ package struct BuildEnvironment: Sendable {
         self.compression = try compression.setting()
         let lockPlace = try LockPlace(flags, variables)
         backendNetwork = BackendNetwork(network, variables)
+        self.entitlements = Set(entitlements)
         stepProxies = DockerProxies.read(
             from: DockerConfigDirectory(flags.dockerConfig, environment: variables), environment: variables
         ) { report(.warning($0)) }
@@ -105,6 +109,7 @@ package struct BuildEnvironment: Sendable {
         self.report = report
         compression = nil
         backendNetwork = nil
+        entitlements = []
         stepProxies = [:]
         signals = caller.stop
         siblings = server.shared

@@ -13,6 +13,7 @@ import Projects
 import Publishing
 import RemoteExecution
 import Reports
+import SSH
 import Sandbox
 import Scheduling
 import Settings
@@ -89,7 +90,7 @@ extension BuildSession {
             patchChecker: queries.patchChecker(remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,
             noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths,
-            meshDurations: await books ?? MeshBooks(),
+            defaultAgent: defaultAgent(beside: nodes), meshDurations: await books ?? MeshBooks(),
             explainer: MissExplainer(connection, mesh, self, reading))
         if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
@@ -99,5 +100,11 @@ extension BuildSession {
         if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
         await backend.explainer?.finish()
         return outcome
+    }
+
+    /// The keys of `--ssh-key` replace the default agent, and are named.
+    private func defaultAgent(beside nodes: Coordinator.Nodes) -> DefaultAgentUse {
+        if opened.sshAgents?.hasKeys == true || environment.entitlements.contains(.ssh) { return .anyHost }
+        return nodes.expectsOthers ? .withheld : .client
     }
 }

@@ -127,6 +127,8 @@ package struct BuildSession {
         _ reading: Reading, _ mode: BuildRequest.Mode, on backend: BuildBackend, _ deliver: BuildDelivery
     ) async throws -> BuildOutcome {
         if mode == .build { try await requireHosts(for: reading, on: backend) }
+        let withheld = mode == .build ? WithheldAgent(reading.sources, on: backend) : nil
+        for warning in withheld?.warnings ?? [] { environment.report(.warning(warning)) }
         let learned = LearnedDurations(
             root: environment.store.root, project: opened.project.name, report: environment.report)
         let terminal =
@@ -140,6 +142,7 @@ package struct BuildSession {
         }
         var outcome = await backend.run(coordinator, mode)
         outcome.addIgnoredSourceHint(reading.sources.inputs)
+        withheld?.explain(&outcome)
         if backend.isVerified, outcome.failure == nil {
             outcome.verification = await backend.verify(coordinator, in: environment)
         }

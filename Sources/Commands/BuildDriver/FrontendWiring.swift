@@ -27,7 +27,10 @@ struct FrontendWiring {
 
     func frontend(_ mode: BuildRequest.Mode) throws -> any Frontend {
         let platforms = reading.images.platforms(builtOn: backend.buildPlatform)
-        let source = try reading.sources.dockerfileFrontend(platforms: platforms, isDryRun: mode.isPlan)
+        var source = try reading.sources.dockerfileFrontend(platforms: platforms, isDryRun: mode.isPlan)
+        source.hasNetworkEntitlement = environment.entitlements.contains(.hostNetwork)
+        source.runsSteps = mode == .build
+        source.defaultAgent = backend.defaultAgent
         var stapel: [Int: StapelImage] = [:]
         for number in reading.images.indices { stapel[number] = reading.sources.images[number].stapel }
         let world = HostStapelWorld(
@@ -57,6 +60,8 @@ struct FrontendWiring {
         settings.currentDirectory = FileManager.default.currentDirectoryPath
         settings.homeDirectory = environment.variables["HOME"] ?? "/root"
         settings.proxies = environment.stepProxies
+        settings.hasNetworkEntitlement = environment.entitlements.contains(.hostNetwork)
+        settings.defaultAgent = backend.defaultAgent
         settings.cachePaths = backend.cachePaths
         settings.isDryRun = mode != .build
         settings.gitResults = reading.sources.gitResults

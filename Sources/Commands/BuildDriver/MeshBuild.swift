@@ -95,9 +95,10 @@ struct MeshBuild {
             capacity: .init(run: ownSlots, transfer: transfers, capabilities: capabilities.rawValue),
             worker: NotingWorker(worker: own, note: note, hasSteps: environment.tenant == nil),
             platforms: client.settings.emulates ? platforms : platforms.withoutEmulation)
-        // Beside nodes it keeps its slots only for Stapel stages that cannot run on one.
+        // Beside nodes it keeps its slots only for steps that cannot run on one: some Stapel stages, and those that got
+        // the default SSH agent because the build began alone.
         var standby = here
-        if hasStapel {
+        if hasStapel || nodes.outage != nil {
             standby.capacity.isStandby = true
             standby.capacity.fallbackCapabilities = Capabilities.client.rawValue
         } else {
@@ -125,7 +126,7 @@ struct MeshBuild {
             store: environment.store, threads: environment.threads,
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
             partition: tenant.home.name, verdicts: client.verdicts,
-            sshExchange: { try inputs.sshExchange($0) })
+            sshExchange: { try inputs.forwardedExchange($0) })
         build.signedSteps = environment.siblings?.signedSteps
         build.remoteCache = remoteCache
         build.groups = workers.groups

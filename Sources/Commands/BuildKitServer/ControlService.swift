@@ -21,7 +21,6 @@ final class ControlService: GRPCHandler {
     private let usage: StoreUsage
     private let history: BuildHistory
     private let server: BuildServer
-    private let requiresEntitlements: Bool
     private let builds: CallerTable<ServedBuild>
     private let sessions: CallerTable<ClientSession>
     private let commands = Mutex(CommandTable())
@@ -36,7 +35,6 @@ final class ControlService: GRPCHandler {
         self.server = server
         self.admit = admit
         self.log = log
-        requiresEntitlements = settings.requiresEntitlements
         builds = CallerTable("build", limit: settings.buildsMax)
         // buildx hides the error of a refused session, so the limit of builds must be met first.
         sessions = CallerTable("session", limit: 4 * max(settings.buildsMax, 1024))
@@ -156,9 +154,7 @@ final class ControlService: GRPCHandler {
             nonce: String(UInt128.random(in: 0 ... .max), radix: 16), startedAt: Clock.milliseconds())
         let command = commands.withLock { $0.begin(on: call.caller.connection, else: new) }
         defer { commands.withLock { $0.end(on: call.caller.connection, at: Clock.milliseconds()) } }
-        let host = ServedBuild.Host(
-            server: server, rights: rights, command: command, requiresEntitlements: requiresEntitlements
-        ) {
+        let host = ServedBuild.Host(server: server, rights: rights, command: command) {
             [sessions] in try await sessions.arrived($0, of: rights.key)
         }
         try await builds.holding(build, as: request.ref, of: rights) {

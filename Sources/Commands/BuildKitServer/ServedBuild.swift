@@ -22,7 +22,6 @@ final class ServedBuild: Sendable {
         let server: BuildServer
         let rights: CallerRights
         let command: CommandTable.Command
-        let requiresEntitlements: Bool
         let findSession: @Sendable (_ id: String) async throws -> ClientSession
     }
 
@@ -231,7 +230,7 @@ final class ServedBuild: Sendable {
                 let build = TargetBuild(
                     solve: solve, caller: caller, outputs: outputs, environment: $0, image: image, progress: progress,
                     returned: returned)
-                return try await build.run(plan.request, requiresEntitlements: host.requiresEntitlements) {
+                return try await build.run(plan.request) {
                     // The build has succeeded, even if the client cancels those that link to it.
                     wasStopped.give(false)
                 }

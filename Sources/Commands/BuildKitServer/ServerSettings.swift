@@ -7,8 +7,6 @@ package struct ServerSettings: Sendable {
     package var storeBudget: Int64?
     /// The bytes that stay free on its disk; nil for a node's default.
     package var storeReserve: Int64?
-    /// `RUN --network=host` fails unless the caller has allowed it.
-    package var requiresEntitlements = false
     /// `--allow-client-certificate`
     package var certificateHosts: [String] = []
     package var buildsMax = 2048

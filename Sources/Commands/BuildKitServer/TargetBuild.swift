@@ -21,13 +21,11 @@ struct TargetBuild: Sendable {
     /// The outputs are written while the build still holds its layers on the nodes.
     ///
     /// - Parameter didSucceed: is called before the wait for builds that link to this one.
-    func run(_ request: FrontendRequest, requiresEntitlements: Bool, didSucceed: () -> Void) async throws -> [String:
-        String]
-    {
+    func run(_ request: FrontendRequest, didSucceed: () -> Void) async throws -> [String: String] {
         var wanted = request.build
         wanted.caches = try RemoteCacheOptions(clientImports: solve.caches.imports, exports: solve.caches.exports)
         wanted.scanner = outputs.scanner
-        wanted.hostNetwork = solve.allowsHostNetwork ? .allowed : requiresEntitlements ? .refused : .warned
+        wanted.hasNetworkEntitlement = solve.allowsHostNetwork
         let build = DockerBuild(
             wanted, namedBy: outputs, for: caller, facts: caller.facts, environment: environment)
         if let call = request.call {

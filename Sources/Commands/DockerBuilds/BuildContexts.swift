@@ -60,15 +60,7 @@ final class BuildContexts: DockerBuildInputs {
         return try await images.caller?.ignorePatterns() ?? IgnorePatterns()
     }
 
-    func checkHostNetwork(at place: String) throws {
-        let cure = "pass --allow network.host"
-        switch request.hostNetwork {
-        case .allowed: break
-        case .warned:
-            log(.warning("\(place): RUN --network=host was not allowed, and BuildKit would refuse it: \(cure)"))
-        case .refused: throw StagingError(place: place, reason: "RUN --network=host was not allowed: \(cure)")
-        }
-    }
+    var hasNetworkEntitlement: Bool { request.hasNetworkEntitlement }
 
     func note(_ material: BuildMaterial, target: Platform) { images.facts.note([material], target: target) }
 

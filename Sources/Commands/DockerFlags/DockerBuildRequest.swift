@@ -29,9 +29,6 @@ package enum NamedContextAddress: Sendable, Equatable {
 }
 
 package struct DockerBuildRequest: Sendable, Equatable {
-    /// What happens to `RUN --network=host`.
-    package enum HostNetwork: Sendable { case allowed, warned, refused }
-
     package var context: ContextAddress
     /// `-f` as written; `-` is standard input.
     package var dockerfile: String?
@@ -52,7 +49,8 @@ package struct DockerBuildRequest: Sendable, Equatable {
     package var namedContexts: [String: NamedContextAddress] = [:]
     package var scanner: SBOMScanner?
     package var resources = DockerInputs.Resources()
-    package var hostNetwork = HostNetwork.warned
+    /// `--allow network.host`.
+    package var hasNetworkEntitlement = false
     package var noCache = false
     /// Names of stages that are built without the cache.
     package var noCacheFilter: [String] = []

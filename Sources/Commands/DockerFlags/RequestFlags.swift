@@ -48,7 +48,7 @@ package struct RequestFlags: Sendable {
             throw UsageError(
                 "--allow=\(other) is not supported: weft grants only network.host. Remove other entitlements")
         }
-        if !entitlements.isEmpty || network == "host" { request.hostNetwork = .allowed }
+        request.hasNetworkEntitlement = !entitlements.isEmpty
         request.namedContexts = try NamedContextAddress.all(buildContexts, on: host)
         request.noCacheFilter = noCacheFilter.flatMap { $0.split(separator: ",") }.map(String.init)
         return request

@@ -1,5 +1,6 @@
 // Gives each step of a local build a network of its own, where the host supports that.
 import Sandbox
+import Stages
 import Synchronization
 
 /// `BuildNetworks` starts its pool when the first step needs it. If the host cannot create networks, steps share the
@@ -84,7 +85,7 @@ package final class BuildNetworks: Sendable {
         warn("steps share this host's network: \(reason) (set --backend-network=host to make this explicit)")
     }
 
-    /// Whether a step with these variables needs this host's network.
+    /// Whether a step with these proxies of its caller needs this host's network.
     func mustShare(with variables: [String]) -> Bool {
         guard let proxy = LocalProxy.name(in: variables) else { return false }
         let isFirst = state.withLock { !exchange(&$0.namesProxy, with: true) }

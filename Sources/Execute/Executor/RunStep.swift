@@ -77,7 +77,9 @@ struct RunStep {
             let limit = UserNamespace.current.flatMap {
                 RootlessHint.text(for: output, idLimit: $0.idLimit, hasHostNetwork: hasHostNetwork)
             }
-            return (ForeignProgramHint.text(for: output, in: order.programPlatform) ?? limit).map { " (\($0))" } ?? ""
+            let proxy = hasHostNetwork ? nil : runner.policy.localProxyHint(for: work)
+            let text = ForeignProgramHint.text(for: output, in: order.programPlatform) ?? limit ?? proxy
+            return text.map { " (\($0))" } ?? ""
         }
         let outcome: RunOutcome
         let hasNetwork = Mutex(true)

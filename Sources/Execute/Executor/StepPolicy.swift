@@ -1,7 +1,7 @@
 // Defines what the steps of a build may do on this host.
 package import Fetching
 package import Images
-import Registry
+package import Registry
 package import Sandbox
 import Stages
 
@@ -26,6 +26,8 @@ package struct StepPolicy: Sendable {
     package let room: DiskSpaceGuard?
     /// Timeout of an introspection shell; nil: none, zero: no shells.
     package var shellTime: Duration?
+    /// Nil outside a node.
+    package var reach: RegistryReach?
     private var mirrors: ClientMirrors = [:]
 
     package init(network: Network, limits: StepLimits, users: StepUsers? = nil, room: DiskSpaceGuard? = nil) {
@@ -55,15 +57,9 @@ package struct StepPolicy: Sendable {
 }
 
 extension StepPolicy {
-    /// A node contacts its client's mirrors only where the client's steps could.
+    /// A node contacts the registries and mirrors that its client names only within `reach`.
     package func downloader(_ own: BlobDownloader) -> BlobDownloader {
-        let access: MirrorOffer.Access =
-            switch network {
-            case .none: .none
-            case .own, .ownOrHost: .confined
-            case .host: .any
-            }
-        return mirrors.isEmpty ? own : own.using(MirrorOffer(mirrors, access: access))
+        reach.map { own.using(MirrorOffer(mirrors, reach: $0)) } ?? own
     }
 
     /// A node's own hard limits bound its clients: locked memory and real-time priority would affect other steps.
@@ -85,10 +81,18 @@ extension StepPolicy {
         }
     }
 
+    /// Explains the failure of a local step that had its own network. On a node no flag would help.
+    func localProxyHint(for work: RunWork) -> String? {
+        guard work.network != .none, case .ownOrHost = network else { return nil }
+        return LocalProxy.name(in: work.environment).map {
+            "\($0) names the step's own loopback: to reach a proxy of this host, pass --allow network.host"
+        }
+    }
+
     /// Returns nil for a step that gets no network from `BuildNetworks`.
     func ownNetworks(for work: RunWork) -> BuildNetworks? {
         guard work.network != .none, case .ownOrHost(let networks) = network, !work.wantsHostNetwork,
-            !networks.mustShare(with: work.environment + work.proxies)
+            !networks.mustShare(with: work.proxies)
         else { return nil }
         return networks
     }

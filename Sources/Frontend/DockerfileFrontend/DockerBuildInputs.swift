@@ -15,8 +15,8 @@ package protocol DockerBuildInputs: Sendable {
     func directory(ofContext name: String) async throws -> DirectorySpec?
     /// Of the main context.
     func ignorePatterns() async throws -> IgnorePatterns
-    /// Warns or throws unless the build is allowed `network.host`.
-    func checkHostNetwork(at place: String) throws
+    /// The caller has passed `--allow network.host`.
+    var hasNetworkEntitlement: Bool { get }
     func note(_ material: BuildMaterial, target: Platform)
     /// Only provenance with `mode=max` needs the steps and their parameters, which cost another walk of the Dockerfile.
     var hasMaximalProvenance: Bool { get }

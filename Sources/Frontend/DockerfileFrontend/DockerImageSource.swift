@@ -85,7 +85,6 @@ package struct DockerImageSource: Sendable {
         let survey = try DockerfileLowering.survey(recipe, bases: bases)
         try survey.checkSystems()
         for stage in survey.stages {
-            if stage.work.process?.wantsHostNetwork == true { try docker.checkHostNetwork(at: stage.title.place) }
             for case .directory(let name, _) in stage.work.contextKeys {
                 if let spec = try await docker.directory(ofContext: name) { inputs.add(spec, as: name) }
             }

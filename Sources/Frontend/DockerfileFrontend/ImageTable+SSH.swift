@@ -9,6 +9,12 @@ extension ImageTable {
 
     private func hasSSHAgent(_ image: DockerfileImage) -> Bool { image.sshSources.contains { sshAgent(of: $0) != nil } }
 
+    /// The places of the RUN instructions that mount the default agent, in images whose `ssh` does not name it.
+    package var defaultAgentMounts: Set<String> {
+        let numbers = images.indices.filter { images[$0].dockerfile?.sshSources == [.standard] }
+        return Set(numbers.flatMap { (try? dockerfile($0).sshMounts) ?? [] }.map(\.description))
+    }
+
     /// Asks for the passphrases that steps may need, before any step prints. Gives a warning for each RUN whose image has
     /// no agent.
     package func prepareSSH() -> [String] {

@@ -40,6 +40,8 @@ extension ProjectSource: Frontend {
         } else if let deferred = request.deferred {
             stages = try await steps(of: recipe, image: request.image, replacing: deferred)
         } else {
+            // The steps of an image that is a cache hit are never lowered.
+            if runsSteps { try StepNetwork.check(recipe, bases: [:]) }
             stages = [try deferredStage(of: recipe, image: request.image)]
         }
         let labels = StageLabel.service(

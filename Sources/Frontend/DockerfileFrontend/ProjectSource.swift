@@ -18,6 +18,11 @@ package struct ProjectSource: Sendable {
     let recordless: RecordlessCheck?
     /// Nil for a werf.yaml.
     let docker: (any DockerBuildInputs)?
+    /// As in `ImageRecipe`, for the images of a werf.yaml.
+    package var hasNetworkEntitlement = false
+    /// False for a command that runs no step, and so needs no entitlement.
+    package var runsSteps = true
+    package var defaultAgent = DefaultAgentUse.anyHost
 
     /// Rounds of looking for base images: a base's ONBUILD may name others, and theirs again.
     static let baseRoundsMax = 32
@@ -106,6 +111,7 @@ package struct ProjectSource: Sendable {
 
     /// Where files of the web or of repositories count in the names of steps, they are fetched first.
     func lower(_ recipe: ImageRecipe, _ bases: [BaseName: BaseImage], image: Int) async throws -> LoweredImage {
+        if runsSteps { try StepNetwork.check(recipe, bases: bases) }
         let context: any ContextDigests =
             try recipe.image.docker == nil
             ? images.context(of: image) : DirectoryDigests(inputs: images.inputs, image: image)
@@ -134,7 +140,10 @@ package struct ProjectSource: Sendable {
         var recipe = ImageRecipe(
             image: try images.image(image), dockerfile: try images.dockerfile(image), platforms: platforms[image],
             dependencyArguments: arguments, hasFromStage: hasFromStage, noCache: images.noCache,
-            sshAgent: { [images] in images.sshAgent(of: $0) })
+            sshAgent: { [images, defaultAgent] source in
+                images.sshAgent(of: source).flatMap { source.isNamed ? $0 : defaultAgent.id(of: $0) }
+            })
+        recipe.hasNetworkEntitlement = docker?.hasNetworkEntitlement ?? hasNetworkEntitlement
         recipe.hostProxies = images.hostProxies
         return recipe
     }

@@ -34,11 +34,13 @@ extension DockerfileLowering {
         {
             mounts.append(.tmpfs(target: "/dev/shm", byteCount: size, readOnly: false))
         }
+        let network = StepNetwork(recipe, stage: walk.index)
+        let environment = walk.scope.variables.entries
         var work = RunWork(
-            arguments: arguments, environment: walk.scope.variables.entries,
+            arguments: arguments, environment: environment,
             proxies: recipe.proxies(beside: walk.scope.environment),
             workingDirectory: walk.scope.workingDirectory, user: walk.scope.config.user, mounts: mounts,
-            network: network(run), wantsHostNetwork: wantsHostNetwork(run, located, walk),
+            network: network.mode(of: run), wantsHostNetwork: network.isOfHost(run, located, environment),
             hosts: recipe.image.hostLines, script: executable.map { Array($0.chompedContent.utf8) },
             scriptName: executable?.name)
         work.hostname = builtIns.hostname
@@ -69,21 +71,5 @@ extension DockerfileLowering {
         if run.command.arguments.isEmpty, !run.command.prependsShell {
             throw StagingError(place: place, reason: "RUN has no command")
         }
-    }
-
-    /// The host's network unless the step or werf.yaml wants none.
-    private func network(_ run: RunInstruction) -> RunNetwork {
-        switch run.network {
-        case .none: .none
-        case .host: .host
-        case .standard: recipe.image.network == "none" ? .none : .host
-        }
-    }
-
-    /// What RUN says goes before the image's `network`. A trigger of a registry's image, which stands at its FROM, has no
-    /// say: the project did not write it.
-    private func wantsHostNetwork(_ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk) -> Bool {
-        let isOwn = located.location != recipe.dockerfile.stages[walk.index].location
-        return isOwn && run.network != .standard ? run.network == .host : recipe.image.network == "host"
     }
 }

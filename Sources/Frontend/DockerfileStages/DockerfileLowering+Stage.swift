@@ -177,7 +177,8 @@ extension DockerfileLowering {
             throw StagingError(place: error.location.description, reason: error.message)
         }
         var made = try make(expanded, located, &walk)
-        made.isRevised = Revision.affects(expanded, user: walk.scope.config.user, hostname: builtIns.hostname)
+        made.isRevised = Revision.affects(
+            expanded, user: walk.scope.config.user, hostname: builtIns.hostname, scope: walk.scope)
         walk.instructionCount += 1
         walk.steps.count(expanded)
         try append(made, located, names, &walk)

@@ -21,6 +21,8 @@ package struct ImageRecipe: Sendable {
     package var needsAllStages = false
     /// Those of Docker's config, by their names in upper case. They are no arguments, since werf's digests lack them.
     package var hostProxies: [String: String] = [:]
+    /// The caller has passed `--allow network.host`.
+    package var hasNetworkEntitlement = false
 
     package init(
         image: DockerfileImage, dockerfile: Dockerfile, platforms: ImagePlatforms,
@@ -54,6 +56,9 @@ package struct ImageRecipe: Sendable {
         let defaults = hostProxies.filter { name, _ in !given.keys.contains { $0.uppercased() == name } }
         return RunWork.proxies(among: given.merging(defaults) { first, _ in first }) { declared[$0] != nil }
     }
+
+    /// Whether the Dockerfile may ask for the host's network. `network` comes from a flag or from werf.yaml.
+    var allowsHostNetwork: Bool { hasNetworkEntitlement || image.network == "host" }
 
     /// Where files come from without `--from`.
     var context: ContentSource { image.docker == nil ? .context : .directory(ContentSource.mainDirectory) }

@@ -1,17 +1,18 @@
-// The instructions to which releases up to 30c0890b may have given other files (Digests.md#revised-instructions).
+// The instructions to which earlier releases may have given other files (Digests.md#revised-instructions).
 import Dockerfiles
 import GoCompat
+import Images
 import Stages
 
 /// Step keys and input records depend on these rules: a change rebuilds stages.
 enum Revision {
     /// Whether a stage with this expanded instruction, run as `user`, must not be taken from such a release.
-    static func affects(_ instruction: Instruction, user: String, hostname: String?) -> Bool {
+    static func affects(_ instruction: Instruction, user: String, hostname: String?, scope: InstructionScope?) -> Bool {
         switch instruction {
         case .copy(let copy): hasEmptyGroup(copy.owner) || changesWork(of: copy)
         case .add(let add): hasEmptyGroup(add.owner) || changesWork(of: add)
         case .workdir: hasEmptyGroup(user)
-        case .run: hostname != nil
+        case .run: hostname != nil || scope.flatMap { LocalProxy.name(in: $0.variables.entries) } != nil
         default: false
         }
     }
@@ -24,6 +25,8 @@ enum Revision {
             hasVariable(copy.owner) || copy.keepsParents && copy.sources.paths.contains(where: hasVariable)
         case .add(let add): hasVariable(add.owner) || add.sources.paths.contains(where: hasVariable)
         case .user(let user): hasVariable(user) || user.utf8.contains(UInt8(ascii: ":"))
+        case .env(let pairs): pairs.contains { hasVariable($0.key) || RunWork.isProxy($0.key + "=") }
+        case .arg(let arg): arg.arguments.contains { RunWork.isProxy($0.key + "=") }
         default: false
         }
     }

@@ -68,6 +68,7 @@ struct StagedRecords {
         hasher.add(mounts.count)
         for mount in mounts { try add(mount, to: &hasher) }
         if let hostname = run.hostname { hasher.add(["hostname", hostname]) }
+        if LocalProxy.name(in: run.environment) != nil { hasher.add("local proxy") }
     }
 
     private func add(_ mount: RunMount, to hasher: inout InputHasher) throws {

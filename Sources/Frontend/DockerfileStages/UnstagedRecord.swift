@@ -105,7 +105,8 @@ package struct UnstagedRecord {
             instruction = (try? located.expanded(with: expander, scope?.environment ?? [:]))?.instruction ?? instruction
         default: break
         }
-        return Revision.affects(instruction, user: scope?.config.user ?? "", hostname: lowering.builtIns.hostname)
+        return Revision.affects(
+            instruction, user: scope?.config.user ?? "", hostname: lowering.builtIns.hostname, scope: scope)
     }
 
     private func apply(_ located: LocatedInstruction, to scope: inout InstructionScope?) throws {

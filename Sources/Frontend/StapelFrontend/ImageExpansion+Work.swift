@@ -113,15 +113,21 @@ extension ImageExpansion {
                 id: $0.id, target: "/run/secrets/" + $0.id, environment: nil, required: true, mode: 0o400, uid: 0,
                 gid: 0)
         }
-        if !settings.isDryRun, let agent = world.sshAgent {
+        let isOnClient = all.contains(where: \.isHostPath)
+        if !settings.isDryRun, let known = world.sshAgent,
+            let agent = settings.defaultAgent.id(of: known, isOnClient: isOnClient)
+        {
             all.append(.ssh(agent: agent, target: Self.agentSocket, mode: 0o666, uid: 0, gid: 0))
             environment["SSH_AUTH_SOCK"] = Self.agentSocket
         }
+        let needsProxy = LocalProxy.needsHostNetwork(
+            environment.entries, given: RunWork.proxies(among: settings.proxies) { _ in false },
+            isAllowed: settings.hasNetworkEntitlement)
         return StapelCommands(
             language: image.builder == .shell ? .bash : .ansible, items: items, environment: environment.entries,
             proxies: RunWork.proxies(among: settings.proxies) { environment[$0] != nil }, mounts: all,
             keptMountPoints: mounts.map(\.to), network: image.network == "none" ? .none : .host,
-            wantsHostNetwork: image.network == "host")
+            wantsHostNetwork: image.network == "host" || needsProxy)
     }
 
     /// The place of the answer's stage with this number.

@@ -24,6 +24,9 @@ package struct StapelSettings: Sendable {
     package var homeDirectory = "/"
     /// Those of Docker's config, which werf's containers get too.
     package var proxies: [String: String] = [:]
+    /// The caller has passed `--allow network.host`.
+    package var hasNetworkEntitlement = false
+    package var defaultAgent = DefaultAgentUse.anyHost
     /// A `fromPath` at or below one of these is only a cache.
     package var cachePaths: [String] = []
     /// Nothing is built, so no base image and no config is read.

@@ -11,6 +11,7 @@ enum JoinPath {
     static let move = "/weft/join/move"
     /// Like `authority`, but only nodes with `login` have it.
     static let loginAuthority = "/weft/login/authority"
+    static let loginStanding = "/weft/login/standing"
     static let login = "/weft/login"
     static let requestBytesMax = 64 << 10
     static let responseBytesMax = 1 << 20

@@ -25,16 +25,31 @@ enum JoinTransport {
         _ message: some Encodable, to node: PeerAddress, named name: TLSPeerName, _ path: String,
         trusting authority: AuthorityCertificate?, failure: String, timeout: Duration = timeout
     ) async throws -> Value {
+        let connection = try await connect(to: node, named: name, trusting: authority, timeout: timeout)
+        defer { connection.close() }
+        return try await post(message, on: connection, path, failure: failure, timeout: timeout)
+    }
+
+    /// The caller closes it.
+    static func connect(
+        to node: PeerAddress, named name: TLSPeerName, trusting authority: AuthorityCertificate?,
+        timeout: Duration = timeout
+    ) async throws -> PeerConnection {
         var tls = TLSSettings(
             side: .client, protocols: [TLSSettings.joinProtocol], identity: nil,
             authorities: Array((authority?.pem ?? "").utf8))
         tls.verifiesServer = authority != nil
         var logger = Logger(label: "join")
         logger.logLevel = .error
-        let connection = try await PeerConnection.connect(
+        return try await PeerConnection.connect(
             to: node.host, port: node.port, tls: PeerTLS(context: try TLSContext(tls), name: name),
             deadline: timeout, logger: logger)
-        defer { connection.close() }
+    }
+
+    static func post<Value: Decodable>(
+        _ message: some Encodable, on connection: PeerConnection, _ path: String, failure: String,
+        timeout: Duration = timeout
+    ) async throws -> Value {
         let (head, body) = try await connection.request(
             .peer(.post, path), body: Body(Array(try JSONEncoder().encode(message))), deadline: timeout)
         let bytes = try await body.bytes(atMost: JoinPath.responseBytesMax)

@@ -41,7 +41,7 @@ extension RegistryConfiguration {
         configuration.timeouts.connect = .seconds(5)
         configuration.bounds.attemptsMax = 2
         configuration.warn = { logger.warning("\($0)") }
-        configuration.mirrorFilter = { [ownPort = settings.registry.listen.port] address, port, isConfined in
+        configuration.addressFilter = { [ownPort = settings.registry.listen.port] address, port, isConfined in
             // The node's own registry would stall on the download that is waiting for it.
             guard isConfined || port == ownPort else { return true }
             guard let networks = try? isConfined ? BlockedNetworks.ofSteps() : BlockedNetworks.ofThisHost() else {
@@ -50,5 +50,24 @@ extension RegistryConfiguration {
             return !networks.contains { IPNetwork($0)?.contains(address) ?? true }
         }
         return configuration
+    }
+}
+
+extension RegistryReach {
+    /// What the class's steps can reach, and the registries that the class or the node's config names.
+    init(of buildClass: BuildClass, on node: NodeSettings) {
+        // The clients of a node that listens on the loopback run on its host, and ask each registry themselves first.
+        let sharesLoopback = buildClass.registries == nil && node.peers?.listen.isLoopback == true
+        let access: Access =
+            switch buildClass.network {
+            case .none: .none
+            case .nat: sharesLoopback ? .confinedWithLoopback : .confined
+            case .host: .any
+            }
+        let upstreams = node.registry.upstreams.flatMap { [$0.name, String($0.place.prefix { $0 != "/" })] }
+        let uploads = node.uploads.filter { $0.classes?.contains(buildClass.name) != false }.map(\.registry)
+        var listed = Set(buildClass.registries ?? []).union(upstreams).union(uploads)
+        if let cache = node.cache { listed.insert(cache.repository.registry) }
+        self.init(access, listed: listed)
     }
 }

@@ -5,6 +5,7 @@ import Linux
 import Logging
 import MeshPolicy
 import MeshProtocol
+import Registry
 import Sandbox
 import Settings
 import Synchronization
@@ -131,6 +132,7 @@ final class StepBounds: Sendable {
                 processes: unenforced.lacksProcesses ? nil : Int64(limits.processes), time: limits.time, within: memory),
             users: NodeUsers.mode(of: limits) == .host ? nil : host.users, room: room)
         policy.shellTime = limits.shellTime
+        policy.reach = RegistryReach(of: limits, on: config)
         return policy
     }
 

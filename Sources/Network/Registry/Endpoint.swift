@@ -54,7 +54,7 @@ actor EndpointFinder {
     private struct Key: Hashable {
         let name: String
         let security: RegistryMirror.Security
-        let role: Route.Role
+        let route: Route
     }
 
     private let exchange: HTTPExchange
@@ -80,31 +80,32 @@ actor EndpointFinder {
     nonisolated func allowInsecure(_ name: String) { insecureHosts.withLock { _ = $0.insert(name) } }
 
     func endpoint(
-        _ name: String, _ security: RegistryMirror.Security, as role: Route.Role, _ asked: Asked
+        _ name: String, _ security: RegistryMirror.Security, by route: Route, _ asked: Asked
     ) async throws -> Endpoint {
         // A server's caller must not lower the security of the server's mirrors.
-        let isAllowed = role == .registry && insecureHosts.withLock { $0.contains(name) }
+        let isAllowed = route.role == .registry && insecureHosts.withLock { $0.contains(name) }
         let isInsecure = security == .standard && (isAllowed || hosts.isInsecure(name))
-        let key = Key(name: name, security: isInsecure ? .insecure : security, role: role)
+        let key = Key(name: name, security: isInsecure ? .insecure : security, route: route)
         if let endpoint = found[key] { return endpoint }
         return try await gate.run(key) {
             if let endpoint = found[key] { return endpoint }
-            let endpoint = try await probe(name, key.security, role, asked)
+            let endpoint = try await probe(name, key.security, route, asked)
             found[key] = endpoint
             return endpoint
         }
     }
 
-    private func probe(_ name: String, _ security: RegistryMirror.Security, _ role: Route.Role, _ asked: Asked)
+    private func probe(_ name: String, _ security: RegistryMirror.Security, _ route: Route, _ asked: Asked)
         async throws -> Endpoint
     {
         guard var safe = Endpoint(name: name, scheme: .https), var plain = Endpoint(name: name, scheme: .http) else {
             throw RegistryError(.unusable, asked, reason: "\(PrintableText.quoted(name)) isn't a host")
         }
-        plain.route.role = role
+        plain.route = route
         if security == .plainHTTP { return plain }
         await identity?.prepare(for: safe, credentials: credentials)
-        safe.route = Route(role: role, verifiesTLS: security == .standard)
+        safe.route = route
+        safe.route.verifiesTLS = security == .standard
         guard name != RepositoryName.dockerHub,
             security == .insecure || allowsPlainHTTP || plainHTTPHosts.contains(name) || safe.address.isLoopback
         else { return safe }

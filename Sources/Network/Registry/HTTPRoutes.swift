@@ -20,6 +20,8 @@ struct Route: Hashable, Sendable {
 
     var role = Role.registry
     var verifiesTLS = true
+    /// On a node, how far the class of the client that has named a registry lets its requests go.
+    var access = RegistryReach.Access.any
 }
 
 final class HTTPRoutes: Sendable {
@@ -44,14 +46,19 @@ final class HTTPRoutes: Sendable {
     {
         var request = request
         request.proxy = try proxy(for: address, by: route, asked)
-        if route.role != .registry, let filter = configuration.mirrorFilter {
-            request.addressFilter = { filter($0, $1, route.role == .confinedMirror) }
+        request.addressFilter = filter(for: route)
+        // With a proxy the filter sees the proxy's address, which is all that a step would have to reach. A target that is
+        // written as an address is checked too.
+        if request.proxy != nil, route.access != .any, request.addressFilter?(address.host, address.port) == false {
+            throw RegistryError.outOfReach(asked, reason: "\(ClientFailure.blocked(address: address.host))")
         }
         guard let pool = pool(for: route) else {
             throw RegistryError(.unusable, asked, reason: "\(ClientFailure.shutDown)")
         }
         do {
             return try await pool.connections.send(request)
+        } catch ClientFailure.blocked(let blocked) where route.access != .any {
+            throw RegistryError.outOfReach(asked, reason: "\(ClientFailure.blocked(address: blocked))")
         } catch let failure as ClientFailure where failure.isPermanent {
             throw RegistryError(.unusable, asked, reason: "\(failure)")
         } catch let failure as ClientFailure where !Task.isCancelled {
@@ -69,6 +76,17 @@ final class HTTPRoutes: Sendable {
             return state.pools.values
         }
         for pool in pools { await pool.connections.shutdown() }
+    }
+
+    private func filter(for route: Route) -> ClientRequest.AddressFilter? {
+        guard route.role != .registry || route.access != .any, let filter = configuration.addressFilter else {
+            return nil
+        }
+        let isConfined = route.role == .confinedMirror || route.access != .any
+        return { address, port in
+            let isLoopback = address == "::1" || WebAddress.isLoopback(address)
+            return isLoopback && route.access == .confinedWithLoopback || filter(address, port, isConfined)
+        }
     }
 
     private func pool(for route: Route) -> Pool? {

@@ -3,21 +3,14 @@ package import Images
 import Logging
 import Synchronization
 
-/// The mirrors that a node's client reads its bases from, and what the client's class lets the node do with them.
+/// The mirrors that a node's client reads its bases from, and what the client's class lets the node contact.
 package struct MirrorOffer: Sendable {
-    package enum Access: Sendable {
-        case none
-        /// Within `RegistryConfiguration.mirrorFilter`.
-        case confined
-        case any
-    }
-
     let mirrors: ClientMirrors
-    let access: Access
+    let reach: RegistryReach
 
-    package init(_ mirrors: ClientMirrors, access: Access) {
+    package init(_ mirrors: ClientMirrors, reach: RegistryReach) {
         self.mirrors = mirrors
-        self.access = access
+        self.reach = reach
     }
 }
 
@@ -71,12 +64,27 @@ struct MirrorChoice: Sendable {
     /// This host's own come first.
     func candidates(for repository: RepositoryName) -> [Candidate] {
         let own = configuration.hosts.mirrors(of: repository)
-        let offered = offer?.access == MirrorOffer.Access.none ? [] : offer?.mirrors[repository] ?? []
-        let role: Route.Role = offer?.access == .any ? .clientMirror : .confinedMirror
-        let others = offered.filter { mirror in
-            !own.contains { $0.host == mirror.host && $0.repository == mirror.repository }
+        let others = (offer?.mirrors[repository] ?? []).compactMap { mirror -> Candidate? in
+            let access = access(to: mirror.host)
+            guard access != .none,
+                !own.contains(where: { $0.host == mirror.host && $0.repository == mirror.repository })
+            else { return nil }
+            return Candidate(mirror: mirror, role: access == .any ? .clientMirror : .confinedMirror)
         }
-        return own.map { Candidate(mirror: $0, role: .mirror) } + others.map { Candidate(mirror: $0, role: role) }
+        return own.map { Candidate(mirror: $0, role: .mirror) } + others
+    }
+
+    /// The route to a registry itself. It throws, before any name lookup, where the client's class has no network.
+    func route(to registry: String, _ asked: Asked) throws -> Route {
+        let access = access(to: registry)
+        guard access != .none else { throw RegistryError.outOfReach(asked, reason: "the class has no network") }
+        return Route(access: access)
+    }
+
+    /// How far the requests may go for a host that the client has named.
+    private func access(to host: String) -> RegistryReach.Access {
+        guard let offer, !configuration.hosts.names(host) else { return .any }
+        return offer.reach.access(to: host)
     }
 
     /// Those that are not known to be down.
@@ -99,7 +107,8 @@ struct MirrorChoice: Sendable {
         let mirror = candidate.mirror
         let asked = Asked(what: asked.what, host: mirror.host)
         do {
-            return try await finder.endpoint(mirror.host, mirror.security, as: candidate.role, asked).serving(mirror)
+            return try await finder.endpoint(mirror.host, mirror.security, by: Route(role: candidate.role), asked)
+                .serving(mirror)
         } catch let failure as LinkFailure {
             throw failure.error(asked)
         }

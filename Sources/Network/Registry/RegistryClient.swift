@@ -29,6 +29,8 @@ package final class RegistryClient: Sendable {
     }
 
     /// The same connections with other credentials, and tokens of its own. Only `other` is shut down.
+    ///
+    /// - Parameter offered: on a node, which has no credentials for bases. Requests without mirrors share their tokens.
     package init(sharing other: RegistryClient, as credentials: any CredentialSource, offered: MirrorOffer? = nil) {
         var configuration = other.configuration
         configuration.credentials = credentials
@@ -37,7 +39,7 @@ package final class RegistryClient: Sendable {
         outages = other.outages
         finder = other.finder
         mirrors = other.mirrors.adding(offered)
-        authorizer = Authorizer(exchange, configuration)
+        authorizer = offered?.mirrors.isEmpty == true ? other.authorizer : Authorizer(exchange, configuration)
     }
 
     /// Closes the idle connections and fails the requests that run.
@@ -70,7 +72,7 @@ package final class RegistryClient: Sendable {
         while true {
             let sent = configuration.timing.now()
             do {
-                return try await finder.endpoint(host, .standard, as: .registry, asked)
+                return try await finder.endpoint(host, .standard, by: mirrors.route(to: host, asked), asked)
             } catch let failure as LinkFailure {
                 let error = failure.error(asked)
                 guard let delay = try outages.delay(after: error, of: host, sent: sent, &failures) else { throw error }

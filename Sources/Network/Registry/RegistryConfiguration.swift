@@ -15,8 +15,8 @@ package struct RegistryConfiguration: Sendable {
     package var identity: RegistryIdentity?
     package var credentials: any CredentialSource = NoCredentials()
     package var hosts = RegistryHosts()
-    /// Decides on each address of a mirror; nil allows all.
-    package var mirrorFilter: (@Sendable (_ address: String, _ port: Int, _ isConfined: Bool) -> Bool)?
+    /// Decides on each address of a mirror, and of a confined request; nil allows all.
+    package var addressFilter: (@Sendable (_ address: String, _ port: Int, _ isConfined: Bool) -> Bool)?
     /// The registries that are shown their client certificate of `certs.d`, as `host[:port]`; nil for all. The mirrors
     /// in `hosts` always are.
     package var certificateHosts: Set<String>?

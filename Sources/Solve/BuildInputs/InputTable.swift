@@ -242,6 +242,11 @@ extension InputTable: StageInputs {
     }
 
     package func sshExchange(_ id: String) throws -> SSHExchange {
+        try forwardedExchange(DefaultAgentUse.agent(onClient: id))
+    }
+
+    /// Gives an agent to a step on a node. It throws for one that is only for the client's steps.
+    package func forwardedExchange(_ id: String) throws -> SSHExchange {
         guard let agent = sshAgents?.agent(id: id) else {
             throw BuildingError(
                 "RUN --mount=type=ssh is required, and there is no SSH agent with its id: "

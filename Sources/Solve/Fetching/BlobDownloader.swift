@@ -20,7 +20,7 @@ package struct BlobDownloader: Sendable {
         self.caches = caches
     }
 
-    /// The same downloader on a node, for the request of a client that reads from mirrors.
+    /// The same downloader on a node, for the request of a client.
     package func using(_ offer: MirrorOffer) -> BlobDownloader {
         BlobDownloader(
             store: store, registry: RegistryClient(sharing: registry, as: NoCredentials(), offered: offer),

@@ -45,8 +45,8 @@ extension BuildMachine {
     private func missingPackages(_ needs: Capabilities, for index: StageIndex) -> String {
         let packages = needs.packages.joined(separator: " and ")
         return needs.contains(.client)
-            ? "\(title(of: index)) has a fromPath mount and so runs on this host, which lacks the package \(packages): "
-                + "install it"
+            ? "\(title(of: index)) has a fromPath mount or the default SSH agent and so runs on this host, which lacks "
+                + "the package \(packages): install it"
             : "\(title(of: index)) needs the package \(packages), which no host that accepts the build's work has: "
                 + "install it on a node and restart the node"
     }

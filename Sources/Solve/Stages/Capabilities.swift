@@ -21,10 +21,9 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
 
 extension StageWork {
     package var requiredCapabilities: Capabilities {
-        guard case .stapel(let stapel) = self, let commands = stapel.commands else { return [] }
-        let interpreter: Capabilities = commands.language == .bash ? .bash : .ansible
-        let hasHostPath = commands.mounts.contains { if case .hostPath = $0 { true } else { false } }
-        return hasHostPath ? [interpreter, .client] : interpreter
+        let host: Capabilities = mounts.contains(where: \.needsClient) ? .client : []
+        guard case .stapel(let stapel) = self, let commands = stapel.commands else { return host }
+        return host.union(commands.language == .bash ? .bash : .ansible)
     }
 
     /// The ids of its `tmp_dir` mounts.
@@ -33,7 +32,7 @@ extension StageWork {
     }
 
     /// It reads and changes a `tmp_dir` or a `fromPath`, so a second run would not start from the same files.
-    package var isStateful: Bool { !temporaryDirectories.isEmpty || requiredCapabilities.contains(.client) }
+    package var isStateful: Bool { !temporaryDirectories.isEmpty || mounts.contains(where: \.isHostPath) }
 
     /// Such a step never runs on two nodes at once.
     package var hasSecrets: Bool {
@@ -47,6 +46,12 @@ extension StageWork {
 }
 
 extension RunMount {
+    package var isHostPath: Bool { if case .hostPath = self { true } else { false } }
+
+    fileprivate var needsClient: Bool {
+        if case .ssh(let agent, _, _, _, _) = self { agent.hasPrefix(DefaultAgentUse.clientPrefix) } else { isHostPath }
+    }
+
     /// A `fromPath` at or below one of `cachePaths` becomes a cache of whichever host runs the stage.
     ///
     /// - Parameter cachePaths: absolute and cleaned.

@@ -74,8 +74,8 @@ package struct RunWork: Sendable {
     package let user: String
     package let mounts: [RunMount]
     package let network: RunNetwork
-    /// RUN or the image asks for the host's own network, not only for a way out. It is in no key, and counts only where
-    /// the host's user builds: on a node the build's class decides.
+    /// RUN or the image asks for the host's own network, not only for a way out. It counts only where the host's
+    /// user builds: on a node the build's class decides. It is in the key only of a step that declares a `LocalProxy`.
     package let wantsHostNetwork: Bool
     /// More lines for /etc/hosts: `host:address`, where the address may be `hostGateway`.
     package let hosts: [String]

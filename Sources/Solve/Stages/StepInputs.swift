@@ -39,6 +39,7 @@ struct StepInputs {
         }
         guard let commands = work.commands else { return inputs }
         if !commands.keptMountPoints.isEmpty { inputs.append(.measured("mount points", commands.keptMountPoints)) }
+        inputs += localProxy(in: commands.environment, isReachable: commands.wantsHostNetwork)
         return try inputs + commands.mounts.flatMap(self.inputs) + [
             .measured("language", commands.language.rawValue), .measured("commands", commands.items),
             .measured("environment", commands.environment), .measured("network", commands.network.rawValue),
@@ -49,12 +50,17 @@ struct StepInputs {
         let hostname: [DigestRuleInput] = work.hostname.map { [.measured("hostname", $0)] } ?? []
         let ulimits: [DigestRuleInput] = work.ulimits.map { .measured("ulimit", $0.description) }
         let optional = try work.mounts.flatMap(inputs) + hostname + ulimits
-        return optional + [
+        return optional + localProxy(in: work.environment, isReachable: work.wantsHostNetwork) + [
             .measured("arguments", work.arguments), .measured("environment", work.environment),
             .measured("directory", work.workingDirectory), .measured("user", work.user),
             .measured("network", work.network.rawValue), .measured("hosts", work.hosts),
             .measured("script", work.scriptName ?? "", work.script.map { BlobDigest(of: $0).description } ?? ""),
         ]
+    }
+
+    /// Releases up to 0.4.0 gave every such step the host's network, under the key without this input.
+    private func localProxy(in environment: [String], isReachable: Bool) -> [DigestRuleInput] {
+        LocalProxy.name(in: environment) == nil ? [] : [.measured("local proxy", isReachable ? "host" : "own")]
     }
 
     private func inputs(of mount: RunMount) throws -> [DigestRuleInput] {

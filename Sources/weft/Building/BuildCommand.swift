@@ -62,7 +62,8 @@ struct BuildCommand: AsyncParsableCommand {
         defer { opened.recordOutputs() }
         try project.options.keepRendered(opened.project)
         let environment = try BuildEnvironment(
-            repo.options, network: network.backendNetwork, compression: build.compressionOptions
+            repo.options, network: network.backendNetwork, allowing: network.allow,
+            compression: build.compressionOptions
         ) { event in
             trace?.record(event)
             console.show(event)

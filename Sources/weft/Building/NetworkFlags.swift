@@ -1,5 +1,6 @@
-// The flag that chooses the network of RUN steps.
+// The flags that say what steps can reach.
 import ArgumentParser
+import BuildDriver
 
 struct NetworkFlags: ParsableArguments {
     @Option(
@@ -8,4 +9,13 @@ struct NetworkFlags: ParsableArguments {
                 + "config) or none.",
             valueName: "mode"))
     var backendNetwork: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "network.host lets a Dockerfile ask for the host's network; ssh gives steps on nodes the default SSH agent "
+                + "or keys. May be repeated.",
+            valueName: "entitlement"))
+    var allow: [Entitlement] = []
 }
+
+extension Entitlement: ExpressibleByArgument {}

@@ -69,7 +69,8 @@ struct RunCommand: AsyncParsableCommand {
         let image = try imageName(in: opened.project)
         let platform = try platform(of: image, in: opened.project)
         let environment = try BuildEnvironment(
-            repo.options, network: network.backendNetwork, compression: build.compressionOptions
+            repo.options, network: network.backendNetwork, allowing: network.allow,
+            compression: build.compressionOptions
         ) { console.show($0) }
         let built: BaseImage?
         let records: [ImageRecord]

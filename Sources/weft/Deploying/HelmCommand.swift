@@ -112,7 +112,8 @@ struct HelmCommand: AsyncParsableCommand {
         private func built(_ opened: OpenedProject) async throws -> [ImageRecord] {
             let console = try Console(log, isResult: false)
             let environment = try BuildEnvironment(
-                repo.options, network: network.backendNetwork, compression: build.compressionOptions
+                repo.options, network: network.backendNetwork, allowing: network.allow,
+                compression: build.compressionOptions
             ) { console.show($0) }
             var flags = build.options
             flags.finalImagesOnly = true

@@ -53,7 +53,8 @@ struct DockerInputFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Resource limit of RUN steps; may be repeated.", valueName: "name=soft[:hard]"))
     var ulimit: [String] = []
 
-    @Option(help: ArgumentHelp("network.host allows RUN --network=host without a warning.", valueName: "entitlement"))
+    @Option(
+        help: ArgumentHelp("network.host lets the Dockerfile ask for the host's network.", valueName: "entitlement"))
     var allow: [String] = []
 
     @Flag(help: "Run all steps again.")

@@ -54,7 +54,7 @@ struct DockerServeCommand: AsyncParsableCommand {
         transform: HostSizes.bytes)
     var storeReserve: Int64?
 
-    @Flag(help: "Refuse RUN --network=host without --allow network.host, instead of warning.")
+    @Flag(help: "No effect: RUN --network=host always needs --allow network.host.")
     var requireEntitlements = false
 
     @Option(help: ArgumentHelp("Builds and bake targets at once; one caller gets at most half.", valueName: "number"))
@@ -106,7 +106,6 @@ struct DockerServeCommand: AsyncParsableCommand {
         var settings = ServerSettings()
         settings.storeBudget = storeBudget
         settings.storeReserve = storeReserve
-        settings.requiresEntitlements = requireEntitlements
         settings.buildsMax = maxBuilds
         settings.metrics = metricsListen
         settings.certificateHosts = allowClientCertificate

@@ -62,7 +62,8 @@ struct ExportCommand: AsyncParsableCommand {
             console.show(.warning(warning))
         }
         let environment = try BuildEnvironment(
-            repo.options, network: network.backendNetwork, compression: build.compressionOptions
+            repo.options, network: network.backendNetwork, allowing: network.allow,
+            compression: build.compressionOptions
         ) { console.show($0) }
         do {
             let session = BuildSession(opened: opened, environment: environment, flags: build.options)

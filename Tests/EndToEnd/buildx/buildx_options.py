@@ -8,7 +8,7 @@ from images import HandMade, entry, tar
 from mesh_world import Mesh
 from support import docker_world
 from support.buildx_mesh_world import on_nodes
-from support.buildx_world import Buildx, Server, both_ways
+from support.buildx_world import Buildx, both_ways
 from support.docker_world import build_at_once
 from tiers import slow
 
@@ -60,13 +60,19 @@ def test_arguments_in_the_history_and_an_index_for_one_platform(world):
         assert os.listdir(directory.path('out')) == ['linux_amd64']
 
 
-def test_nothing_is_skipped_in_silence(world):
+def test_only_the_caller_grants_the_network_of_the_host(world):
+    """The refusal comes on a cache hit too. `host_network.py` has the other ways to ask."""
     buildx, command = both_ways(world)
     host = buildx.directory('RUN --network=host true\n')
     for builder in buildx, command:
-        assert re.search('WARNING: Dockerfile:2.*--allow network.host', builder.build(host).errors)
         for flag in '--allow=network.host', '--network=host':
-            assert 'not allowed' not in builder.build(host, flag).errors
+            builder.build(host, flag)
+            builder.fails(host, says=['Dockerfile:2', '--allow network.host'])
+
+
+def test_nothing_is_skipped_in_silence(world):
+    buildx, command = both_ways(world)
+    for builder in buildx, command:
         for name in '.dockerignore', 'Dockerfile.dockerignore':
             directory = builder.directory('FROM scratch\nCOPY . /\n')
             os.symlink('absent', directory.path(name))
@@ -78,9 +84,6 @@ def test_nothing_is_skipped_in_silence(world):
         builder.fails(directory, says=['.dockerignore is a link', 'absolute or leaves'])
         assert '/.env' not in builder.image(with_returns)
 
-    strict = Buildx(world, Server(world, '--require-entitlements').create, buildx.registry)
-    strict.build(host, '--allow=network.host')
-    strict.fails(host, says=['Dockerfile:2', '--allow network.host'])
     for frontend, is_foreign in ('other/frontend', True), ('docker/dockerfile:1', False):
         directory = command.directory('', {'Dockerfile': f'# syntax={command.registry.host}/{frontend}\nFROM scratch\n'})
         assert (f'{frontend} is not used' in command.build(directory).errors) == is_foreign

@@ -160,7 +160,7 @@ def test_a_listed_copy_meets_lower_entries_as_a_written_one_does(world):
 
 def check_versions_at_once(world, steps, find_mirrors):
     """Two builds meet in their RUN, at {url}, and each must still see its own version of the file."""
-    builder, both = Builder(world), threading.Barrier(2)
+    builder, both = Builder(world, flags=['--allow=network.host']), threading.Barrier(2)
     web = WebServer(world, {'meet': lambda: b'%d' % both.wait(30)})
     pair = [Sources(builder, steps.format(url=f'{web.url}/meet'), world.random) for _ in range(2)]
     for texts in ['a', 'b'], ['c', 'd']:

@@ -43,7 +43,7 @@ class Site:
         start = (f'{CACHE} --mount=source=src,target=/mirror '
                  'mkdir /package && cp /kept/packages/$(cat /app/version) /package/file &&')
         more = dict.fromkeys(['download', 'library', 'mirror', 'package'])
-        self.shop = Shop(world, registry, steps, start, more, **options)
+        self.shop = Shop(world, registry, steps, start, more, flags=['--allow=network.host'], **options)
         self.dockerfile = Path(self.shop.project.folder, 'Dockerfile').read_text()
 
     def edit(self):

@@ -132,13 +132,13 @@ def test_a_stage_with_the_same_output_keeps_later_steps_cached(world):
 @slow
 def test_writers_at_once_are_each_cached(world):
     """They meet in the last step, so each has its own result of the first, and all export at the same time."""
-    builder, meeting = Builder(world), threading.Barrier(3)
+    builder, meeting = Builder(world, flags=['--allow=network.host']), threading.Barrier(3)
     web = WebServer(world, {'meet': lambda: b'%d' % meeting.wait(RUN_SECONDS_MAX)})
     last = step('app', f'cat /deps /source > /seen && busybox wget -qO /dev/null {web.url}/meet', '--network=host')
     directories = [builder.directory(f'{step("deps")}COPY source /\n{last}', {'source': source}) for source in '123']
     caches, writers = both_kinds(world), [builder.with_empty_store() for _ in directories]
     for writer in writers:
-        writer.flags = [cache.write for cache in caches]
+        writer.flags = [*builder.flags, *(cache.write for cache in caches)]
     built = build_at_once(list(zip(writers, directories, strict=True)))
     web.pages['meet'] = b''
     for directory, (run, expected) in zip(directories, built, strict=True):

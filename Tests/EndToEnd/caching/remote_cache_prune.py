@@ -95,7 +95,7 @@ def test_a_refused_deletion_does_not_stop_the_others(world):
 @long
 def test_in_the_middle_of_a_build(world):
     """The entries go after the build has looked them up, and before it needs the layer of `tool`."""
-    builder, web = Builder(world), WebServer(world, {})
+    builder, web = Builder(world, flags=['--allow=network.host']), WebServer(world, {})
     steps = STEPS.replace('COPY source /\n', f'COPY source /\nRUN --network=host busybox wget -qO- {web.url}/prune\n')
     for cache in both_kinds(world):
         directory, reports = builder.directory(steps, {'source': '1'}), []

@@ -119,7 +119,7 @@ def test_a_directory_keeps_the_blobs_that_a_running_export_relies_on(world):
 
     web.pages['export'] = supersede
     waiting = builder.directory(step('app', f'busybox wget -qO /dev/null {web.url}/export', '--network=host'))
-    job(builder, waiting, cache.write, '--no-cache', runs='app')
+    job(builder, waiting, cache.write, '--no-cache', '--allow=network.host', runs='app')
     job(builder, shared, *cache.both, runs='')
     assert counts == [2] and len(cache.segments()) == 2
     cache.check_format()
@@ -134,7 +134,7 @@ def test_a_segment_that_was_dropped_during_a_build_is_no_damage(world):
         job(builder, builder.directory(step(f'n{number}')), cache.write, runs=None)
     web.pages['export'] = lambda: seen(builder, 'b', *cache.both).encode()
     directory = builder.directory(f'RUN --network=host busybox wget -qO /other {web.url}/export\n{APPEND}', {'source': 'c'})
-    assert job(builder, directory, cache.read, runs='app').image['/seen'].data == b'abc'
+    assert job(builder, directory, cache.read, '--allow=network.host', runs='app').image['/seen'].data == b'abc'
 
 
 def test_credentials_that_cannot_list_tags_get_a_warning(world):

@@ -5,7 +5,7 @@ import os
 import time
 from pathlib import Path
 
-from mesh_world import CLIENT, Mesh
+from mesh_world import CLIENT, Mesh, ip
 from services import wait_until
 from support.blocked_steps import sleepers
 from support.buildx_mesh_world import NetworkServer, blocking, wait_for_step
@@ -135,6 +135,20 @@ def test_logins_outlast_a_rotation_and_a_node_but_not_a_revocation(world):
     builder = Builder(world, mesh.registry(), ['--require-mesh', '--insecure-registry'])
     assert '/stamp' in builder.image(builder.directory(STAMP), env=gitlab.job(variables, project_id='21'))
     assert_error(log_in(world, gitlab.job(variables)), f'{SHOP} is revoked: leaked')
+
+
+def test_a_revoked_node_gets_no_token(world):
+    """Node b is off when it is revoked, and cannot reach a afterwards, so it does not know."""
+    mesh, gitlab, variables = with_gitlab(world, 'ab', 'ab')
+    a, b = variables['WEFT_MESH_JOIN'].split(',')
+    mesh['a'].start()
+    mesh.wait_for_members({'a': 'alive'})
+    mesh.ca('deny', 'b', space=CLIENT)
+    ip('-n', mesh['b'].space, 'route', 'add', 'blackhole', mesh['a'].address)
+    mesh['b'].start()
+    wait_until(lambda: 'accepting OIDC logins' in mesh['b'].log, 'b accepts logins')
+    assert_logs_in(world, gitlab.job(variables | {'WEFT_MESH_JOIN': f'{b},{a}'}))
+    assert 'a job logged in' in mesh['a'].log and 'a job logged in' not in mesh['b'].log, mesh['b'].log
 
 
 def test_one_command_leaves_a_builder_and_repositories_stay_apart(world):

@@ -95,6 +95,38 @@ def test_a_node_contacts_a_clients_mirror_only_where_its_class_may(world):
     assert f'its address {node.address} is blocked' in node.log and network.docker_hub.count == 0
 
 
+def test_a_node_contacts_a_registry_only_where_its_class_may(world):
+    own = 'node.corp.test'
+    classes = [{'name': 'default'}, {'name': 'offline', 'network': 'none'}, {'name': 'open', 'network': 'host'},
+               {'name': 'listed', 'network': 'none', 'registries': [own]}]
+    network = ClosedNetwork(world, clients={CLIENT: 'default,offline,open,listed'}, classes=classes)
+    mesh, node = network.mesh, network.mesh['a']
+    registries = {own: network.registry(own, node.address, space='a'), REGISTRY: network.registry(REGISTRY)}
+    for name in registries:
+        network.trust(name)
+    network.start()
+
+    def pulls(name, host):
+        """Whether the node has pulled the base itself. The build succeeds either way."""
+        base, builder = network.base(f'{name}/{host}'), client(network, '--insecure-registry', **{'class': name})
+        found = builder.image(builder.directory(f'FROM {host}/{name}/{host}\nRUN cp /origin /seen\n'))
+        assert found['/seen'].data.decode() == f'{name}/{host}'
+        return node.address in registries[host].layer_readers(base)
+
+    assert {(each['name'], host) for each in classes for host in registries if pulls(each['name'], host)} == {
+        ('default', REGISTRY), ('open', REGISTRY), ('open', own), ('listed', own)}
+    text = run_doctor(world, *mesh.flags(), f'--registry={own}', prefix=world.prefix).stdout
+    assert f'its address {node.address} is blocked' in text and "class's `registries`" in text, text
+
+    # A registry that the node may ask names a token server, or redirects, to one that it may not.
+    elsewhere = f'https://{own}/absent'
+    answers = {'token': (401, 'WWW-Authenticate', f'Bearer realm="{elsewhere}"'), 'moved': (307, 'Location', elsewhere)}
+    network.pointing_registry('pointing.corp.test', 5443, answers)
+    for name in answers:
+        run = run_doctor(world, *mesh.flags(), f'--registry=pointing.corp.test:5443/{name}', prefix=world.prefix)
+        assert f'its address {node.address} is blocked' in run.stdout.partition('from node a')[2], run
+
+
 def test_callers_do_not_get_the_client_certificate_of_a_node_or_a_server(world):
     network = ClosedNetwork(world, clients=dict.fromkeys([CLIENT, 'ann'], 'default'))
     mesh, registry, base = network.mesh, network.registry(REGISTRY, demands_certificate=True), network.base('private')

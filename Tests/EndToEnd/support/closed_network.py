@@ -1,10 +1,12 @@
 """A mesh in a company's network, where Docker Hub is silent and only a proxy reaches the servers outside."""
+import http.server
 import json
 import os
 import re
 import shutil
 import socket
 import socketserver
+import ssl
 import struct
 import subprocess
 import threading
@@ -137,6 +139,27 @@ class ClosedNetwork:
         path = Path(self.world.path(f'{name}.yml'))
         path.write_text(json.dumps(config))
         return Daemon(self.mesh, space, [need('docker-registry'), 'serve', str(path)], address, port)
+
+    def pointing_registry(self, name, port, answers):
+        """A trusted server that answers each repository with the status, header and value that `answers` has for it."""
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_HEAD(self):
+                status, header, value = answers[self.path.split('/')[2]]
+                self.send_response(status)
+                self.send_header(header, value)
+                self.end_headers()
+
+            def log_message(self, *_):
+                pass
+
+        add_host(name, GATEWAY)
+        self.trust(f'{name}:{port}')
+        pem, context = certificate(self.world, name, self.ca, f'DNS:{name}'), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(pem, f'{pem}.key')
+        server = within(self.mesh.hub, lambda: http.server.ThreadingHTTPServer((GATEWAY, port), Handler))
+        server.socket, server.stop = context.wrap_socket(server.socket, server_side=True), server.shutdown
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        self.world.services.append(server)
 
     def proxy(self):
         """A tinyproxy, and its URL."""

@@ -46,7 +46,8 @@ class Shop:
     and a built one that is damaged can only be built again.
     """
 
-    def __init__(self, world, registry, steps='', start='', more=None, is_whole=False, staged=False):
+    def __init__(self, world, registry, steps='', start='', more=None, is_whole=False, staged=False, flags=()):
+        self.flags = flags
         self.more, self.is_whole, self.version, self.serial = more or {}, is_whole, 0, 0
         names = ' '.join(f'/{name}' for name in ['flat', 'base', 'app', 'built', 'serial', *self.more])
         dockerfile = (
@@ -77,7 +78,7 @@ class Shop:
     def build(self, client, *flags, says='a sound store'):
         """The next commit must build at the first attempt, with the right files. Gives the run."""
         self.advance()
-        run, found = client.attempt(self.project, *flags)
+        run, found = client.attempt(self.project, *self.flags, *flags)
         assert found, f'{says}: {run}'
         self.check(found, f'{says} (ran: {ran(run)})')
         return run
@@ -110,7 +111,8 @@ class WerfClient(Builder):
         run, tag = self.world.run(project, 'build', *self.repo, *flags), f'build-{next(SERIALS)}'
         if run.code:
             return run, None
-        self.world.weft(project, 'export', 'app', *self.repo, f'--tag={self.name(tag)}')
+        allowed = [flag for flag in flags if flag.startswith('--allow=')]
+        self.world.weft(project, 'export', 'app', *self.repo, *allowed, f'--tag={self.name(tag)}')
         return run, self.read(tag)
 
 

@@ -146,11 +146,30 @@ def test_a_node_uses_the_agent_of_each_client_for_its_own_steps_only(world):
     key = server.key('first')
     first = mesh.build(project, f'--ssh-key={key}')
     second = mesh.build(
-        project, mesh=mesh.flags(client='other'), store=world.path('other-store'), env=server.agent('second'))
+        project, '--allow=ssh', mesh=mesh.flags(client='other'), store=world.path('other-store'), env=server.agent('second'))
     for run, name in ((first, 'first'), (second, 'second')):
         assert set(built_by(run)) == {'a'}, run
         for user in (0, 1000):
             logged_in(run, name, user)
+
+
+def test_a_node_gets_the_default_agent_only_if_it_is_named(world):
+    mesh = Mesh(world, 'a')
+    server = Server(world, mesh)
+    server.key('default', path=world.path('user/.ssh/id_rsa'))
+    project = server.project('RUN --mount=type=ssh log-in\n', image('app'), image('named', ssh='default'), *stapel())
+    for name in 'app', 'shell':
+        run = world.fails(project, 'build', name, *mesh.flags(), says='keys: for 0')
+        assert '--allow ssh' in run.errors.partition('Error')[2], run
+    run = mesh.build(project, 'named')
+    logged_in(run, 'default')
+    assert set(built_by(run)) == {'a'} and '--allow ssh' not in run.all, run
+    # The node's step is no cache hit without the agent. Another store has no finished image to reuse.
+    world.fails(project, 'build', 'app', *mesh.flags(), store=world.path('other'),
+                says=['WARNING: Dockerfile:5:1', 'keys: for 0'])
+    mesh['a'].kill()
+    for name in 'app', 'shell':
+        logged_in(mesh.build(project, name, '--no-cache', mesh=mesh.flags(work={'here': 'auto'})), 'default')
 
 
 @long
@@ -159,7 +178,7 @@ def test_a_step_on_a_node_fails_when_its_client_is_gone(world):
     server = Server(world, mesh)
     step = 'RUN --mount=type=ssh log-in && while :; do ssh-add -L >/dev/null; sleep 0.1; done\n'
     project = server.project(step, image('app'))
-    process = mesh.start_build(project, env=server.agent('running'))
+    process = mesh.start_build(project, '--allow=ssh', env=server.agent('running'))
     wait_until(lambda: 'Accepted publickey' in (server.directory / 'log').read_text(), 'the step logs in', RUN_SECONDS_MAX)
     process.kill()
     finish(process)

@@ -1,4 +1,4 @@
-// The job's side of a login: it verifies a node against the CA's fingerprint, and only then sends the token.
+// The job's side of a login: it verifies a node against the CA's fingerprint and revocations, and only then sends the token.
 
 import CommandSupport
 import Digests
@@ -78,17 +78,25 @@ package struct LoginClient: Sendable {
         let authority = try await authority(at: node)
         let key = NodeKey()
         let signed = try CertificateRequest(CertificateSubject(name: "job", role: .client), key: key)
-        let response: LoginResponse = try await Self.post(
-            LoginRequest(token: token, request: Hexadecimal.text(signed.der)), to: node, JoinPath.login,
-            trusting: authority)
+        let others = nodes.map { PeerAddress(host: $0.host, port: $0.port) }.filter { $0 != node }
+        // The token takes the connection that was checked: another one could reach another node.
+        let response: LoginResponse = try await Self.withConnection(to: node, trusting: authority) { connection in
+            try await NodeCheck(of: connection.certificate ?? [], authority)
+                .require(of: node, on: connection, asking: others)
+            return try await JoinTransport.post(
+                LoginRequest(token: token, request: Hexadecimal.text(signed.der)), on: connection, JoinPath.login,
+                failure: "\(node)")
+        }
         let subject = try CertificateFile(pem: response.certificate, what: "the new certificate").leaf.subject
         let issued = try MeshAuthority.received(pem: response.certificate, for: subject, key: key, by: authority)
         return Login(issued: issued, key: key, authority: authority, builder: response.builder)
     }
 
     private func authority(at node: PeerAddress) async throws -> AuthorityCertificate {
-        let found: AuthorityResponse = try await Self.post(
-            AuthorityQuery(fingerprint: fingerprint), to: node, JoinPath.loginAuthority, trusting: nil)
+        let found: AuthorityResponse = try await Self.withConnection(to: node, trusting: nil) {
+            try await JoinTransport.post(
+                AuthorityQuery(fingerprint: fingerprint), on: $0, JoinPath.loginAuthority, failure: "\(node)")
+        }
         guard let authority = found.certificate(pinnedBy: fingerprint) else {
             throw UsageError(
                 "\(node): its CA is not that of $\(MeshIdentity.authorityVariable). The token was not sent")
@@ -97,13 +105,14 @@ package struct LoginClient: Sendable {
     }
 
     /// The address may be that of a load balancer, so any node of the CA will do.
-    private static func post<Value: Decodable>(
-        _ message: some Encodable, to node: PeerAddress, _ path: String, trusting authority: AuthorityCertificate?
+    private static func withConnection<Value>(
+        to node: PeerAddress, trusting authority: AuthorityCertificate?, _ body: (PeerConnection) async throws -> Value
     ) async throws -> Value {
         let unconfigured = TransientError("\(node): it has no `login` in its config or policy, or lacks the CA key")
         do {
-            return try await JoinTransport.post(
-                message, to: node, named: .unnamed, path, trusting: authority, failure: "\(node)")
+            let connection = try await JoinTransport.connect(to: node, named: .unnamed, trusting: authority)
+            defer { connection.close() }
+            return try await body(connection)
         } catch TransportFailure.tls(.noCommonProtocol), TransportFailure.tls(.refusedByPeer) {
             throw unconfigured
         } catch let failure as TransportFailure {

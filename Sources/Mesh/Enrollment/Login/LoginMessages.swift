@@ -1,4 +1,17 @@
 // The JSON with which a CI job exchanges its OIDC token for a certificate.
+import PKI
+
+struct StandingQuery: Codable {
+    /// DER in hexadecimal: the certificate that a node has presented to the job.
+    let certificate: String
+    let nonce: String
+}
+
+struct StandingResponse: Codable {
+    let standing: NodeStanding
+    /// The CA's, in hexadecimal.
+    let signature: String
+}
 
 struct LoginRequest: Codable {
     let token: String

@@ -59,6 +59,7 @@ package struct LoginService: HTTPService {
                 _ = try await Self.body(of: request) as AuthorityQuery
                 return try JoinTransport.json(
                     AuthorityResponse(authority: authority.certificate.pem, caller: request.caller.host))
+            case (.post, JoinPath.loginStanding): return try JoinTransport.json(await standing(Self.body(of: request)))
             case (.post, JoinPath.login):
                 return try JoinTransport.json(await logIn(Self.body(of: request), from: request.caller))
             case _ where acceptsJoins: return await next.answer(request)
@@ -78,6 +79,16 @@ package struct LoginService: HTTPService {
 
     private static func body<Value: Decodable>(of request: ServedRequest) async throws -> Value {
         do { return try await JoinTransport.body(of: request) } catch { throw LoginRefusal(error.description) }
+    }
+
+    private func standing(_ query: StandingQuery) throws -> StandingResponse {
+        guard let der = Hexadecimal.bytes(query.certificate), authority.certificate.hasSigned(der),
+            let peer = try? CertifiedPeer(der: der)
+        else { throw LoginRefusal("the certificate to check is not one of this mesh") }
+        let standing: NodeStanding =
+            denied.refusal(of: der) != nil ? .revoked : peer.name == policy.settings.name ? .own : .other
+        let signature = try standing.signature(of: der, nonce: query.nonce, by: authority)
+        return StandingResponse(standing: standing, signature: Hexadecimal.text(signature))
     }
 
     private func logIn(_ request: LoginRequest, from caller: Caller) async throws -> LoginResponse {

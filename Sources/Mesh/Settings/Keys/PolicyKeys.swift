@@ -31,6 +31,10 @@ enum PolicyKeys {
             "classes[].reuseSecrets", "false",
             "Its reviews may reuse steps and cache mounts of their repository's protected refs that a secret has touched."
         ),
+        DocumentedKey(
+            "classes[].registries", "[registry.example.com]",
+            "Registries that nodes may pull its bases from, although `network` blocks them. Default: none; with nat, a node "
+                + "that listens on loopback may use those on loopback."),
     ]
 
     static let login = [

@@ -48,6 +48,9 @@ extension BuildClass {
         reuse = try section.names("reuse") ?? []
         reusesSecrets = try section.bool("reuseSecrets") ?? false
         shellTime = try section.span("shellTime", in: .zero ... .seconds(12 * 3_600)) ?? shellTime
+        registries = try section.list("registries")?.map { item throws(SettingsError) in
+            try section.registry(item, "registries")
+        }
         setsMemory = section.value("memory") != nil
         guard memory <= capacity.memory || capacity.slots == 0 || !setsMemory else {
             throw section.refuse(

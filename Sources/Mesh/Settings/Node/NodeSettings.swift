@@ -139,6 +139,8 @@ package struct BuildClass: Equatable, Sendable {
     package var shellTime = Self.usualShellTime
     /// Its reviews may use what a secret has touched on the protected refs of their repository.
     package var reusesSecrets = false
+    /// Nodes pull its bases from these whatever `network` is; nil where the key is not set.
+    package var registries: [String]?
     /// False where `memory` is only what the node has.
     package internal(set) var setsMemory = false
 

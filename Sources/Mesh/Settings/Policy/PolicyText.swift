@@ -77,6 +77,7 @@ package enum PolicyText {
             ("shellTime", item.shellTime == BuildClass.usualShellTime ? nil : "\(TimeSpan(item.shellTime))"),
             ("reuse", list(item.reuse)),
             ("reuseSecrets", item.reusesSecrets ? "true" : nil),
+            ("registries", item.registries.map { list($0) ?? "[]" }),
         ])
     }
 

@@ -42,6 +42,11 @@ package struct RegistryHosts: Sendable {
         (ofDockerHub + rules.values.flatMap(\.mirrors)).contains { $0.host == host }
     }
 
+    /// Whether the host's files have this very `host[:port]`, as a mirror or as an insecure registry.
+    func names(_ host: String) -> Bool {
+        isMirror(host) || insecureHosts.contains(host) || rules.values.contains { $0.insecureHost == host }
+    }
+
     /// Whether a registry may be reached without verification, or by plain HTTP. `name` is `host[:port]`.
     func isInsecure(_ name: String) -> Bool {
         if insecureHosts.contains(name) || rules.values.contains(where: { $0.insecureHost == name }) { return true }

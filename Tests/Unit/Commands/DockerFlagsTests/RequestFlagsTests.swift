@@ -77,7 +77,8 @@ import Testing
     @Test func `reads agents and keys`() throws {
         #expect(
             try request { $0.ssh = ["default=", "a=k,/l", "b"] }.ssh == [
-                .standard, SSHSource(id: "a", paths: ["/w/k", "/l"]), SSHSource(id: "b", paths: []),
+                SSHSource(id: "default", paths: []), SSHSource(id: "a", paths: ["/w/k", "/l"]),
+                SSHSource(id: "b", paths: []),
             ])
         #expect(failure { $0.ssh = ["default", "=k"] }.contains("names default twice"))
         #expect(failure { $0.ssh = ["keys/id"] }.contains("must be default"))

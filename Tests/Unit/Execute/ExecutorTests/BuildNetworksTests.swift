@@ -1,4 +1,5 @@
 // Which steps of a build on this host share its network, and what is said of it.
+import Stages
 import Synchronization
 import Testing
 

@@ -4,7 +4,8 @@ import Testing
 
 @Suite struct `The ssh key of an image` {
     @Test(arguments: [
-        ("", SSHSource.standard), ("ssh: default", .standard), ("ssh: work", SSHSource(id: "work", paths: [])),
+        ("", SSHSource.standard), ("ssh: default", SSHSource(id: "default", paths: [])),
+        ("ssh: work", SSHSource(id: "work", paths: [])),
         ("ssh: default=/run/a=b", SSHSource(id: "default", paths: ["/run/a=b"])),
         ("ssh: ci=~/one,two", SSHSource(id: "ci", paths: ["~/one", "two"])),
     ])

@@ -107,8 +107,8 @@ import Testing
             #"""
             classes:
               - {name: '1', network: none, users: auto, publish: ['{repository}/**', 'a:5000/b'], memory: 3GB, processes: 99,
-                 time: 90s, shellTime: 0s, reuse: ['null'], reuseSecrets: yes}
-              - {name: 'null'}
+                 time: 90s, shellTime: 0s, reuse: ['null'], reuseSecrets: yes, registries: ['a:5000', b.c]}
+              - {name: 'null', registries: []}
             login:
               builders: [{address: '[fd00::1]:7411', authority: "a b.pem"}, {class: '1', address: 'b:1'}]
               issuers:
