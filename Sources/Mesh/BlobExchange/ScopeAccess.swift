@@ -13,7 +13,6 @@ import Tasks
 /// An identity may read what it has sent, what was built for it or given to it as a cache hit, and what a registry gives
 /// to anybody. A client may also read what its classes share. Each node lists what it has seen of that, and asks its peers for the rest.
 package final class ScopeAccess: Sendable {
-    private static let publicList = "public"
     /// Peers that are asked beside those that a request names.
     private static let askedMax = 8
     private static let timeout = Duration.seconds(2)
@@ -44,7 +43,7 @@ package final class ScopeAccess: Sendable {
         let others = peer.classes.map { scope(peer.home(in: $0).name) }.flatMap { scope in
             scope.protected.map(Self.checkout) + [scope.common].compactMap(\.self) + scope.trusted
         }
-        return Reader(access: self, own: own, lists: [own] + others + [Self.publicList])
+        return Reader(access: self, own: own, lists: [own] + others + peer.classes.map(Self.pulled))
     }
 
     /// Lets all who build in the partition read these layers, blobs or files.
@@ -66,6 +65,7 @@ package final class ScopeAccess: Sendable {
         return home.isPersonal ? home.scope : home.name
     }
 
+    private static func pulled(for buildClass: String) -> String { "public " + buildClass }
     private static func checkout(of partition: String) -> String { "checkout " + partition }
 
     /// Answers a peer's query with `accessLists`.
@@ -73,8 +73,10 @@ package final class ScopeAccess: Sendable {
         Lacking(objects: lists.missing(query.objects, in: query.accessLists), layers: [])
     }
 
-    /// Called for a layer that a registry has given this node without credentials.
-    package func notePublic(_ digests: [BlobDigest]) { lists.add(digests, to: Self.publicList) }
+    /// Called for a layer that a registry has given this node without credentials. Another class may not reach it.
+    package func notePublic(_ digests: [BlobDigest], for buildClass: String) {
+        lists.add(digests, to: Self.pulled(for: buildClass))
+    }
 
     /// A peer that fails confirms nothing.
     private func unconfirmed(_ digests: [BlobDigest], in names: [String], hints: [String]) async -> Set<BlobDigest> {

@@ -109,8 +109,7 @@ struct ScopeGate: Sendable {
                 let fetcher = fetcher(shipped)
             else { continue }
             do {
-                let isPublic = shipped.mirrors[base.reference.repository] == nil
-                let hasPulled = try await pull(closed, of: base, for: reader, fetcher, isPublic: isPublic, report)
+                let hasPulled = try await pull(closed, of: base, for: reader, fetcher, shipped, report)
                 closed.subtract(zip(base.manifest.layers, base.config.diffIDs).map(\.1))
                 if number == 0 { check.hasPulledParent = hasPulled }
             } catch { check.failure = "\(error)" }
@@ -121,12 +120,12 @@ struct ScopeGate: Sendable {
 
     /// Pulls the base's layers in `wanted` without a login, which proves that the client could have them. Returns false
     /// if other requests have pulled them all meanwhile.
-    ///
-    /// - Parameter isPublic: false if they may come from the client's mirror, which others may not reach.
     private func pull(
         _ wanted: Set<BlobDigest>, of base: BaseImage, for reader: ScopeAccess.Reader, _ fetcher: LayerFetcher,
-        isPublic: Bool, _ report: @escaping @Sendable (BuildEvent) -> Void
+        _ shipped: ShippedRequest, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
+        // Others may not reach the client's mirror.
+        let isPublic = shipped.mirrors[base.reference.repository] == nil
         let layers = zip(base.manifest.layers, base.config.diffIDs).filter { wanted.contains($0.1) }
         return try await withTaskExecutorPreference(threads) {
             let pulled = try await mapBounded(layers, atOnce: Self.proofsAtOnce) { blob, diffID in
@@ -134,7 +133,7 @@ struct ScopeGate: Sendable {
                     guard await !reader.unreadable([diffID]).isEmpty else { return false }
                     try await fetcher.pull(blob, unpackingTo: diffID, of: base.reference, report: report)
                     if isPublic {
-                        access.notePublic([diffID, blob.digest])
+                        access.notePublic([diffID, blob.digest], for: shipped.buildClass)
                     } else {
                         reader.grant([diffID, blob.digest])
                     }
