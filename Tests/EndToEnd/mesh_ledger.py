@@ -231,7 +231,9 @@ def test_what_a_registry_lost_comes_from_a_node(world):
     manifest = json.loads(manifest)
     for blob in (manifest['config'], manifest['layers'][-1]):
         registry.lose_blob(blob['digest'])
-    image = mesh.build(ours, 'plain', *repo, store=world.path('store-other')).report['Images']['plain']
+    # A build in a node's store gives no client the right to its blobs.
+    mesh.ca('issue', 'client', 'trusted', '--server')
+    image = mesh.build(ours, 'plain', *repo, mesh=mesh.flags(client='trusted'), store=world.path('store-other')).report['Images']['plain']
     assert path.endswith(image['DockerTag']), f'{path} was given up for {image["DockerTag"]}: {registry.tags("shop")}'
     for blob in (manifest['config'], *manifest['layers']):
         registry.blob('shop', blob['digest'])

@@ -65,7 +65,7 @@ struct MeshBuild {
         layers = PeerLayers(
             store: environment.store, links: client.links, threads: environment.threads, nodes: { nodes.holders },
             beliefs: RemoteLocator(client.links) { nodes.holders }, distrust: PeerPenalties(logger: logger),
-            logger: logger)
+            isOfClient: true, logger: logger)
         uploads = MeshUploads(
             layers, buildClass: client.settings.buildClass, tokenRegistries: client.settings.tokenRegistries)
         remoteCache = MeshCacheReader(

@@ -72,10 +72,13 @@ package final class StepCache: Sendable {
         let choice = choice(among: listing.candidates.filter { keys.contains($0.key) })
         for candidate in choice.ranked(following: holder.place, for: order.digest) {
             guard candidate.isAvailable, fits(candidate.record), await listing.fetch(candidate) else { continue }
-            if ![.store, .client].contains(candidate.place) {
-                try? store.save(candidate.record, as: candidate.key, by: scope)
+            var found = candidate
+            // The request shows that no secret went into the result, so clients may look it up from now on.
+            if found.record.lacksOwner { found.record.taint.audience = taint.audience }
+            if found.place != .client, found.place != .store || found != candidate {
+                try? store.save(found.record, as: found.key, by: scope)
             }
-            return candidate
+            return found
         }
         return nil
     }

@@ -50,7 +50,9 @@ package struct StepStore: StepSource {
         try? store.pins.leaseLayers(found.compactMap { $0.record.layer?.diffID })
         for index in found.indices {
             found[index].isAvailable = hasLayer(found[index].record)
-            if found[index].isAvailable { onUse(found[index].record, found[index].key, scope) }
+            if found[index].isAvailable, !found[index].record.lacksOwner {
+                onUse(found[index].record, found[index].key, scope)
+            }
         }
         return found
     }

@@ -45,6 +45,7 @@ package struct StepNetwork {
         let written = recipe.dockerfile.stages.lazy.flatMap(\.instructions)
         guard !recipe.allowsHostNetwork, written.contains(where: { asks($0) || $0.instruction.keyword == .onbuild })
         else { return }
+        let bake = recipe.image.docker == nil ? "" : ", and with bake also list it in the target's `entitlements`"
         let lowering = try DockerfileLowering(recipe, bases: bases, names: NoContextDigests(), imageNumber: 0)
         for stage in try lowering.needed() {
             let network = StepNetwork(recipe, stage: stage)
@@ -52,7 +53,7 @@ package struct StepNetwork {
                 throw StagingError(
                     place: located.location.description,
                     reason: "RUN --network=host is not allowed, because it reaches the host's loopback: "
-                        + "pass --allow network.host")
+                        + "pass --allow network.host" + bake)
             }
         }
     }

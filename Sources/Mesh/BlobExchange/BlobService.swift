@@ -91,10 +91,12 @@ package struct BlobService: Sendable {
     func takeFiles(_ request: ServedRequest, from sender: ScopeAccess.Reader?) async -> ServedResponse {
         await withTaskExecutorPreference(threads) {
             var proved: [BlobDigest] = []
-            defer { sender?.grant(proved) }
+            // Other builds of the sender wait for these grants, and give up if none comes for a while.
+            func grant() { sender?.grant(exchange(&proved, with: [])) }
+            defer { grant() }
             do {
                 let count = try await FileFrames.read(
-                    request.body, into: store,
+                    request.body, into: store, progress: { _ in grant() },
                     onProof: sender == nil ? nil : { proved.append($0) })
                 return .text(.created, "\(count) files")
             } catch { return Self.refusal(error) }

@@ -6,7 +6,14 @@ import Synchronization
 
 /// A wait only saves a transfer. A build whose wait has timed out sends the files itself.
 final class ExpectedFiles: Sendable {
+    /// A view tells which files have arrived for its senders. They wait only for each other.
+    struct View: Sendable {
+        let name: String
+        let missing: @Sendable ([BlobDigest]) -> [BlobDigest]
+    }
+
     private struct Claim {
+        let view: String
         let sender: String
         let files: [BlobDigest]
         let deadline: ContinuousClock.Instant
@@ -15,7 +22,6 @@ final class ExpectedFiles: Sendable {
     private static let claimsMax = 32
     private static let pollInterval = Duration.milliseconds(10)
 
-    private let blobs: BlobDirectory
     private let stallTimeout: Duration
     private let timeout: Duration
     /// The oldest first.
@@ -24,48 +30,54 @@ final class ExpectedFiles: Sendable {
     /// - Parameters:
     ///   - stallTimeout: for the next file of a claim.
     ///   - timeout: for all its files, so that a slow client does not hold up a fast one.
-    init(in blobs: BlobDirectory, stallTimeout: Duration = .seconds(2), timeout: Duration = .seconds(10)) {
-        self.blobs = blobs
+    init(stallTimeout: Duration = .seconds(2), timeout: Duration = .seconds(10)) {
         self.stallTimeout = stallTimeout
         self.timeout = timeout
     }
 
     /// Gives the files that `sender` has to bring. It first waits for another sender that is bringing most of them.
-    func claim(_ missing: [BlobDigest], for sender: String) async -> [BlobDigest] {
+    func claim(_ missing: [BlobDigest], for sender: String, in view: View) async -> [BlobDigest] {
         let wanted = Set(missing)
         let awaited = claims.withLock { claims -> Claim? in
             claims.removeAll { $0.deadline <= .now }
-            for claim in claims.reversed() where claim.sender != sender {
+            for claim in claims.reversed() where claim.view == view.name && claim.sender != sender {
                 let shared = claim.files.filter(wanted.contains)
                 guard shared.count * 2 > wanted.count else { continue }
-                return Claim(sender: claim.sender, files: shared, deadline: claim.deadline)
+                return Claim(view: claim.view, sender: claim.sender, files: shared, deadline: claim.deadline)
             }
-            add(missing, of: sender, to: &claims)
+            add(missing, of: sender, in: view, to: &claims)
             return nil
         }
         guard let awaited else { return missing }
-        try? await wait(for: awaited)
-        let rest = blobs.missing(of: missing)
-        if !rest.isEmpty { claims.withLock { add(rest, of: sender, to: &$0) } }
+        try? await wait(for: awaited, in: view)
+        let rest = view.missing(missing)
+        if !rest.isEmpty { claims.withLock { add(rest, of: sender, in: view, to: &$0) } }
         return rest
     }
 
-    private func add(_ files: [BlobDigest], of sender: String, to claims: inout [Claim]) {
-        claims = claims.suffix(Self.claimsMax - 1) + [Claim(sender: sender, files: files, deadline: .now + timeout)]
+    private func add(_ files: [BlobDigest], of sender: String, in view: View, to claims: inout [Claim]) {
+        claims =
+            claims.suffix(Self.claimsMax - 1) + [
+                Claim(view: view.name, sender: sender, files: files, deadline: .now + timeout)
+            ]
     }
 
     /// Files mostly arrive in the claim's order, so a poll checks only the first missing one.
-    private func wait(for claim: Claim) async throws {
+    private func wait(for claim: Claim, in view: View) async throws {
         var missing = claim.files[...]
         while !missing.isEmpty, .now < claim.deadline {
             let count = missing.count
             let end = min(.now + stallTimeout, claim.deadline)
             while !missing.isEmpty, .now < end {
                 try await Task.sleep(for: Self.pollInterval)
-                missing = missing.drop(while: blobs.contains)
+                missing = missing.drop { view.missing([$0]).isEmpty }
             }
-            missing = blobs.missing(of: Array(missing))[...]
+            missing = view.missing(Array(missing))[...]
             if missing.count == count { return }
         }
     }
+}
+
+extension ExpectedFiles.View {
+    init(of blobs: BlobDirectory) { self.init(name: "") { blobs.missing(of: $0) } }
 }

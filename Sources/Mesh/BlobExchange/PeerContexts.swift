@@ -13,7 +13,7 @@ package struct PeerContexts: Sendable {
     private let store: Store
     private let links: PeerLinks
     private let nodes: @Sendable () -> [PeerLayers.Holder]
-    private let expected: ExpectedFiles
+    private let expected = ExpectedFiles()
 
     /// Peers that are asked beside those of whom it is known that they have something.
     private static let askedMax = 8
@@ -25,7 +25,6 @@ package struct PeerContexts: Sendable {
         self.store = store
         self.links = links
         self.nodes = nodes
-        expected = ExpectedFiles(in: store.blobs)
     }
 
     /// Fetches what peers have, and gives the rest. A peer that fails counts as having nothing.
@@ -34,7 +33,7 @@ package struct PeerContexts: Sendable {
     ///   - takers: the nodes that were sent some of the files. They are asked first.
     ///   - sender: the build that sends the rest, if it is known.
     package func bring(_ wanted: [BlobDigest], takers: [String], sender: String = "") async -> [BlobDigest] {
-        var missing = sender.isEmpty ? wanted : await expected.claim(wanted, for: sender)
+        var missing = sender.isEmpty ? wanted : await expected.claim(wanted, for: sender, in: .init(of: store.blobs))
         let all = nodes()
         let others = all.filter { !takers.contains($0.name) }.prefix(Self.askedMax)
         for holder in all.filter({ takers.contains($0.name) }) + others where !missing.isEmpty {

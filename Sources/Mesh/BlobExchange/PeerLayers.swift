@@ -35,6 +35,7 @@ package final class PeerLayers: LayersElsewhere {
     let distrust: PeerPenalties
     let logger: Logger
     let blobs: PeerBlobs
+    private let isOfClient: Bool
     /// For each diff ID, these are the nodes that built or fetched the layer for a build, as that build reports.
     private let hints = Mutex(BoundedCache<BlobDigest, [String]>(capacity: PeerLayers.hintsMax))
 
@@ -45,8 +46,10 @@ package final class PeerLayers: LayersElsewhere {
     ///   - atOnce: how many layers are fetched at once. Sending has no limit: a node that queued requests would look slow.
     package init(
         store: Store, links: PeerLinks, threads: BlockingThreads, nodes: @escaping @Sendable () -> [Holder],
-        beliefs: any ContentLocator, distrust: PeerPenalties, atOnce: Int = .max, logger: Logger
+        beliefs: any ContentLocator, distrust: PeerPenalties, atOnce: Int = .max, isOfClient: Bool = false,
+        logger: Logger
     ) {
+        self.isOfClient = isOfClient
         self.store = store
         self.links = links
         self.threads = threads
@@ -149,8 +152,21 @@ package final class PeerLayers: LayersElsewhere {
     ) async throws -> Bool {
         try await ask(await holders(of: diffID), for: HeldDigest(blob: blob.digest)) { holder, isDoubted in
             let sources = isDoubted ? [holder] : await blobs.sources(of: blob.digest, size: blob.size, beside: holder)
-            return try await blobs.fetch(blob.digest, size: blob.size, from: sources, isWhole: isDoubted, report)
+            func fetch() async throws -> Bool {
+                try await blobs.fetch(blob.digest, size: blob.size, from: sources, isWhole: isDoubted, report)
+            }
+            do { return try await fetch() } catch is NotThere where isOfClient {
+                guard await obtainRight(to: blob, of: diffID, at: holder) else { throw NotThere() }
+                return try await fetch()
+            }
         }
+    }
+
+    /// A node hides a blob from a client until it has seen that the blob holds a layer which the client may read.
+    private func obtainRight(to blob: Descriptor, of diffID: BlobDigest, at holder: Holder) async -> Bool {
+        let layer = ShippedLayer(diffID: diffID, blob: blob.digest, byteCount: blob.size, holders: [])
+        let query = NeedsQuery(objects: [], layers: [layer])
+        return (try? await links.node(at: holder.address).desk.lacking(query).layers.isEmpty) ?? false
     }
 
     /// Nodes that built or fetched one of the layers for this build. Only their word that a blob holds a layer is taken

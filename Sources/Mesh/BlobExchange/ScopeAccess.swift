@@ -18,6 +18,7 @@ package final class ScopeAccess: Sendable {
     private static let timeout = Duration.seconds(2)
 
     private let lists: AccessLists
+    private let expected = ExpectedFiles()
     private let links: PeerLinks
     private let threads: BlockingThreads
     private let nodes: @Sendable () -> [PeerLayers.Holder]
@@ -122,6 +123,13 @@ package final class ScopeAccess: Sendable {
                 grant(unknown.filter { !open.contains($0) })
                 return open
             }
+        }
+
+        /// Gives those of the unreadable files that a build has to send. It first waits for another build of this identity
+        /// that is sending most of them.
+        package func claim(_ files: [BlobDigest], for build: String) async -> [BlobDigest] {
+            let view = ExpectedFiles.View(name: own) { [access, lists] in access.lists.missing($0, in: lists) }
+            return await access.expected.claim(files, for: build, in: view)
         }
 
         package func grant(_ digests: [BlobDigest]) { access.lists.add(digests, to: own) }

@@ -35,9 +35,7 @@ package enum RemoteCacheTrust: Sendable {
     /// A client takes an omitted step unsigned, as that can only cause a miss.
     func accepts(_ entry: RemoteCacheEntry, of partition: String) -> Bool {
         func isSigned(_ check: Check) -> Bool {
-            guard let record = entry.record else { return true }
-            return !record.leaks(in: record.statement?.partition ?? "")
-                && entry.keys.allSatisfy { check(record, $0, partition) }
+            entry.record.map { record in entry.keys.allSatisfy { check(record, $0, partition) } } ?? true
         }
         return switch self {
         case .writers: true

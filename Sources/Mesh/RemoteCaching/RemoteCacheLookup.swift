@@ -31,6 +31,7 @@ struct RemoteCacheLookup: Sendable {
     func has(_ entry: RemoteCacheEntry, isFresh: (RemoteCacheEntry) -> Bool) -> Bool {
         guard let old = current(entry.keys[0]), let (known, new) = Self.sameResults(old, entry) else { return false }
         return entry.keys.allSatisfy(old.keys.contains) && known.createdAt ?? .max <= new.createdAt ?? .max
+            && known.taint.audience == new.taint.audience && known.statement?.partition == new.statement?.partition
             && isFresh(old)
     }
 

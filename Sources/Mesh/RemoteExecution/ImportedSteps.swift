@@ -43,7 +43,8 @@ extension RemoteWorker {
         async throws -> CachedSteps
     {
         let keys = Array(query.steps.prefix(Self.queryMax))
-        let found = await build.imports?.candidates(for: keys, by: StepScope(partition: build.partition)) ?? []
+        let found =
+            await build.imports?.candidates(for: keys, by: StepScope(CachePartition(name: query.partition))) ?? []
         let records = StepChoice.bestRecords(among: found)
         if query.restores {
             try await provide(records.values.compactMap(\.layer).map { ShippedLayer($0, holders: []) }, desk, report)

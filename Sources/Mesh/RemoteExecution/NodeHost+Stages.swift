@@ -68,8 +68,11 @@ extension NodeHost {
             await self.gate.check(inputsOf: order, from: call.peer) { events.add($0) }
         }
         if let input = inputs.unreadable {
-            let reason = inputs.failure.map { ": \($0)" } ?? ""
-            return .unsupplied(message: "\(facts.name) has no \(input) that this client may read\(reason)")
+            guard let reason = inputs.failure else {
+                return .unsupplied(message: "\(facts.name) has no \(input) that this client may read")
+            }
+            logger.warning("stage could not run", metadata: ["stage": "\(order.order.title)", "reason": "\(reason)"])
+            return .unsupplied(message: "\(facts.name) cannot pull a base image: \(reason)")
         }
         temporaries.renew(for: order, by: call)
         noteUse(of: order)

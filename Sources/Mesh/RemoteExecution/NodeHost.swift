@@ -100,7 +100,9 @@ package final class NodeHost: NodeServices {
         /// Lets the runner use the remote cache for mounts, and records the steps that it uses for that and for a handover.
         package func connect(_ runner: inout NodeRunner) {
             runner.remoteMounts = remoteCache
-            runner.steps.onUse = { [recentSteps, remoteCache] record, key, scope in
+            runner.steps.onUse = { [recentSteps, remoteCache, scopeOf = scope] record, key, user in
+                // A result of a class counts once, whichever of its clients use it.
+                let scope = user.common.flatMap { $0 == record.statement?.partition ? scopeOf($0) : nil } ?? user
                 recentSteps.note(key, of: scope.partition)
                 remoteCache?.writer.add(record, as: key, by: scope)
             }

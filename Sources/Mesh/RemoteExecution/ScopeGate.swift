@@ -36,15 +36,20 @@ struct ScopeGate: Sendable {
         if peer?.role == .node, !query.accessLists.isEmpty { return access.answer(query) }
         guard let reader = access.reader(for: peer) else { return await answer(query) }
         let digests = query.objects + query.layers.flatMap { [$0.diffID] + [$0.blob].compactMap(\.self) }
-        let closed = await reader.unreadable(digests, hints: query.takers + query.layers.flatMap(\.holders))
+        var closed = await reader.unreadable(digests, hints: query.takers + query.layers.flatMap(\.holders))
+        let files = query.objects.filter(closed.contains)
+        if !files.isEmpty, !query.sender.isEmpty {
+            closed.subtract(Set(files).subtracting(await reader.claim(files, for: query.sender)))
+        }
         // With a blob, a layer counts as present only once the node knows that the blob holds it.
         let open = query.layers.filter { !closed.contains($0.diffID) || $0.blob.map(closed.contains) == false }
         let lacking = await answer(
             NeedsQuery(
                 objects: query.objects.filter { !closed.contains($0) }, layers: open, takers: query.takers,
                 sender: query.sender))
+        // A layer that is named twice is present only if it is in each of its forms.
         let present = Set(open.map(\.diffID)).subtracting(lacking.layers)
-        reader.grant(Array(present))
+        reader.grant(open.filter { present.contains($0.diffID) }.flatMap { [$0.diffID] + [$0.blob].compactMap(\.self) })
         return Lacking(
             objects: query.objects.filter(closed.contains) + lacking.objects,
             layers: query.layers.map(\.diffID).filter { !present.contains($0) })

@@ -58,10 +58,16 @@ package struct StepScope: Hashable, Sendable {
 
     /// Whether the build may use a record that was built for `producer`.
     package func permits(_ record: StepRecord, of producer: String) -> Bool {
-        guard !record.leaks(in: producer) else { return false }
+        guard !wouldLeak(record) else { return false }
         return own.contains(producer) || trusted.contains(producer)
             || protected.contains(producer) && record.taint.audience >= .repository
             || shared.contains(producer) && record.taint.audience == .buildClass
+    }
+
+    /// Whether the record is one that 0.4.0 or earlier shared too widely. A lookup by a client gets no record without an
+    /// owner. A step that a node has admitted to the class does, since its request shows that it has no secret.
+    package func wouldLeak(_ record: StepRecord) -> Bool {
+        record.mayComeFromReview || common != nil && record.lacksOwner
     }
 
     /// The store's key for a copy of the record. A client's copy of its class's result serves the whole class.
@@ -84,9 +90,9 @@ package struct StepScope: Hashable, Sendable {
 }
 
 extension StepRecord {
-    /// Whether a secret may have touched the result although its partition names no client, or a review may have decided
-    /// it. Stores and remote caches of 0.4.0 and earlier have such records, and no build may use them.
-    package func leaks(in partition: String) -> Bool {
-        mayComeFromReview || taint.audience == .scope && CachePartition(name: partition).isCommon
+    /// Whether a secret may have touched the result, although its partition names no client. That holds for the steps
+    /// that 0.4.0 ran with a secret, and for all steps of earlier releases.
+    package var lacksOwner: Bool {
+        taint.audience == .scope && statement.map { CachePartition(name: $0.partition).isCommon } == true
     }
 }

@@ -32,7 +32,7 @@ package struct StepCandidate: Hashable, Sendable {
     }
 
     package let key: StageDigest
-    package let record: StepRecord
+    package var record: StepRecord
     package let place: Place
     /// The record was built for another partition, which this build may reuse.
     package let isReused: Bool

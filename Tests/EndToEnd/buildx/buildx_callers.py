@@ -83,7 +83,7 @@ def test_a_bake_is_one_entry_that_its_caller_can_cancel(world):
     assert '2101' not in mesh.weft('mesh', 'logs', group, 'app:web').output
 
     refused = mesh.weft('mesh', 'cancel', group, mesh=mesh.config('bob'))
-    assert refused.code == 1 and 'only the owner' in refused.errors and sleepers(mesh, 2101), refused
+    assert refused.code == 1 and 'that this client may see' in refused.errors and sleepers(mesh, 2101), refused
     cancelled = mesh.weft('mesh', 'cancel', group, mesh=mesh.config('ann'))
     assert (cancelled.code, cancelled.output) == (0, f'Build {group} is cancelled\n'), cancelled
     assert_refused(bake.finish(), 'cancelled by ann')

@@ -396,7 +396,7 @@ def test_bake_without_cache_empties_a_mount_once_for_unlinked_targets(world):
         'early': (f'{RUN} touch /kept/early\n', None),
         'waiting': (f'RUN --network=host busybox wget -qO- {server.url}/page\n', None),
         'late': (f'FROM parent\n{RUN} cp -r /kept /found\n', 'waiting')})
-    run = bake(buildx, directory, '--no-cache', '--push', '--allow=network.host')
+    run = bake(buildx, directory, '--no-cache', '--push', '--allow=network.host', '--set=*.entitlements=network.host')
     assert (found := set(contents(buildx.read('late'), '/found'))) == {'early'}, (found, run)
 
 

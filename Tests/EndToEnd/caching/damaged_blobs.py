@@ -124,7 +124,7 @@ def test_a_mirror_fetches_damaged_blobs_again(world):
 
 @slow
 def test_a_node_s_registry_packs_a_damaged_blob_again(world):
-    mesh = Mesh(world, 'a')
+    mesh = Mesh(world, 'a', registry={'auth': {'anonymousPull': True}, 'localImages': ['anyone']})
     project = world.project({'werf.yaml': werf(image('app')), 'Dockerfile': 'FROM scratch\nCOPY file /\n', 'file': NUMBERS})
     name = world.build(project, store=mesh['a'].store).report['Images']['app']['DockerImageName']
     built = set(stored(mesh['a'].store, 'blobs/sha256/*'))

@@ -49,7 +49,8 @@ def test_the_servers_get_an_identity_of_several_classes(world):
     assert login['builders'] == [{'class': 'review', 'address': 'localhost:3'}, {'class': 'ci', 'address': 'localhost:3'}, other]
     assert {'name': 'WEFT_NODE_SERVER_CLASSES', 'value': 'review,ci'} in pod['containers'][0]['env']
     assert '{key: server, path: identity}' in render(world, **values).output
-    assert {'name': 'WEFT_NODE_SERVER_CLASSES', 'value': 'default'} in voter_of(world, buildx=BUILDX)[0]['containers'][0]['env']
+    default = render(world, buildx=BUILDX).output
+    assert '{key: server, path: identity}' in default and '{name: WEFT_NODE_SERVER_CLASSES, value: "default"}' in default
 
 
 def test_released_values_need_no_new_key(world):

@@ -62,20 +62,19 @@ def test_a_running_build_replaces_a_lost_replica_and_is_lost_with_its_client(wor
     assert builds(mesh, build)['stages'][-1]['state'] == 'stopped'
 
 
-def test_a_class_sees_its_builds_and_only_the_owner_or_an_administrator_cancels(world):
+def test_only_its_client_and_administrators_see_or_cancel_a_build(world):
     mesh = Mesh(world, 'a', clients={CLIENT: 'default', 'ci': 'team', 'dev': 'team', 'guest': 'pr'},
                 classes=[{'name': name} for name in ('default', 'team', 'pr')])
     ours, team = project(world, BLOCKING), {'class': 'team'}
     guest, colleague, owner = mesh.config('guest', **{'class': 'pr'}), mesh.config('dev', **team), mesh.config('ci', **team)
     for name, config in (('ci', owner), (CLIENT, mesh.config())):
         process, build = start_blocked(mesh, ours, client='ci', **team)
-        assert builds(mesh, config=guest) == []
-        for command in ('builds', 'logs', 'cancel'):
-            run = mesh.weft('mesh', command, build, mesh=guest)
-            assert run.code == 1 and not run.output and 'that this client may see' in run.errors, run
-        assert 'before-2' in mesh.weft('mesh', 'logs', build, mesh=colleague).output
-        run = mesh.weft('mesh', 'cancel', build, mesh=colleague)
-        assert run.code == 1 and 'only the owner' in run.errors and process.poll() is None, run
+        for other in guest, colleague:
+            assert builds(mesh, config=other) == []
+            for command in ('builds', 'logs', 'cancel'):
+                run = mesh.weft('mesh', command, build, mesh=other)
+                assert run.code == 1 and not run.output and 'that this client may see' in run.errors, run
+        assert 'before-2' in mesh.weft('mesh', 'logs', build, mesh=config).output and process.poll() is None
         row = json.loads(mesh.weft('mesh', 'cancel', build, '--json', mesh=config).output)
         assert (row['outcome'], row['owner'], row['cancelledBy']) == ('cancelled', 'ci', name), row
         run = finish(process)

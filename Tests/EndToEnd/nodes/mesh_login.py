@@ -52,7 +52,7 @@ def assert_no_token(issuer, *texts):
 def test_jobs_share_the_cache_and_a_pull_request_may_not_publish(world):
     mesh = Mesh(world, 'ab', start=False, voters='a', classes=CLASSES)
     github, gitlab, registry = GitHub(mesh), GitLab(mesh), mesh.registry()
-    rules = [{'class': 'default', 'claims': {'repository_owner_id': 65, 'ref': 'refs/heads/main'}},
+    rules = [{'class': 'default', 'scope': 'protected', 'claims': {'repository_owner_id': 65, 'ref': 'refs/heads/main'}},
              {'class': 'pr', 'claims': {'repository_owner_id': 65, 'event_name': 'pull_request'}}]
     variables = accept_logins(mesh, 'a', {'issuers': [github.config(*rules), gitlab.config(PROTECTED)]})
     mesh.start()

@@ -71,6 +71,7 @@ package final class RemoteCacheImports: StepSource, CachedLayers {
         for (source, answer) in zip(sources, answers ?? []) {
             for key in keys { found += candidates(for: key, among: answer, in: source) }
         }
+        found.removeAll { scope.wouldLeak($0.record) }
         for index in found.indices where found[index].isAvailable {
             found[index].isAvailable = await isUsable(found[index].record)
         }

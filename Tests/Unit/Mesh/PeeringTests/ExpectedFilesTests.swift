@@ -15,15 +15,17 @@ import Testing
 
     init() throws { temporary = try TemporaryStore() }
 
+    private var view: ExpectedFiles.View { .init(of: temporary.store.blobs) }
+
     private func expected(stallTimeout: Duration = never, timeout: Duration = never) async -> ExpectedFiles {
-        let expected = ExpectedFiles(in: temporary.store.blobs, stallTimeout: stallTimeout, timeout: timeout)
-        #expect(await expected.claim(Array(Self.digests[..<4]), for: "first") == Array(Self.digests[..<4]))
+        let expected = ExpectedFiles(stallTimeout: stallTimeout, timeout: timeout)
+        #expect(await expected.claim(Array(Self.digests[..<4]), for: "first", in: view) == Array(Self.digests[..<4]))
         return expected
     }
 
     @Test func `are awaited by a second build, which sends only the others`() async throws {
         let expected = await expected()
-        async let rest = expected.claim(Array(Self.digests[1..<5]), for: "second")
+        async let rest = expected.claim(Array(Self.digests[1..<5]), for: "second", in: view)
         for content in Self.contents[..<4].reversed() {
             try await Task.sleep(for: .milliseconds(20))
             try temporary.store.blobs.write { try $0.append(content) }
@@ -33,13 +35,13 @@ import Testing
 
     @Test func `are not awaited by their own build, nor by one with mostly other files`() async {
         let expected = await expected()
-        #expect(await expected.claim(Array(Self.digests[3...]), for: "second") == Array(Self.digests[3...]))
-        #expect(await expected.claim(Array(Self.digests[..<3]), for: "first") == Array(Self.digests[..<3]))
+        #expect(await expected.claim(Array(Self.digests[3...]), for: "second", in: view) == Array(Self.digests[3...]))
+        #expect(await expected.claim(Array(Self.digests[..<3]), for: "first", in: view) == Array(Self.digests[..<3]))
     }
 
     @Test(arguments: [true, false]) func `are sent by the second build after a timeout`(isStall: Bool) async {
         let short = Duration.milliseconds(50)
         let expected = isStall ? await expected(stallTimeout: short) : await expected(timeout: short)
-        #expect(await expected.claim(Self.digests, for: "second") == Self.digests)
+        #expect(await expected.claim(Self.digests, for: "second", in: view) == Self.digests)
     }
 }

@@ -11,7 +11,7 @@ import Testing
 @testable import RemoteExecution
 
 @Suite(.tags(.io)) struct `Results in a node's store` {
-    private static let step = clean(StepRecord(layer: nil, on: .anything, reading: [nil, BlobDigest(of: [3])]))
+    private static let step = StepRecord(layer: nil, on: .anything, reading: [nil, BlobDigest(of: [3])])
     private static let digest = StageDigest(of: ["step"])
     private static let ci = StepScope(partition: "ci")
     private static let release = StepScope(partition: "release", trusted: ["ci"])
@@ -24,12 +24,6 @@ import Testing
         makers = try Makers()
         maker = makers.verdicts(try makers.signer("maker"))
         temporary = try TemporaryStore()
-    }
-
-    private static func clean(_ record: StepRecord) -> StepRecord {
-        var record = record
-        record.taint = .clean
-        return record
     }
 
     private func store(of name: String) throws -> StepStore {
@@ -129,8 +123,8 @@ import Testing
     @Test func `of a reused class do not hide a refresh whose layer is lost`() throws {
         let steps = try store(of: "taker")
         try steps.save(signed, as: Self.digest, by: Self.ci)
-        let lost = Self.clean(
-            StepRecord(layer: LayerID(diffID: BlobDigest(of: [1]), byteCount: 9), on: .anything, refreshedAt: 5))
+        let lost = StepRecord(
+            layer: LayerID(diffID: BlobDigest(of: [1]), byteCount: 9), on: .anything, refreshedAt: 5)
         let statement = maker.statement(of: lost, as: Self.digest, for: "release")
         try steps.save(lost.signed(statement), as: Self.digest, by: Self.release)
         #expect(given(steps, to: Self.release) == nil && given(steps, to: Self.ci) != nil)

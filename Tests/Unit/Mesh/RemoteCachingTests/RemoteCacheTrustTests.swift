@@ -30,10 +30,7 @@ private struct PlainWitness: StepSigner {
     private func signed(by name: String = "node", for partition: String = "ci") -> RemoteCacheEntry {
         let statement = PlainWitness(name: name).statement(of: Sample.step("a"), as: Sample.key("a"), for: partition)
         var entry = Sample.entry()
-        entry.updateRecord {
-            $0.statement = statement
-            $0.taint = .clean
-        }
+        entry.updateRecord { $0.statement = statement }
         return entry
     }
 
@@ -77,12 +74,6 @@ private struct PlainWitness: StepSigner {
             #expect(!client.vouches(for: entry, of: "ci"))
             #expect(!node.accepts(entry, of: "ci"))
         }
-    }
-
-    @Test func `gives nobody a step that a release signed for the whole class with a secret`() {
-        var entry = signed()
-        entry.updateRecord { $0.taint = StepTaint() }
-        #expect(!client.accepts(entry, of: "ci") && !node.accepts(sealed(entry), of: "ci"))
     }
 
     @Test func `gives an omitted step only to clients`() {
