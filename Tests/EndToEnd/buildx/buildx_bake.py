@@ -23,7 +23,8 @@ def test_linked_targets(world):
         'two': (child + 'two > /said\n', 'base'), 'files': ('FROM scratch\nCOPY --from=parent /said /stamp /\n', 'one')})
 
     def bake(*words):
-        return buildx.docker('buildx', 'bake', '--allow=network.host', '--set=*.entitlements=network.host', *words, directory=directory)
+        return buildx.docker('buildx', 'bake', '--allow=network.host', '--set=*.entitlements=network.host', *words,
+                             directory=directory)
 
     for version in 1, 2:
         directory.write({'shared': f'version {version}'})

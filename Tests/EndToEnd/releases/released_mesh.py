@@ -31,7 +31,8 @@ def an_upgraded_mesh_keeps_its_ledger_policy_records_and_scoped_caches(world, re
     for tenant in FIX, SHOP:
         assert_mounts_are_kept(world, context, hosts.images, images[tenant.project], *BUILD_FLAGS, **hosts.job(tenant))
     # This repository built on shared steps, which may have been a review's. Its RUN runs again, and fails on finding its files.
-    world.fails(context, 'docker', 'build', *BUILD_FLAGS, '.', says=['/cache: warm', '/named: warm', 'stamped'], **hosts.job(CART))
+    world.fails(context, 'docker', 'build', *BUILD_FLAGS, '.', says=['/cache: warm', '/named: warm', 'stamped'],
+                **hosts.job(CART))
     stranger = pushed(world, context, hosts.images, *BUILD_FLAGS, **hosts.job(Tenant('blog', 22)))
     assert stranger['stamp'] not in {image['stamp'] for image in images.values()}, stranger
 
