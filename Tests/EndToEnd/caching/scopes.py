@@ -13,7 +13,8 @@ from support.docker_world import SERIALS, STAMP, assert_error, commands_run, pul
 from support.recorded_builds import project
 from support.scope_world import CART, CLASSES, FEATURE, FIX, RULES, SHOP, Tenant, Tenants
 from tiers import slow
-from world import busybox, need
+from world import SHELL, busybox, need, werf
+from world import image as werf_image
 
 UUID = 'cat /proc/sys/kernel/random/uuid'
 SECRET = 'RUN --mount=type=secret,id=key (cat /run/secrets/key || echo none) > /key\n'
@@ -121,6 +122,26 @@ def test_a_server_keeps_the_secrets_of_colleagues_apart(world):
     check_colleagues({name: tenants.server.caller(name) for name in ('ann', 'bob')}.get)
     assert with_key(tenants.server.caller('ann'), SECRET, 'served')['/key'].data == b'served'
     assert with_key(tenants.client('ann'), SECRET, 'direct')['/key'].data == b'served'
+
+
+def test_a_secret_does_not_reach_a_colleague_through_another_image(world):
+    tenants = Tenants(world).start()
+    copy = 'FROM scratch\nCOPY --from=parent /key /\n'
+    needs = [{'image': 'signed', 'imports': [{'type': 'ImageName', 'targetBuildArg': 'PARENT'}]}]
+    ours = world.project({
+        'busybox': busybox(), 'Signed': SHELL + SECRET, 'Dockerfile': f'ARG PARENT\nFROM $PARENT AS parent\n{copy}',
+        'werf.yaml': werf(werf_image('signed', 'Signed', secrets=[{'id': 'key', 'env': 'KEY'}]),
+                          werf_image('app', dependencies=needs)),
+        'werf-giterminism.yaml': 'giterminismConfigVersion: 1\nconfig: {secrets: {allowEnvVariables: [KEY]}}\n'})
+    for name in 'ann', 'bob':
+        client, out = tenants.client(name), world.path(f'out-{name}')
+        world.weft(ours, 'export', 'app', f'--output=type=local,dest={out}', *client.flags, store=client.store, env={'KEY': name})
+        buildx = tenants.server.caller(name)
+        targets = buildx.bake_directory({'signed': (SECRET, None), 'app': (copy, 'signed')})
+        run = buildx.docker('buildx', 'bake', '--push', '--set=signed.secrets=id=key,env=KEY', 'app', directory=targets,
+                            env={'KEY': name})
+        assert run.code == 0, run
+        assert (Path(out, 'key').read_text(), buildx.read('app')['/key'].data.decode()) == (name, name)
 
 
 def test_a_remote_cache_gives_a_secret_step_only_to_its_client(world):

@@ -25,6 +25,7 @@ import Testing
 
     @Test func `are awaited by a second build, which sends only the others`() async throws {
         let expected = await expected()
+        let view = view
         async let rest = expected.claim(Array(Self.digests[1..<5]), for: "second", in: view)
         for content in Self.contents[..<4].reversed() {
             try await Task.sleep(for: .milliseconds(20))
