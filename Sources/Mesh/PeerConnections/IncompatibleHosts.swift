@@ -29,19 +29,16 @@ package final class IncompatibleHosts: Sendable {
     /// A node that runs keeps dialling its peers, whereas a client comes only to build.
     private static func lifetime(of host: IncompatibleHost) -> Duration { .seconds(host.role == .node ? 120 : 3_600) }
 
-    /// Returns the host if its version is incompatible.
-    func check(_ version: MeshVersion, certificate: [UInt8]?, address: String = "without a name") -> IncompatibleHost? {
+    /// Lists the host if its version is incompatible, and otherwise takes it off the list.
+    func note(_ version: MeshVersion, certificate: [UInt8]?, address: String? = nil) {
         // Every request comes here, and usually no certificate has to be parsed.
-        if version.isCompatible, all.isEmpty { return nil }
-        let peer = certificate.flatMap { try? PeerIdentity(certificate: $0) }
-        let host = IncompatibleHost(
-            peer.map { $0.role == .node ? .node : .client } ?? .host, name: peer?.name ?? address, version: version)
+        if version.isCompatible, all.isEmpty { return }
+        let host = IncompatibleHost(version, certificate: certificate, address: address)
         met.withLock { met in
             met.removeAll { $0.host.role == host.role && $0.host.name == host.name }
             if !version.isCompatible { met.append((host, now())) }
             if met.count > Self.hostsMax { met.remove(at: met.firstIndex { $0.host.role == .host } ?? 0) }
         }
-        return version.isCompatible ? nil : host
     }
 
     /// Answers `PeerPath.incompatible`. A job that has logged in learns nothing of other clients.
@@ -59,5 +56,15 @@ package final class IncompatibleHosts: Sendable {
             .peer(.get, PeerPath.incompatible), deadline: timeout)
         return try JSONDecoder().decode(
             [IncompatibleHost].self, from: Data(try await body.bytes(atMost: answerBytesMax)))
+    }
+}
+
+extension IncompatibleHost {
+    /// - Parameter address: names a host that has no certificate of the mesh.
+    init(_ version: MeshVersion, certificate: [UInt8]?, address: String? = nil) {
+        let peer = certificate.flatMap { try? PeerIdentity(certificate: $0) }
+        self.init(
+            peer.map { $0.role == .node ? .node : .client } ?? .host, name: peer?.name ?? address ?? "without a name",
+            version: version)
     }
 }

@@ -24,7 +24,9 @@ package struct VersionGate: HTTPService {
     package func answer(_ request: ServedRequest) async -> ServedResponse {
         let version = MeshVersion(header: request.head.headerFields[.weftVersion])
         var response: ServedResponse
-        if let host = hosts.check(version, certificate: request.caller.certificate, address: request.caller.host) {
+        hosts.note(version, certificate: request.caller.certificate, address: request.caller.host)
+        if !version.isCompatible {
+            let host = IncompatibleHost(version, certificate: request.caller.certificate, address: request.caller.host)
             refusals?.note(.version, of: host.name, host.refusal(by: "this node"))
             // Every release shows the text of this status, and does not retry.
             response = .text(.forbidden, host.refusal(by: "node \(name)"))
@@ -50,11 +52,10 @@ extension PeerConnection {
         head.headerFields[.weftVersion] = MeshVersion.current.header
         let (answer, incoming) = try await exchange(head, body: body, deadline: deadline, pace: pace)
         let version = MeshVersion(header: answer.headerFields[.weftVersion])
-        guard !Self.unversioned.contains(answer.status), hosts != nil || !version.isCompatible,
-            let node = (hosts ?? IncompatibleHosts()).check(version, certificate: certificate)
-        else {
-            return (answer, incoming)
-        }
+        guard !Self.unversioned.contains(answer.status) else { return (answer, incoming) }
+        hosts?.note(version, certificate: certificate)
+        guard !version.isCompatible else { return (answer, incoming) }
+        let node = IncompatibleHost(version, certificate: certificate)
         close()
         throw TransientNodeError(node.refusal(by: "this host"), rejection: .incompatible([node]))
     }

@@ -80,8 +80,8 @@ private let others: [(String?, String)] = [
         let time = Mutex(ContinuousClock.now)
         let hosts = IncompatibleHosts { time.withLock { $0 } }
         let certificate = try Makers().signer("b").certificate
-        _ = hosts.check(MeshVersion(header: nil), certificate: certificate)
-        _ = hosts.check(MeshVersion(header: nil), certificate: nil, address: "10.0.0.1")
+        hosts.note(MeshVersion(header: nil), certificate: certificate)
+        hosts.note(MeshVersion(header: nil), certificate: nil, address: "10.0.0.1")
         var caller = PeerIdentity(name: "c", role: .client, classes: [])
         func shown() throws -> [String] {
             guard case .bytes(let bytes) = hosts.answer(caller).body else { return ["no list"] }
@@ -98,8 +98,8 @@ private let others: [(String?, String)] = [
 
     @Test func `keeps a node in a list that callers without a certificate fill`() throws {
         let hosts = IncompatibleHosts()
-        _ = hosts.check(MeshVersion(header: nil), certificate: try Makers().signer("b").certificate)
-        for number in 0..<1_000 { _ = hosts.check(MeshVersion(header: nil), certificate: nil, address: "\(number)") }
+        hosts.note(MeshVersion(header: nil), certificate: try Makers().signer("b").certificate)
+        for number in 0..<1_000 { hosts.note(MeshVersion(header: nil), certificate: nil, address: "\(number)") }
         #expect(hosts.all.count == IncompatibleHosts.hostsMax && hosts.all.first?.name == "b")
     }
 }
