@@ -18,8 +18,6 @@ enum StorePartition {
             let peer = try? MeshFiles(settings.tls).read().peer,
             peer.subject.job != nil || peer.subject.scope != nil || settings.isFromEnvironment
         else { return "" }
-        // No ID of a scope has an `@`.
-        return prefix
-            + CachePartition(buildClass: settings.buildClass, scope: peer.subject.scope?.id ?? "@" + peer.name).name
+        return prefix + Tenant(peer, through: peer, in: settings.buildClass).home.name
     }
 }
