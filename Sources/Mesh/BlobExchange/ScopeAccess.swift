@@ -11,7 +11,8 @@ package import Stages
 import Tasks
 
 /// An identity may read what it has sent, what was built for it or given to it as a cache hit, and what a registry gives
-/// to anybody. A client may also read what its classes share. Each node lists what it has seen of that, and asks its peers for the rest.
+/// to anybody. A client may also read what its classes share. Each node lists what it has seen of that, and asks its
+/// peers for the rest.
 package final class ScopeAccess: Sendable {
     /// Peers that are asked beside those that a request names.
     private static let askedMax = 8

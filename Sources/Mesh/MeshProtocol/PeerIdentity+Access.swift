@@ -1,4 +1,4 @@
-// Decides whose steps, layers and logs an identity may read. Every route of a node or a server asks here (Scopes.md).
+// Decides whose steps, layers and logs an identity of the mesh may read (Scopes.md).
 import Digests
 package import RPC
 package import Stages
@@ -33,8 +33,8 @@ extension PeerIdentity {
     package func mayRead(_ build: BuildSummary) -> Bool {
         guard classes.contains(build.buildClass) else { return false }
         guard scope.isEmpty else { return scope == build.scope }
-        // Jobs of one repository have one name in all scopes, and the CA may have given that name to a client too.
         if build.scope.isEmpty { return name == build.owner || name == build.origin?.caller }
+        // A server reads the builds that it ran for jobs. A job's own record has the job's name, which a client may have too.
         return name == build.owner && !isJob && !build.isTenantVerified
     }
 
