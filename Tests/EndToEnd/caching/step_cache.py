@@ -1,9 +1,8 @@
 """The promises of the step cache (StepCache.md): refreshes last, hits keep an image's digest, and exports lose no key."""
-import concurrent.futures
 import time
 
 from mesh_world import shifted_clock
-from support.docker_world import SERIALS, Builder
+from support.docker_world import SERIALS, Builder, push_at_once
 from support.mesh_cache_world import Team
 from support.registry_proxy import start_proxy
 from support.remote_cache_world import DAY_SECONDS, LocalCache, RegistryCache, build, job, step
@@ -37,7 +36,7 @@ def digest(builder, directory, *flags):
     """The digest that a build pushes."""
     tag = f'build-{next(SERIALS)}'
     builder.build(directory, '--push', '-t', builder.name(tag), *flags)
-    return builder.registry.manifest('app', tag)[1]
+    return builder.digest(tag)
 
 
 # Refreshes
@@ -208,8 +207,8 @@ def test_cache_hits_keep_the_digest_on_any_client_and_node(world):
 
     def jobs():
         builders = [team.job('unused')[0] for _ in range(3)]
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            return set(pool.map(lambda builder: digest(builder, builder.directory(WITH_CONFIG, {'source': '1'})), builders))
+        pushed = push_at_once([(builder, builder.directory(WITH_CONFIG, {'source': '1'})) for builder in builders])
+        return {builders[0].digest(tag) for _, tag in pushed}
 
     first = jobs()
     assert len(first) == 1 and jobs() == first

@@ -99,15 +99,23 @@ class Builder:
         """`/path` → `image_contents.Entry`, and the settings of the config."""
         return self.reader.from_registry(self.registry, 'app', reference)
 
+    def digest(self, tag):
+        return self.registry.manifest('app', tag)[1]
 
-def build_at_once(jobs):
-    """The run and the image of each builder and directory. Images are read when all pushes have ended: docker-registry
-    fails requests for a blob while a client pushes it again."""
+
+def push_at_once(jobs):
+    """Returns the run and the tag of each builder and directory when all pushes have ended. A test must not read earlier:
+    docker-registry fails requests for a blob or a manifest while another client pushes it again."""
     tags = [f'build-{next(SERIALS)}' for _ in jobs]
     with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
         runs = list(pool.map(lambda job, tag: job[0].build(job[1], '--push', '-t', job[0].name(tag)), jobs, tags))
     assert not any(run.output for run in runs), runs
-    return [(run, builder.read(tag)) for run, (builder, _), tag in zip(runs, jobs, tags, strict=True)]
+    return list(zip(runs, tags, strict=True))
+
+
+def build_at_once(jobs):
+    """The run and the image of each builder and directory."""
+    return [(run, builder.read(tag)) for (run, tag), (builder, _) in zip(push_at_once(jobs), jobs, strict=True)]
 
 
 def pulling_from(registry):
