@@ -7,6 +7,8 @@ package struct IssuedRow: Encodable {
     package let name: String
     package let role: String
     package let classes: [String]
+    /// As `CertificateSubject.isServer`.
+    let server: Bool
     package let addresses: [String]
     let serial: String
     package let fingerprint: String
@@ -24,6 +26,7 @@ package struct IssuedRow: Encodable {
         name = peer.name
         role = peer.role.rawValue
         classes = peer.classes
+        server = peer.subject.isServer
         addresses = peer.subject.addresses.map(\.description)
         serial = peer.serial
         fingerprint = peer.fingerprint
@@ -52,13 +55,14 @@ package struct IssuedRow: Encodable {
 
     private var detail: String {
         let isNode = role == PeerRole.node.rawValue
-        return (isNode ? addresses : classes.map { "class \($0)" }).joined(separator: ", ")
+        return (isNode ? addresses : classes.map { "class \($0)" } + (server ? ["server"] : [])).joined(separator: ", ")
     }
 
     /// A line per fact.
     package var facts: String {
         let rows = [
             ("name", "\(role) \(name)"), ("classes", classes.joined(separator: ", ")),
+            ("server", server ? "may use the cache of every job and client of its classes" : ""),
             ("addresses", addresses.joined(separator: ", ")), ("valid from", notBefore),
             ("valid until", "\(notAfter), \(daysLeft) days left"), ("serial", serial), ("sha256", fingerprint),
             ("problem", problem ?? "none"),

@@ -39,6 +39,9 @@ struct MeshTokenCommand: AsyncParsableCommand {
         let id: String
         let role: String
         let `class`: String
+        /// The first of them is `class`.
+        let classes: [String]
+        let server: Bool
         let name: String?
         let usesLeft: Int
         let expires: String
@@ -54,6 +57,8 @@ struct MeshTokenCommand: AsyncParsableCommand {
             name = record.grant.name
             pool = record.grant.isPool
             `class` = record.grant.buildClass
+            classes = record.grant.classes
+            server = record.grant.isServer == true
             usesLeft = record.usesLeft
             expires = Clock.text(record.expires)
         }
@@ -152,7 +157,10 @@ struct MeshTokenCommand: AsyncParsableCommand {
             let rows = tokens.filter { $0.usesLeft > 0 && $0.expires >= Clock.seconds }.map(Row.init)
             guard !flags.json else { return Output.line(try JSONText.of(rows)) }
             let table = rows.map {
-                [$0.id, $0.role, $0.class, $0.name ?? "-", $0.pool ? "unlimited" : "\($0.usesLeft)", $0.expires]
+                [
+                    $0.id, $0.server ? "server" : $0.role, $0.classes.joined(separator: ","), $0.name ?? "-",
+                    $0.pool ? "unlimited" : "\($0.usesLeft)", $0.expires,
+                ]
             }
             let heads = ["ID", "ROLE", "CLASS", "NAME", "USES LEFT", "EXPIRES"]
             Output.line(TextTable.lines([heads] + table).joined(separator: "\n"))

@@ -70,6 +70,28 @@ def test_four_commands_make_three_voters_and_a_client(world):
     assert repo in hosts.ask('ledger', 'show', via='b').output
 
 
+def test_the_right_of_a_server_is_shown_and_kept_for_its_name(world):
+    hosts = Hosts(world)
+    hosts.init(extra=CLASSES)
+
+    def listed(*flags):
+        return hosts.ok('a', 'mesh', 'token', 'list', '--dir', hosts.directory('a'), *flags).output
+
+    def joined(name, *flags):
+        command, directory = hosts.token('client', '--name', name, *flags), world.path(f'client-{world.random.random()}')
+        [row] = [row for row in json.loads(listed('--json')) if row.get('name') == name]
+        [line] = [line for line in listed().splitlines() if line.startswith(row['id'])]
+        hosts.ok('me', *command, '--dir', directory)
+        show = ['ca', 'show', f'{directory}/{name}.pem']
+        assert json.loads(hosts.ok('me', *show, '--json').output)['server'] == row['server'], row
+        assert ('\nserver ' in hosts.ok('me', *show).output) == row['server'], row
+        return row['server'], *line.split()[1:3]
+
+    assert joined('builder', '--server', '--class=default', '--class=trial') == (True, 'server', 'default,trial')
+    assert joined('builder') == (True, 'server', 'default,trial')
+    assert joined('laptop') == (False, 'client', 'default')
+
+
 def test_bad_tokens_are_refused_logged_and_counted(world):
     hosts = Hosts(world)
     voter, client = hosts.init()
