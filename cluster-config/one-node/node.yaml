@@ -251,9 +251,9 @@ capacity:
 #           # Of the certificate, up to 24h. Default: 2h on GitHub, otherwise that of the token, up to
 #           # 6h.
 #           lifetime: 2h
-#           # The job's part of the cache: protected (its repository's), review (its ref's), none (the
-#           # whole class's), auto (protected for GitLab's protected refs and for service accounts,
-#           # otherwise review).
+#           # The job's part of the cache: protected (its repository's), review (its ref's), none (as a
+#           # client without a login), auto (protected for GitLab's protected refs and for service
+#           # accounts, otherwise review).
 #           scope: auto
 #   # The servers that `weft mesh login --buildx` uses. Default: none.
 #   builders:

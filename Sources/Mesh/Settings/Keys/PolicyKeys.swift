@@ -67,8 +67,9 @@ enum PolicyKeys {
             "Of the certificate, up to 24h. Default: 2h on GitHub, otherwise that of the token, up to 6h."),
         DocumentedKey(
             "login.issuers[].rules[].scope", "auto",
-            "The job's part of the cache: protected (its repository's), review (its ref's), none (the whole class's), auto "
-                + "(protected for GitLab's protected refs and for service accounts, otherwise review)."),
+            "The job's part of the cache: protected (its repository's), review (its ref's), none (as a client "
+                + "without a login), auto (protected for GitLab's protected refs and for service accounts, otherwise review)."
+        ),
         DocumentedKey("login.builders", "", "The servers that `weft mesh login --buildx` uses. Default: none."),
         DocumentedKey(
             "login.builders[].class", "default", "The class whose jobs use it. Default: all that have no other server."),
