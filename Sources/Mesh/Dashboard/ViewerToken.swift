@@ -2,6 +2,7 @@
 import BuildRecords
 import GoCompat
 package import PKI
+import PeerConnections
 package import RPC
 
 /// `weft-view1.EXPIRY.CERTIFICATE.SIGNATURE`: Unix seconds, the client's certificate, and its key's signature of all before.
@@ -32,10 +33,7 @@ package enum ViewerToken {
         if let problem = try await authority.problem(certificate, now: now) ?? revocation(certificate) {
             throw RecordDenial(description: "the token's certificate is not accepted: \(problem)")
         }
-        let name = peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name
-        var viewer = PeerIdentity(name: name, role: .client, classes: peer.classes)
-        viewer.scope = peer.subject.scope?.id ?? ""
-        viewer.isJob = peer.subject.job != nil
-        return viewer
+        let identity = PeerIdentity(peer)
+        return identity.role == .node ? identity.asGuest : identity
     }
 }

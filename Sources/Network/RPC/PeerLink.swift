@@ -49,8 +49,12 @@ extension PeerIdentity {
     /// Who has this certificate and calls itself `name`; nil for who may not.
     func calling(itself name: String) -> PeerIdentity? {
         if name == self.name { return self }
-        guard role == .node, name == Self.guest(of: self.name) else { return nil }
-        var guest = PeerIdentity(name: name, role: .client, classes: classes)
+        return role == .node && name == Self.guest(of: self.name) ? asGuest : nil
+    }
+
+    /// The identity of a build on this node's host.
+    package var asGuest: PeerIdentity {
+        var guest = PeerIdentity(name: Self.guest(of: name), role: .client, classes: classes)
         guest.actor = actor
         return guest
     }
