@@ -176,9 +176,8 @@ package final class NodeHost: NodeServices {
         inputs = NodeInputs(
             in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
             logger: logger)
-        gate = ScopeGate(access, threads: threads) { request in
-            surroundings.policy(for: request).map(runner.fetcher(under:))
-        }
+        let bases = BasePuller(access) { surroundings.policy(for: $0).map(runner.fetcher(under:)) }
+        gate = ScopeGate(access, threads: threads, bases: bases)
         temporaries = TemporaryLeases(runner.temporaries)
         self.threads = threads
         self.health = health

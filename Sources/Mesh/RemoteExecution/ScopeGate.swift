@@ -13,22 +13,17 @@ import Tasks
 /// `ScopeGate` tells a client that the node lacks whatever that client may not read. The client then sends it, which
 /// proves its access.
 struct ScopeGate: Sendable {
-    private static let proofsAtOnce = 4
     /// The empty file stands for named pipes, and is never sent.
     private static let emptyFile = BlobDigest(of: [])
 
     let access: ScopeAccess
     private let threads: BlockingThreads
-    private let fetcher: @Sendable (ShippedRequest) -> LayerFetcher?
-    private let proofs = SingleFlight<BlobDigest>()
+    private let bases: BasePuller
 
-    /// - Parameter fetcher: gives the one for a request's bases, which has no credentials.
-    init(
-        _ access: ScopeAccess, threads: BlockingThreads, fetcher: @escaping @Sendable (ShippedRequest) -> LayerFetcher?
-    ) {
+    init(_ access: ScopeAccess, threads: BlockingThreads, bases: BasePuller) {
         self.access = access
         self.threads = threads
-        self.fetcher = fetcher
+        self.bases = bases
     }
 
     func lacking(_ query: NeedsQuery, for peer: PeerIdentity?, _ answer: (NeedsQuery) async -> Lacking) async -> Lacking
@@ -110,44 +105,18 @@ struct ScopeGate: Sendable {
             + shipped.order.bases.flatMap(\.config.diffIDs)
         var closed = await reader.unreadable(layers, hints: shipped.layers.flatMap(\.holders))
         for (number, content) in contents.enumerated() {
-            guard case .base(let base) = content.root, !closed.isDisjoint(with: base.config.diffIDs),
-                let fetcher = fetcher(shipped)
-            else { continue }
+            guard case .base(let base) = content.root, !closed.isDisjoint(with: base.config.diffIDs) else { continue }
             do {
-                let hasPulled = try await pull(closed, of: base, for: reader, fetcher, shipped, report)
+                let outcome = try await withTaskExecutorPreference(threads) { [closed] in
+                    try await bases.pull(closed, of: base, for: reader, in: shipped, report: report)
+                }
+                guard outcome != .notTried else { continue }
                 closed.subtract(zip(base.manifest.layers, base.config.diffIDs).map(\.1))
-                if number == 0 { check.hasPulledParent = hasPulled }
+                if number == 0 { check.hasPulledParent = outcome == .pulled }
             } catch { check.failure = "\(error)" }
         }
         check.unreadable = closed.min()
         return check
-    }
-
-    /// Pulls the base's layers in `wanted` without a login, which proves that the client could have them. Returns false
-    /// if other requests have pulled them all meanwhile.
-    private func pull(
-        _ wanted: Set<BlobDigest>, of base: BaseImage, for reader: ScopeAccess.Reader, _ fetcher: LayerFetcher,
-        _ shipped: ShippedRequest, _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool {
-        // Others may not reach the client's mirror.
-        let isPublic = shipped.mirrors[base.reference.repository] == nil
-        let layers = zip(base.manifest.layers, base.config.diffIDs).filter { wanted.contains($0.1) }
-        return try await withTaskExecutorPreference(threads) {
-            let pulled = try await mapBounded(layers, atOnce: Self.proofsAtOnce) { blob, diffID in
-                try await proofs.run(diffID) {
-                    guard await !reader.unreadable([diffID]).isEmpty else { return false }
-                    try await fetcher.pull(blob, unpackingTo: diffID, of: base.reference, report: report)
-                    if isPublic {
-                        access.notePublic([diffID, blob.digest], for: shipped.buildClass)
-                    } else {
-                        reader.grant([diffID, blob.digest])
-                    }
-                    return true
-                }
-            }
-            try fetcher.sync(layers.map(\.1))
-            return pulled.contains(true)
-        }
     }
 }
 

@@ -36,16 +36,24 @@ struct ImageUnpacker: Sendable {
             wanted?.contains($0.1) != false && !store.layers.contains($0.1, as: $0.0.digest)
         }
         guard !missing.isEmpty else { return [] }
-        do {
+        return try await discardingDownloadsOnFullDisk(of: missing.map(\.0)) {
             let fetched = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer, diffID in
                 try await unpack(layer, diffID, of: image.reference, report: report) ? [layer.digest] : []
             }
             // All of them: an earlier try may have brought some and ended.
             if syncsInBackground { store.layers.syncInBackground(diffIDs) } else { try store.layers.sync(diffIDs) }
             return Array(fetched.joined())
+        }
+    }
+
+    /// The layer that met the disk's end need not be the one that filled it: the others were only stopped.
+    func discardingDownloadsOnFullDisk<Value>(of layers: [Descriptor], _ body: () async throws -> Value) async throws
+        -> Value
+    {
+        do {
+            return try await body()
         } catch  where StoreError.isDiskFull(error) {
-            // The layer that met the disk's end need not be the one that filled it: the others were only stopped.
-            for (layer, _) in missing { try? store.blobs.partial(layer.digest)?.discard() }
+            for layer in layers { try? store.blobs.partial(layer.digest)?.discard() }
             throw error
         }
     }

@@ -101,18 +101,30 @@ package struct LayerFetcher: Sendable {
         try await bring(diffIDs, of: image, at: .base(image), report)
     }
 
-    /// Adds a layer of a base to the store, and proves like `BlobDownloader.prove` that its registry gives it to this host.
-    /// The caller must `sync` it.
+    /// Adds layers of a base to the store, and proves like `BlobDownloader.prove` that its registry gives them to this
+    /// host. Returns whether any was pulled.
+    ///
+    /// - Parameter ifNeeded: calls `pull` for a layer and returns true, unless that layer needs no proof any more.
     package func pull(
-        _ layer: Descriptor, unpackingTo diffID: BlobDigest, of image: ImageReference,
-        report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
-        try store.pins.leaseLayers([diffID])
-        try await blobs.download(layer, of: image, report: report)
-        _ = try await unpacker.unpack(layer, diffID, of: image, report: report)
+        _ wanted: Set<BlobDigest>, of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void,
+        ifNeeded:
+            @escaping @Sendable (
+                _ blob: BlobDigest, _ diffID: BlobDigest, _ pull: @escaping @Sendable () async throws -> Void
+            ) async throws -> Bool
+    ) async throws -> Bool {
+        let layers = zip(image.manifest.layers, image.config.diffIDs).filter { wanted.contains($0.1) }
+        try store.pins.leaseLayers(layers.map(\.1))
+        return try await unpacker.discardingDownloadsOnFullDisk(of: layers.map(\.0)) {
+            let pulled = try await mapBounded(layers, atOnce: ImageUnpacker.layersAtOnce) { layer, diffID in
+                try await ifNeeded(layer.digest, diffID) {
+                    try await blobs.download(layer, of: image.reference, report: report)
+                    _ = try await unpacker.unpack(layer, diffID, of: image.reference, report: report)
+                }
+            }
+            try store.layers.sync(layers.map(\.1))
+            return pulled.contains(true)
+        }
     }
-
-    package func sync(_ diffIDs: [BlobDigest]) throws { try store.layers.sync(diffIDs) }
 
     /// Nil when nothing was fetched. `wanted`: nil for all layers.
     private func bring(

@@ -4,6 +4,7 @@ import os
 import subprocess
 
 from full_disk import disk
+from images import HandMade, entry, shell_layer, tar
 from mesh_nodes import fetched, listening
 from mesh_world import SLOTS, Mesh
 from services import wait_until
@@ -108,6 +109,18 @@ def test_a_build_may_be_larger_than_the_disk(world):
     step = 'RUN dd if=/dev/zero of=/big bs=1M count=16 && echo {} >> /log\n'
     project = small.build(step.format(0) + ''.join(f'{SHELL}COPY --from={n} /log /\n{step.format(n + 1)}' for n in range(5)))
     assert small.output(project, 'cat /log').split() == list('012345')
+
+
+@long
+def test_a_base_that_is_too_large_leaves_no_downloads_behind(world):
+    small = SmallNode(world, 40, reserve='4MiB')
+    layers = [tar([entry(f'noise{number}', os.urandom(30 * MIB))]) for number in range(3)]
+    base = HandMade([shell_layer(busybox()), *layers]).push(small.mesh.registry(), 'base', 'noise')
+    project = small.project('', Dockerfile=f'FROM {base}\nRUN true\n')
+    world.fails(project, 'build', *small.flags, '--insecure-registry', says='no space is left')
+    assert 'stage could not run' in small.node.log, 'the node did not pull the base itself'
+    assert small.stored('partial/*') == []
+    assert small.output(small.build('RUN echo one > /one\n'), 'cat /one') == 'one'
 
 
 @slow
