@@ -334,8 +334,8 @@ let modules: [Target] = [
         "ImageCommands", in: .commands,
         uses: [
             "BuildDriver", "CommandOptions", "CommandSupport", "DockerOutputs", "Dockerfiles", "Fetching", "Git",
-            "GoCompat", "Images", "Kubernetes", "Linux", "ProjectLoading", "Projects", "Publishing", "Registry",
-            "RegistryCleanup", "RemoteCaching", "Reports", "Sandbox", "Solver", "Stages", "Tasks", .system,
+            "GoCompat", "Images", "Kubernetes", "Linux", "MeshAccess", "ProjectLoading", "Projects", "Publishing",
+            "Registry", "RegistryCleanup", "RemoteCaching", "Reports", "Sandbox", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
         "BuildKitServer", in: .commands,

@@ -89,10 +89,11 @@ package struct BuildEnvironment: Sendable {
         let warn = exchange(&configuration.warn, with: { _ in })
         let others = try OtherRepos(flags, configuration, report: report)
         configuration.warn = warn
-        let client = RegistryClient(configuration.withIdentity(ofMesh: flags.mesh))
+        let identity = ClientIdentity(mesh: flags.mesh)
+        let client = RegistryClient(configuration.withIdentity(identity))
         repos = BuildRepos(
             flags: flags, others: others, lockPlace: lockPlace, client: client, store: host.store,
-            partition: StorePartition.name(mesh: flags.mesh), report: report)
+            partition: StorePartition.name(for: identity), report: report)
         if !isReadOnly { repos.expectPushes() }
         remotes = RemoteFiles(store: host.store, sharing: client, threads: host.threads)
     }
@@ -121,11 +122,12 @@ package struct BuildEnvironment: Sendable {
         var configuration = Self.registries(flags) { report(.warning($0)) }
         configuration.credentials = caller.credentials
         if caller.isConfined { configuration.certificateHosts = server.certificateHosts }
+        let identity = ClientIdentity(mesh: flags.mesh)
         repos = BuildRepos(
             flags: flags, others: try OtherRepos(flags, configuration, report: report),
             lockPlace: try LockPlace(flags, variables),
-            client: RegistryClient(caller.isConfined ? configuration : configuration.withIdentity(ofMesh: flags.mesh)),
-            store: host.store, partition: StorePartition.name(mesh: flags.mesh), report: report)
+            client: RegistryClient(caller.isConfined ? configuration : configuration.withIdentity(identity)),
+            store: host.store, partition: StorePartition.name(for: identity), report: report)
         remotes = RemoteFiles(store: host.store, sharing: repos.client, threads: host.threads)
     }
 

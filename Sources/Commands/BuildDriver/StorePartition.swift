@@ -11,13 +11,12 @@ enum StorePartition {
     private static let prefix = "host:"
 
     /// Returns "" for the user of the host. A mesh config that can't be read fails the build when that opens the mesh.
-    ///
-    /// - Parameter option: --mesh.
-    static func name(mesh option: String?) -> String {
-        guard let settings = try? SettingsFile.client(option: option),
-            let peer = try? MeshFiles(settings.tls).read().peer,
-            peer.subject.job != nil || peer.subject.scope != nil || settings.isFromEnvironment
-        else { return "" }
-        return prefix + Tenant(peer, through: peer, in: settings.buildClass).home.name
+    static func name(for client: ClientIdentity?) -> String {
+        guard let client else { return "" }
+        let peer = client.files.peer
+        guard peer.subject.job != nil || peer.subject.scope != nil || client.settings.isFromEnvironment else {
+            return ""
+        }
+        return prefix + Tenant(peer, through: peer, in: client.settings.buildClass).home.name
     }
 }

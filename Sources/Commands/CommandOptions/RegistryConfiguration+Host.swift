@@ -1,6 +1,6 @@
 // How a command reaches registries on this host.
 import FoundationEssentials
-import MeshAccess
+package import MeshAccess
 package import Registry
 import Settings
 import SystemPackage
@@ -22,17 +22,14 @@ extension RegistryConfiguration {
         return configuration
     }
 
-    /// The client's certificate and the mesh's CA count for the registries of the nodes in `join`. A mesh config that can't
-    /// be used changes nothing here: whoever opens the mesh reports it.
-    ///
-    /// - Parameter option: --mesh.
-    package func withIdentity(ofMesh option: String?) -> RegistryConfiguration {
-        guard let mesh = try? SettingsFile.client(option: option), let read = try? MeshFiles(mesh.tls).read(for: mesh)
-        else { return self }
+    /// The client's certificate and the mesh's CA count for the registries of the nodes in `join`.
+    package func withIdentity(_ client: ClientIdentity?) -> RegistryConfiguration {
+        guard let client, client.isUsable else { return self }
+        let read = client.files
         var configuration = self
         configuration.identity = try? RegistryIdentity(
             certificates: read.identity.certificates, key: read.identity.key, authorities: read.authority,
-            hosts: mesh.join.map(\.host))
+            hosts: client.settings.join.map(\.host))
         return configuration
     }
 }

@@ -3,7 +3,6 @@ import CommandSupport
 import MeshAccess
 import PKI
 import SSH
-import Settings
 package import SystemPackage
 
 extension SSHAgents {
@@ -21,9 +20,7 @@ extension SSHAgents {
     /// A scope needs no secret, since nodes keep its steps apart. A store that has a secret keeps it, and with it its cache hits.
     /// All users of a node's host have that node's key.
     private static func secret(ofMesh option: String?, beside file: FilePath) -> [UInt8]? {
-        guard let settings = try? SettingsFile.client(option: option, unfit: { _ in }),
-            let identity = try? MeshFiles(settings.tls).read()
-        else { return nil }
+        guard let identity = ClientIdentity(mesh: option)?.files else { return nil }
         if let scope = identity.peer.subject.scope { return Array(scope.id.utf8) }
         guard identity.peer.role == .client, !CertificateFiles.exists(file) else { return nil }
         // Ed25519 signatures are deterministic, and nothing else that the key signs has this text.

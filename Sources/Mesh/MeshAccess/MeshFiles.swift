@@ -52,19 +52,23 @@ package struct MeshFiles {
     /// Throws where the certificate is not good for builds as the config wants them.
     package func read(for settings: ClientSettings) throws -> Read {
         let read = try read()
-        guard read.peer.classes.contains(settings.buildClass) else {
+        try check(read.peer, for: settings)
+        return read
+    }
+
+    func check(_ peer: CertifiedPeer, for settings: ClientSettings) throws {
+        guard peer.classes.contains(settings.buildClass) else {
             throw UsageError(
                 "`class` in the mesh config is `\(settings.buildClass)`, but the classes of \(certificate) are: "
-                    + (read.peer.classes.isEmpty ? "none" : read.peer.classes.joined(separator: ", ")))
+                    + (peer.classes.isEmpty ? "none" : peer.classes.joined(separator: ", ")))
         }
-        guard read.peer.validity(at: Clock.seconds) != .expired else {
+        guard peer.validity(at: Clock.seconds) != .expired else {
             guard !settings.isFromEnvironment else {
-                throw UsageError("the certificate of \(read.peer.name) has expired; " + MeshIdentity.advice(read.peer))
+                throw UsageError("the certificate of \(peer.name) has expired; " + MeshIdentity.advice(peer))
             }
             throw UsageError(
-                "\(certificate) has expired: run `weft ca renew \(read.peer.name)` on the host with the CA key")
+                "\(certificate) has expired: run `weft ca renew \(peer.name)` on the host with the CA key")
         }
-        return read
     }
 
     /// No file, or none in the config: this host denies nobody by itself.

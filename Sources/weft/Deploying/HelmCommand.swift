@@ -5,6 +5,7 @@ import CommandOptions
 import CommandSupport
 import FoundationEssentials
 import HelmValues
+import MeshAccess
 import ProjectLoading
 import Projects
 import Registry
@@ -95,7 +96,7 @@ struct HelmCommand: AsyncParsableCommand {
                 let configuration = RegistryConfiguration.ofCommand(
                     dockerConfig: repo.dockerConfig, allowsPlainHTTP: repo.insecureRegistry,
                     skipsTLSVerification: repo.skipTlsVerifyRegistry
-                ) { Failure.note("Warning: " + $0) }.withIdentity(ofMesh: repo.mesh)
+                ) { Failure.note("Warning: " + $0) }.withIdentity(ClientIdentity(mesh: repo.mesh))
                 try await tags?.verify(found, configuration)
                 try await opened.protect(found.compactMap(\.reported), repo.options, configuration) {
                     [isQuiet = log.logQuiet] in

@@ -101,7 +101,7 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
                 throw UsageError("--registry=\(text): write HOST[:PORT], or an image as in HOST/REPOSITORY:TAG")
             }
         }
-        var configuration = configuration.withIdentity(ofMesh: mesh)
+        var configuration = configuration.withIdentity(ClientIdentity(mesh: mesh))
         configuration.hosts.add(flags: containerRegistryMirror, warn: Self.warn)
         var logger = Logger(label: "doctor")
         logger.logLevel = .error

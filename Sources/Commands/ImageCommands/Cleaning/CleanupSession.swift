@@ -6,6 +6,7 @@ import FoundationEssentials
 import Git
 import Images
 package import Kubernetes
+import MeshAccess
 package import ProjectLoading
 import Projects
 import Publishing
@@ -161,7 +162,7 @@ extension RegistryConfiguration {
         configuration.warn = { Failure.note("Warning: " + $0) }
         configuration.rateLimitWaits = RateLimitWaits(
             timeout: vendor.rateLimitTimeout, deadline: configuration.now() + CleanupID.deletionTimeMax)
-        return configuration.withIdentity(ofMesh: flags.mesh)
+        return configuration.withIdentity(ClientIdentity(mesh: flags.mesh))
     }
 }
 
