@@ -26,8 +26,12 @@ import Testing
     }
 
     @Test func `names a client, also if a node's key signed it`() async throws {
-        #expect(try await verify(token(), after: 60) == PeerIdentity(name: "ci", role: .client, classes: ["team"]))
-        #expect(try await verify(token(.node)) == PeerIdentity(name: ".ci", role: .client, classes: ["team"]))
+        for (role, name) in [(PeerRole.client, "ci"), (.node, ".ci")] {
+            let viewer = try await verify(token(role), after: 60)
+            var expected = PeerIdentity(name: name, role: .client, classes: ["team"])
+            expected.actor = viewer.actor
+            #expect(viewer == expected && !viewer.actor.isEmpty)
+        }
     }
 
     @Test func `ends with its time, its certificate, or a revocation`() async {
