@@ -65,7 +65,9 @@ extension NodeHost {
         }
         if let refusal = facts.refusal(of: order.order, logger) { return refusal }
         let inputs = await store.pins.serving(call) {
-            await self.gate.check(inputsOf: order, from: call.peer) { events.add($0) }
+            await self.gate.check(
+                inputsOf: order, from: call.peer, fetcher: { self.runner.fetcher(under: policy) },
+                report: { events.add($0) })
         }
         if let input = inputs.unreadable {
             guard let reason = inputs.failure else {
@@ -97,7 +99,7 @@ extension NodeHost.Facts {
 
 extension NodeHost.Surroundings {
     /// Returns nil for a class that may build nothing here.
-    func policy(for order: ShippedRequest) -> StepPolicy? {
+    fileprivate func policy(for order: ShippedRequest) -> StepPolicy? {
         policy(order.buildClass)?.forRequest(mirrors: order.mirrors)
     }
 

@@ -176,8 +176,7 @@ package final class NodeHost: NodeServices {
         inputs = NodeInputs(
             in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
             logger: logger)
-        let bases = BasePuller(access) { surroundings.policy(for: $0).map(runner.fetcher(under:)) }
-        gate = ScopeGate(access, threads: threads, bases: bases)
+        gate = ScopeGate(access, threads: threads)
         temporaries = TemporaryLeases(runner.temporaries)
         self.threads = threads
         self.health = health

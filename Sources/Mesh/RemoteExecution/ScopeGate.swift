@@ -18,12 +18,12 @@ struct ScopeGate: Sendable {
 
     let access: ScopeAccess
     private let threads: BlockingThreads
-    private let bases: BasePuller
+    private let puller: BasePuller
 
-    init(_ access: ScopeAccess, threads: BlockingThreads, bases: BasePuller) {
+    init(_ access: ScopeAccess, threads: BlockingThreads) {
         self.access = access
         self.threads = threads
-        self.bases = bases
+        puller = BasePuller(access)
     }
 
     func lacking(_ query: NeedsQuery, for peer: PeerIdentity?, _ answer: (NeedsQuery) async -> Lacking) async -> Lacking
@@ -72,12 +72,15 @@ struct ScopeGate: Sendable {
     }
 
     /// Must be called before any lookup: a cache hit reveals the step's inputs, too.
+    ///
+    /// - Parameter fetcher: as for `BasePuller`. Most requests need none.
     @concurrent func check(
-        inputsOf shipped: ShippedRequest, from peer: PeerIdentity, report: @escaping @Sendable (BuildEvent) -> Void
+        inputsOf shipped: ShippedRequest, from peer: PeerIdentity, fetcher: @Sendable () -> LayerFetcher,
+        report: @escaping @Sendable (BuildEvent) -> Void
     ) async -> InputCheck {
         var check = InputCheck()
         if let reader = access.reader(for: peer) {
-            check = await self.check(layersOf: shipped, for: reader, report)
+            check = await self.check(layersOf: shipped, for: reader, fetcher, report)
             guard check.unreadable == nil else { return check }
             let files = shipped.contexts.flatMap(\.entries).map(\.digest).filter { $0 != Self.emptyFile }
             check.unreadable = await reader.unreadable(files).min()
@@ -95,7 +98,7 @@ struct ScopeGate: Sendable {
     }
 
     private func check(
-        layersOf shipped: ShippedRequest, for reader: ScopeAccess.Reader,
+        layersOf shipped: ShippedRequest, for reader: ScopeAccess.Reader, _ fetcher: @Sendable () -> LayerFetcher,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async -> InputCheck {
         var check = InputCheck()
@@ -107,12 +110,11 @@ struct ScopeGate: Sendable {
         for (number, content) in contents.enumerated() {
             guard case .base(let base) = content.root, !closed.isDisjoint(with: base.config.diffIDs) else { continue }
             do {
-                let outcome = try await withTaskExecutorPreference(threads) { [closed] in
-                    try await bases.pull(closed, of: base, for: reader, in: shipped, report: report)
+                let hasPulled = try await withTaskExecutorPreference(threads) { [closed] in
+                    try await puller.pull(closed, of: base, for: reader, in: shipped, with: fetcher(), report: report)
                 }
-                guard outcome != .notTried else { continue }
                 closed.subtract(zip(base.manifest.layers, base.config.diffIDs).map(\.1))
-                if number == 0 { check.hasPulledParent = outcome == .pulled }
+                if number == 0 { check.hasPulledParent = hasPulled }
             } catch { check.failure = "\(error)" }
         }
         check.unreadable = closed.min()
