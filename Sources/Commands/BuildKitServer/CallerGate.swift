@@ -45,7 +45,7 @@ struct CallerGate: Sendable {
         let kind = peer.subject.job == nil ? peer.role.rawValue : "job"
         return CallerRights(
             name: "\(kind)/\(peer.name)", isConfined: true, fetches: .hosts(options.fetchHosts),
-            peer: peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name, job: peer.subject.job,
+            peer: PeerIdentity(peer).asClient.name, job: peer.subject.job,
             tenant: try tenant(of: peer))
     }
 

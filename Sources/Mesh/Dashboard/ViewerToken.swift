@@ -33,7 +33,6 @@ package enum ViewerToken {
         if let problem = try await authority.problem(certificate, now: now) ?? revocation(certificate) {
             throw RecordDenial(description: "the token's certificate is not accepted: \(problem)")
         }
-        let identity = PeerIdentity(peer)
-        return identity.role == .node ? identity.asGuest : identity
+        return PeerIdentity(peer).asClient
     }
 }

@@ -51,7 +51,7 @@ package struct MeshClient: Sendable {
         let read = try files.read(for: settings)
         own = read.peer
         verdicts = try StepVerdicts(files, signer: nil, denials: { denied.current }, logger)
-        let name = read.peer.role == .node ? PeerIdentity.guest(of: read.peer.name) : read.peer.name
+        let name = PeerIdentity(read.peer).asClient.name
         var limits = CallLimits()
         // The builds of a server can exceed the bytes of requests that a node accepts at once.
         limits.busyRetryPause = .milliseconds(200)

@@ -49,11 +49,12 @@ extension PeerIdentity {
     /// Who has this certificate and calls itself `name`; nil for who may not.
     func calling(itself name: String) -> PeerIdentity? {
         if name == self.name { return self }
-        return role == .node && name == Self.guest(of: self.name) ? asGuest : nil
+        return name == asClient.name ? asClient : nil
     }
 
-    /// The identity of a build on this node's host.
-    package var asGuest: PeerIdentity {
+    /// The identity with which the holder of this certificate builds. For a node's certificate that is the node's guest.
+    package var asClient: PeerIdentity {
+        guard role == .node else { return self }
         var guest = PeerIdentity(name: Self.guest(of: name), role: .client, classes: classes)
         guest.actor = actor
         return guest
