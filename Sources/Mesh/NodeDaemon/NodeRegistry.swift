@@ -21,7 +21,7 @@ struct NodeRegistry {
     private let authority: String?
     private let settings: RegistrySettings
     private let rights: SettingsRights
-    /// Nil if the store had no room for it.
+    /// Nil if the store had no disk space for it.
     private let hostToken: HostToken?
     /// Of the listener, and of the service behind it.
     private let refusals: Refusals
