@@ -78,14 +78,12 @@ struct BuildCommand: AsyncParsableCommand {
             outcome = result.outcome
             records = result.records
         } catch {
-            console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
-            await environment.close()
+            await console.end(failure: "\(error)", closing: environment)
             try trace?.write()
             throw ExitCode(1)
         }
         let doubt = outcome.errorMessage ?? Self.doubt(of: outcome)
-        console.end(failure: doubt.map(environment.hidingProxyPasswords))
-        await environment.close()
+        await console.end(failure: doubt, closing: environment)
         try trace?.write()
         Ending.keep(opened, environment, outcome)
         // What was published is told, also when some of it comes out otherwise each time.

@@ -85,8 +85,7 @@ struct RunCommand: AsyncParsableCommand {
             built = try result.value()
             records = result.records
         } catch {
-            console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
-            await environment.close()
+            await console.end(failure: "\(error)", closing: environment)
             throw ExitCode(1)
         }
         console.end()

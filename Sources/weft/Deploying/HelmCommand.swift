@@ -128,8 +128,7 @@ struct HelmCommand: AsyncParsableCommand {
                 await environment.close()
                 return result.records
             } catch {
-                console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
-                await environment.close()
+                await console.end(failure: "\(error)", closing: environment)
                 throw ExitCode(1)
             }
         }

@@ -108,8 +108,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
             await environment.close()
             return value
         } catch {
-            console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
-            await environment.close()
+            await console.end(failure: "\(error)", closing: environment)
             throw ExitCode(1)
         }
     }

@@ -82,8 +82,7 @@ struct ExportCommand: AsyncParsableCommand {
             if let reportPath { try ReportFile.write(records, to: reportPath) }
             if !log.logQuiet { for line in summary { Output.line(line) } }
         } catch {
-            console.end(failure: environment.hidingProxyPasswords(in: "\(error)"))
-            await environment.close()
+            await console.end(failure: "\(error)", closing: environment)
             throw ExitCode(1)
         }
     }

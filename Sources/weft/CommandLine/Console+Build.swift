@@ -1,0 +1,10 @@
+// Ends the log and the environment of a command's build together.
+import BuildDriver
+
+extension Console {
+    /// Writes the summary, or the failure without the passwords of the build's proxies.
+    func end(failure: String?, closing environment: BuildEnvironment) async {
+        end(failure: failure.map(environment.hidingProxyPasswords))
+        await environment.close()
+    }
+}
