@@ -18,6 +18,8 @@ package struct BuildOptions: Sendable {
     let noCache: NoCache
     /// As in `BuildRequest`.
     package var mountReset: BuildRequest.MountReset?
+    /// As in `BuildRequest`.
+    package var bakeID: String?
     package var introspection = IntrospectionOptions()
     package var caches = RemoteCacheOptions()
     /// Whose directories those of `caches` are; nil for this host's.

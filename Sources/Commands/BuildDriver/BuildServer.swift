@@ -17,6 +17,8 @@ package struct BuildServer: Sendable {
         package var isBuild = true
         /// As in `BuildRequest.MountReset`.
         package var commonGeneration: Int64?
+        /// As in `BuildRequest`.
+        package var bakeID: String?
         /// As `ShippedRequest.groups`.
         let slotGroups: [String]
         /// Asked when the record begins, since a remote context has been fetched by then.

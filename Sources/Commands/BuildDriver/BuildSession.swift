@@ -200,6 +200,7 @@ package struct BuildSession {
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) })
         request.introspection = flags.introspection.onError
         request.mountReset = flags.mountReset
+        request.bakeID = flags.bakeID
         world.terminal = terminal
         backend.complete(&world)
         return Coordinator(request, world: world, isVerified: backend.isVerified)

@@ -216,6 +216,7 @@ final class ServedBuild: Sendable {
             var attribution = label.attribution(
                 of: plan.request, outputs, caller.facts, for: host.rights, in: host.command)
             attribution.commonGeneration = host.command.commonGeneration(at: arrivedAt)
+            attribution.bakeID = attribution.commonGeneration.map { _ in host.command.nonce }
             attribution.isBuild = !plan.onlyReads && plan.request.call == nil
             let access = BuildServer.Caller(
                 credentials: session.credentials, isConfined: caller.isConfined, tenant: host.rights.tenant,

@@ -132,6 +132,7 @@ package struct DockerBuild {
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
         flags.mountReset = .init(commonGeneration: environment.attribution?.commonGeneration)
+        flags.bakeID = environment.attribution?.bakeID
         flags.caches = request.caches
         flags.cacheOwner = caller
         return BuildSession(opened: opened, environment: environment, flags: flags)
@@ -245,6 +246,7 @@ package struct DockerBuild {
             }
         }
         image.docker = DockerInputs(contexts: contexts, ssh: request.ssh)
+        image.docker?.repositoryName = displayName
         image.docker?.labels = request.labels
         image.docker?.resources = request.resources
         image.docker?.scanner = request.scanner

@@ -48,11 +48,6 @@ package struct LayerDigests: Sendable {
         return listing
     }
 
-    /// The name of the layer, or of the flattened layers, whose files are at `path`.
-    package func name(ofLayerAt path: FilePath) -> String {
-        TreeMirrors(of: folders).layer(at: path)?.hex ?? (path.removingLastComponent().lastComponent?.string ?? "")
-    }
-
     private func path(of name: String, _ layers: [FilePath], in record: SealedRecord) -> FilePath? {
         // The key includes the inode and its ctime, because a damaged layer is replaced at the same path and inodes are
         // reused. A mirror is identified by its layer instead: a damaged one is never replaced at its path, and a sound

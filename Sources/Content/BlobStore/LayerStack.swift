@@ -20,6 +20,9 @@ struct LayerStack: Sendable {
     private let flattened: [BlobDigest]
     /// `lowerPaths` opens these for the listed layers, and they stay unchanged while this value lives.
     private(set) var mirrors: [BlobDigest: TreeMirror] = [:]
+    /// The layers whose files are in each directory of `lowerPaths`.
+    private(set) var contents: [FilePath: [BlobDigest]] = [:]
+    var ctimes = MirrorCtimes.any
 
     /// - Parameter diffIDs: bottom first.
     init(_ diffIDs: [BlobDigest], in layers: LayerDirectory) throws {
@@ -62,11 +65,14 @@ struct LayerStack: Sendable {
             isOpaque = try !listed.contains(diffID) && layers.known(diffID).isOpaque
         }
         var paths = isOpaque || flattened.isEmpty ? [] : [try layers.flattened(flattened, checkpoint: checkpoint)]
+        for path in paths { contents[path] = flattened }
         for diffID in mounted.reversed() {
             if listed.contains(diffID), mirrors[diffID] == nil, layers.contains(diffID) {
-                mirrors[diffID] = try ListedLayer(diffID, in: layers)?.mirror(checkpoint: checkpoint)
+                mirrors[diffID] = try ListedLayer(diffID, in: layers)?.mirror(ctimes, checkpoint: checkpoint)
             }
-            paths.append(try mirrors[diffID]?.files ?? layers.known(diffID).path)
+            let path = try mirrors[diffID]?.files ?? layers.known(diffID).path
+            paths.append(path)
+            contents[path] = [diffID]
         }
         return paths.reversed()
     }

@@ -1,23 +1,17 @@
 // Finds entries below a directory by their relative paths.
 import GoCompat
-package import Layers
+import Layers
 import Linux
 
 /// The finder follows no link, so no path leads through one. It keeps the directories of the last path open, because
 /// its neighbours usually come next.
-package final class EntryFinder {
+final class EntryFinder {
     private let root: Directory
-    /// The directories on the way to the last path, whose neighbours usually come next.
     private var open: [(name: ArraySlice<UInt8>, directory: Directory)] = []
 
-    package init(in root: Directory) { self.root = root }
+    init(in root: Directory) { self.root = root }
 
-    /// Nil unless the path is that of a regular file.
-    package func openFile(_ path: [UInt8]) throws -> OpenFile? {
-        try find(path).flatMap { $0.status.kind == .regular ? try $0.parent.openFile($0.name) : nil }
-    }
-
-    /// Nil also where the path leads through something else than directories.
+    /// Nil if the entry is missing, or if the path leads through anything but directories.
     func find(_ path: [UInt8]) throws -> (parent: Directory, name: [UInt8], status: FileStatus)? {
         let names = path.split(separator: GoPath.slash)
         let shared = Array(zip(open, names.dropLast())).prefix { $0.name == $1 }.count

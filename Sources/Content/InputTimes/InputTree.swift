@@ -1,95 +1,125 @@
-// Collects the files that a step sees: those of its layers, and those of its bind mounts.
+// Collects the files that a step sees above its base images: those of its layers, and those of its bind mounts.
 import Digests
 import GoCompat
-import Mirroring
 
 /// The tree has at most one entry for each path, and records which source and layer it comes from. Its hashes cover
 /// paths and contents, but no times.
 package struct InputTree: Sendable {
+    /// A layer is one lower directory of the step's root or of a bind mount.
+    package struct Layer: Sendable {
+        let inputs: LayerInputs
+        let isContext: Bool
+        /// The caller's number for it.
+        let position: Int
+
+        package init(_ inputs: LayerInputs, isContext: Bool, position: Int) {
+            self.inputs = inputs
+            self.isContext = isContext
+            self.position = position
+        }
+    }
+
+    enum Role: Sendable {
+        case context
+        /// A step has rewritten a file of a context, as `chown -R` does. It is shown as new together with that context.
+        case rewritten
+        case other
+    }
+
     package struct Entry: Sendable {
-        /// With the path at which the step sees it.
+        /// The file has the path at which the step sees it.
         package let file: InputFile
         /// Counts the calls of `add`.
         package let source: Int
         package let pathInSource: [UInt8]
-        /// Higher for a later layer, and for a later source.
-        package let level: Int
-        /// The index of its layer in the call of `add`.
-        package let layer: Int
+        /// `Layer.position`.
+        package let position: Int
+        fileprivate let pathHash: UInt64
+        fileprivate(set) var role: Role
+        /// The index in `groups` of its layer, or of the context's layer that it covers.
+        fileprivate(set) var group: Int
 
-        /// Of its path and content. The hash of several entries is the sum of theirs.
-        var hash: UInt64 { Mixing.spread(ShortHash.of(file.path) ^ file.content) }
+        var isOfContext: Bool { role != .other }
+
+        /// Identifies the file in a mount's record. A rewritten file has a key of its own, or else the steps below and
+        /// above the rewrite would see each other's version as a change in every build.
+        var key: UInt64 { role == .rewritten && !file.isDirectory ? ~pathHash : pathHash }
     }
 
-    private static let programs = ["", "usr/", "usr/local/"].flatMap { prefix in
-        ["bin", "sbin", "lib", "lib64", "libexec"].map { Array((prefix + $0).utf8) }
+    /// A group has the files of one layer that the step sees.
+    struct Group: Sendable {
+        let isContext: Bool
+        fileprivate(set) var hash: UInt64 = 0
     }
 
     package private(set) var entries: [Entry] = []
-    private var indices: [[UInt8]: Int] = [:]
+    private(set) var groups: [Group] = []
+    private var indices: [UInt64: Int] = [:]
     private var sourceCount = 0
-    private var levelCount = 0
 
     package init() {}
 
-    /// Of all paths and contents.
-    package private(set) var hash: UInt64 = 0
+    package var hash: UInt64 { groups.reduce(0) { $0 &+ $1.hash } }
 
-    /// Of the entries whose changes no tool sees: none compares the time of the compiler, and a link's new target may be old.
-    package private(set) var toolsHash: UInt64 = 0
+    func index(of path: [UInt8]) -> Int? { indices[Mixing.hash(path)] }
 
-    func index(of path: [UInt8]) -> Int? { indices[path] }
+    func contains(key: UInt64) -> Bool { (indices[key] ?? indices[~key]).map { entries[$0].key == key } ?? false }
 
     /// Adds what an overlay shows at `path` and below, as mounted at `target`.
     ///
     /// - Parameter layers: top first.
-    package mutating func add(_ layers: [LayerInputs], at path: [UInt8] = [], as target: [UInt8] = []) {
-        // By path, whether lower layers still show through it.
-        var isOpen: [[UInt8]: Bool] = [:]
-        for (depth, layer) in layers.enumerated() {
-            for file in Self.visible(in: layer, &isOpen) where file.path.isWithin(path) {
-                add(file, level: levelCount + layers.count - depth, layer: depth, moving: path, to: target)
+    package mutating func add(_ layers: [Layer], at path: [UInt8] = [], as target: [UInt8] = []) {
+        // By path, whether lower layers still show through it, and its entry if it has one.
+        var upper: [UInt64: (isOpen: Bool, index: Int?)] = [:]
+        for layer in layers {
+            groups.append(Group(isContext: layer.isContext))
+            var hidden: Set<[UInt8]> = []
+            for file in layer.inputs.files {
+                let hash = Mixing.hash(file.path)
+                let above = upper[hash]
+                if layer.isContext, let index = above?.index { noteRewrite(at: index) }
+                guard above?.isOpen != false, hidden.isEmpty || !hidden.contains(GoPath.parent(of: file.path)) else {
+                    if file.isDirectory { hidden.insert(file.path) }
+                    continue
+                }
+                let isShown = above == nil && file.kind != .whiteout && file.path.isWithin(path)
+                let index = isShown ? add(file, hash, of: layer, moving: path, to: target) : above?.index
+                upper[hash] = (file.kind == .directory, index)
             }
         }
-        sourceCount = sourceCount + 1
-        levelCount = levelCount + layers.count
-    }
-
-    private static func visible(in layer: LayerInputs, _ isOpen: inout [[UInt8]: Bool]) -> [InputFile] {
-        var hidden: Set<[UInt8]> = []
-        return layer.files.filter { file in
-            let above = isOpen[file.path]
-            guard above != false, hidden.isEmpty || !hidden.contains(GoPath.parent(of: file.path)) else {
-                if file.isDirectory { hidden.insert(file.path) }
-                return false
-            }
-            isOpen[file.path] = file.kind == .directory
-            return above == nil && file.kind != .whiteout
+        sourceCount += 1
+        for index in groups.indices { groups[index].hash = 0 }
+        for entry in entries where !entry.file.isDirectory {
+            groups[entry.group].hash &+= Mixing.spread(entry.pathHash ^ entry.file.content)
         }
     }
 
-    private mutating func add(_ file: InputFile, level: Int, layer: Int, moving path: [UInt8], to target: [UInt8]) {
+    /// The entry covers a file of the layer that is being added.
+    private mutating func noteRewrite(at index: Int) {
+        guard entries[index].role == .other else { return }
+        entries[index].role = .rewritten
+        entries[index].group = groups.count - 1
+    }
+
+    private mutating func add(
+        _ file: InputFile, _ hash: UInt64, of layer: Layer, moving path: [UInt8], to target: [UInt8]
+    ) -> Int? {
         var seen = file
-        let rest = file.path.dropFirst(path.count).drop { $0 == GoPath.slash }
-        seen.path = target + (target.isEmpty || rest.isEmpty ? [] : [GoPath.slash]) + rest
-        guard !seen.path.isEmpty else { return }
-        let entry = Entry(file: seen, source: sourceCount, pathInSource: file.path, level: level, layer: layer)
-        if let covered = indices[seen.path] {
-            count(entries[covered], times: .max)
+        if path != target {
+            let rest = file.path.dropFirst(path.count).drop { $0 == GoPath.slash }
+            seen.path = target + (target.isEmpty || rest.isEmpty ? [] : [GoPath.slash]) + rest
+        }
+        guard !seen.path.isEmpty else { return nil }
+        let entry = Entry(
+            file: seen, source: sourceCount, pathInSource: file.path, position: layer.position,
+            pathHash: path == target ? hash : Mixing.hash(seen.path), role: layer.isContext ? .context : .other,
+            group: groups.count - 1)
+        if let covered = indices[entry.pathHash] {
             entries[covered] = entry
-        } else {
-            indices[seen.path] = entries.count
-            entries.append(entry)
+            return covered
         }
-        count(entry, times: 1)
-    }
-
-    /// - Parameter times: `.max`, which wraps to -1, takes the entry out of the hashes.
-    private mutating func count(_ entry: Entry, times: UInt64) {
-        let part = entry.hash &* times
-        hash &+= part
-        if entry.file.kind == .symbolicLink || Self.programs.contains(where: entry.file.path.isWithin) {
-            toolsHash &+= part
-        }
+        indices[entry.pathHash] = entries.count
+        entries.append(entry)
+        return entries.count - 1
     }
 }

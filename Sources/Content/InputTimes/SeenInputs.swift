@@ -1,39 +1,10 @@
-// Records the inputs that a copy of a cache mount last saw (MeshInternals.md#file-times).
+// Records the inputs that the steps of a cache mount have seen (MeshInternals.md#file-times).
 package import Linux
 import Mirroring
 import Wire
 
-/// This identifies a step apart from its files. Its numbers are short hashes.
-package struct InputStep: Equatable, Sendable {
-    package let name: UInt64
-    package let command: UInt64
-    /// Of all that can change its outputs without changing an input: the command, variables, tools, scripts.
-    package let recipe: UInt64
-    package let platform: UInt64
-    /// It depends on earlier steps of the mount, so its outputs may be theirs.
-    package var continuesWrites = false
-
-    package init(name: UInt64, command: UInt64, recipe: UInt64, platform: UInt64) {
-        self.name = name
-        self.command = command
-        self.recipe = recipe
-        self.platform = platform
-    }
-
-    fileprivate func isVersion(of other: InputStep) -> Bool { name == other.name || command == other.command }
-}
-
-/// The record has each input with the time that its step was shown, so that a later step can be shown the same time for
-/// an unchanged input.
+/// The record has the last content of each input, and the time until which the mount may have outputs of other contents.
 package struct SeenInputs: Equatable, Sendable {
-    /// A comparison says which of a step's inputs match those of the record.
-    package struct Comparison: Equatable, Sendable {
-        /// By entry of the tree, its recorded time; nil for an input that counts as new.
-        package fileprivate(set) var times: [FileTime?]
-        /// The mount may have outputs of other versions of the new inputs.
-        package fileprivate(set) var isOutdated = false
-    }
-
     /// This describes the steps that are already writing to the mount.
     package enum Company: Sendable {
         case none
@@ -42,143 +13,149 @@ package struct SeenInputs: Equatable, Sendable {
         case otherSources
     }
 
-    private struct File: Equatable, Sendable {
-        /// Nil when steps with different contents ran at once.
-        let content: UInt64?
+    struct File: Equatable, Sendable {
+        /// Zero after steps with different contents ran at once, and for a file that no step sees any more.
+        fileprivate(set) var content: UInt64
+        /// The time that the last step was shown.
+        fileprivate(set) var time: FileTime
+        /// Outputs from this Unix second or earlier may be outdated.
+        fileprivate(set) var outdatedUntil = StepRuns.never
+        /// The number of the run that last found such outputs. A step that has succeeded since has replaced its own.
+        fileprivate(set) var changedIn: Int64 = 0
+        /// The bits of the steps whose last run saw it.
+        fileprivate(set) var steps: UInt64 = 0
+        fileprivate(set) var isOfContext = false
         /// It was new to the record, and its step or others have been running ever since.
-        let isFresh: Bool
-        let time: FileTime
-        /// A bit for each of `steps` that saw it.
-        var steps: UInt64
+        fileprivate var isFresh = true
     }
 
-    /// The most recent last. All have one platform.
-    private var steps: [InputStep] = []
-    private var files: [[UInt8]: File] = [:]
+    /// The record keeps files that no step sees any more until they outnumber both the others and this.
+    private static let removedMax = 10_000
 
-    package init() {}
+    private(set) var runs: StepRuns
+    /// By `InputTree.Entry.key`.
+    private(set) var files: [UInt64: File] = [:]
 
-    private func versions(of step: InputStep) -> UInt64 {
-        steps.indices.reduce(0) { steps[$1].isVersion(of: step) ? $0 | 1 << $1 : $0 }
-    }
+    /// Begins the record of a mount whose earlier steps are unknown.
+    ///
+    /// - Parameter newest: the latest time in the mount, or nil if it is empty.
+    package init(newest: FileTime?) { runs = StepRuns(unknownUntil: newest?.seconds ?? StepRuns.never) }
 
-    /// Whether a step has run since this one whose outputs may lie at the same paths.
-    private func wasReplaced(_ step: InputStep, by rivals: Set<UInt64>) -> Bool {
-        let later = steps.reversed().prefix { !$0.isVersion(of: step) }.filter { !$0.continuesWrites }
-        return later.contains { rivals.contains($0.command) || rivals.contains(step.command) }
+    /// Called before the record is compared with a step's inputs.
+    package mutating func catchUp(newest: FileTime?, beside company: Company) {
+        runs.catchUp(newest: newest?.seconds ?? StepRuns.never, isIdle: company == .none)
     }
 
     /// Whether a running step has another version of a file that the mount has no outputs of. Both would only add theirs, so
     /// no overwrite would show that one took the other's.
     package func hasOtherFreshFile(than tree: InputTree, of step: InputStep) -> Bool {
-        let isOtherRecipe =
-            steps.last?.platform != step.platform
-            || steps.contains { $0.command == step.command && $0.recipe != step.recipe }
+        let isOtherRecipe = runs.isRunningOtherRecipe(than: step)
         return tree.entries.contains { entry in
-            files[entry.file.path].map { $0.isFresh && (isOtherRecipe || $0.content != entry.file.content) } ?? false
+            files[entry.key].map { $0.isFresh && (isOtherRecipe || $0.content != entry.file.content) } ?? false
         }
     }
 
-    /// - Parameter rivals: the commands that have overwritten the outputs of others.
-    package func compare(_ tree: InputTree, of step: InputStep, rivals: Set<UInt64>) -> Comparison {
-        let earlier = steps.filter(step.isVersion)
-        let changed = earlier.filter { $0.recipe != step.recipe }
-        let isOtherPlatform = steps.last?.platform != step.platform
-        let isAllNew =
-            isOtherPlatform || !changed.isEmpty
-            || !step.continuesWrites && (earlier.isEmpty || wasReplaced(step, by: rivals))
-        var result = Comparison(times: tree.entries.map { recordedTime(of: $0.file) })
-        result.isOutdated = isOtherPlatform || changed.contains { $0.name == step.name }
-        let new = zip(tree.entries, result.times).compactMap { $1 == nil ? $0.file : nil }
-        result.isOutdated = result.isOutdated || new.contains { files[$0.path]?.content != nil }
-        guard !isAllNew else {
-            result.times = Array(repeating: nil, count: tree.entries.count)
-            return result
+    /// Returns the time until which outputs may come from another version of the entry than the step's.
+    ///
+    /// A file that steps write may change within one build, as in a clean build. A context's file must also replace what the
+    /// same build has made from a placeholder at its path.
+    func outdatedUntil(_ entry: InputTree.Entry, _ known: File, for step: InputStep) -> Int64 {
+        let end = entry.role == .context ? runs.end(of: known.steps) : runs.end(of: known.steps, before: step)
+        return max(known.outdatedUntil, end)
+    }
+
+    /// Called before the step runs: one that is killed may have written outputs too. Returns the run's number for `end`, or
+    /// nil if another run of the step is under way.
+    package mutating func begin(
+        _ step: InputStep, on tree: InputTree, after comparison: InputComparison, shown times: [FileTime],
+        beside company: Company
+    ) -> Int64? {
+        forget(runs.bit(of: step) | runs.surplus(for: step), unlessIn: runs.last(of: step) == nil ? InputTree() : tree)
+        let earlier = self
+        let isAlone = runs.begin(step, on: tree.groups.map(\.hash))
+        let bit = runs.bit(of: step)
+        files.reserveCapacity(tree.entries.count)
+        for (index, entry) in tree.entries.enumerated() where entry.isOfContext || !entry.file.isDirectory {
+            let known = files[entry.key]
+            var file = known ?? File(content: entry.file.content, time: times[index])
+            let isChanged = file.content != entry.file.content
+            let until = max(
+                comparison.limits[index].second, isChanged ? earlier.outdatedUntil(entry, file, for: step) : .min)
+            if isChanged || until > file.outdatedUntil { file.changedIn = runs.number }
+            file.outdatedUntil = max(file.outdatedUntil, until)
+            file.content = isChanged && company == .otherSources ? 0 : entry.file.content
+            file.time = times[index]
+            file.steps |= bit
+            file.isOfContext = entry.isOfContext && !entry.file.isDirectory
+            file.isFresh = !entry.file.isDirectory && (known == nil || company != .none && file.isFresh)
+            files[entry.key] = file
         }
-        var renewal = InputRenewal(in: tree)
-        for file in new { if files[file.path] == nil { renewal.noteAdded(file) } else { renewal.noteChanged(file) } }
-        // Files that only other steps saw are not missed.
-        let own = versions(of: step)
-        for (path, file) in files where file.steps & own != 0 && tree.index(of: path) == nil {
-            renewal.noteRemoved(path)
-            result.isOutdated = true
-        }
-        renewal.apply(to: &result.times)
-        return result
+        return isAlone ? runs.number : nil
     }
 
-    private func recordedTime(of file: InputFile) -> FileTime? {
-        files[file.path].flatMap { $0.content == file.content ? $0.time : nil }
-    }
-
-    /// For a step that only reads what its writers left. It can't rebuild anything there, so no input is new.
-    package func asRecorded(_ tree: InputTree) -> Comparison {
-        Comparison(times: tree.entries.map { files[$0.file.path]?.time ?? $0.file.modified })
-    }
-
-    /// Called before the step runs: one that is killed may have written outputs too.
-    package mutating func note(_ tree: InputTree, shown times: [FileTime], to step: InputStep, beside company: Company)
-    {
-        if steps.last?.platform != step.platform { self = SeenInputs() }
-        let replaced = versions(of: step)
-        files = files.filter { $0.value.steps & replaced == 0 || tree.index(of: $0.key) != nil }
-        let kept = steps.indices.filter { replaced & 1 << $0 == 0 }.suffix(UInt64.bitWidth - 1)
-        var renumbered: [UInt64: UInt64] = [:]
+    /// Takes a step's bit from the files that it no longer sees. Their outputs may still be in the mount.
+    private mutating func forget(_ bit: UInt64, unlessIn tree: InputTree) {
+        let end = runs.end(of: bit)
+        var removedCount = 0
         for index in files.indices {
-            let old = files.values[index].steps
-            let new = renumbered[old] ?? kept.enumerated().reduce(0) { $0 | (old >> $1.element & 1) << $1.offset }
-            files.values[index].steps = new
-            renumbered[old] = new
+            if files.values[index].steps & bit != 0, !tree.contains(key: files.keys[index]) {
+                files.values[index].steps &= ~bit
+                files.values[index].outdatedUntil = max(files.values[index].outdatedUntil, end)
+                if files.values[index].steps == 0 { files.values[index].content = 0 }
+            }
+            if files.values[index].steps == 0 { removedCount += 1 }
         }
-        for (entry, time) in zip(tree.entries, times) {
-            let known = files[entry.file.path]
-            let isCertain =
-                company != .otherSources || known == nil || known?.content == entry.file.content && known?.time == time
-            files[entry.file.path] = File(
-                content: isCertain ? entry.file.content : nil,
-                isFresh: known == nil || company != .none && known?.isFresh == true, time: time,
-                steps: (known?.steps ?? 0) | 1 << kept.count)
+        if removedCount > max(Self.removedMax, files.count - removedCount) {
+            files = files.filter { $0.value.steps != 0 }
         }
-        files = files.filter { $0.value.steps != 0 }
-        steps = kept.map { steps[$0] } + [step]
     }
+
+    /// - Parameters:
+    ///   - newest: the latest time in the mount after the run.
+    ///   - succeeded: what `begin` has returned, if the run has succeeded.
+    package mutating func end(_ step: InputStep, newest: FileTime?, succeeded: Int64?) {
+        runs.end(step, newest: newest?.seconds ?? StepRuns.never, succeeded: succeeded)
+    }
+
+    /// Called when a step may have read the half-written outputs of another.
+    package mutating func distrust() { runs.distrust() }
 }
 
-/// The count of the steps, and the fields of each. Then the fields of each file, after its path. A missing content is 0.
+/// The encoding is `format`, the runs, and the fields of each file after its key.
 extension SeenInputs {
+    /// The records of 0.4.0 begin with a count of at most 64. A mount with such a record counts as having none.
+    private static let format: UInt8 = 100
+
     package var encoded: [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.append(varint: UInt64(steps.count))
-        for step in steps {
-            for value in [step.name, step.command, step.recipe, step.platform] { bytes.append(varint: value) }
-            bytes.append(step.continuesWrites ? 1 : 0)
-        }
-        for (path, file) in files {
-            bytes.append(lengthPrefixed: path)
-            bytes.append(varint: file.content ?? 0)
-            bytes.append(file.isFresh ? 1 : 0)
+        var bytes = [Self.format]
+        runs.write(to: &bytes)
+        for (key, file) in files {
+            bytes.append(varint: key)
+            bytes.append(varint: file.content)
             bytes.append(time: file.time)
+            bytes.append(signed: file.outdatedUntil)
+            bytes.append(signed: file.changedIn)
             bytes.append(varint: file.steps)
+            bytes.append((file.isOfContext ? 1 : 0) | (file.isFresh ? 2 : 0))
         }
         return bytes
     }
 
-    package init(encoded bytes: [UInt8]) throws {
+    package init?(encoded bytes: [UInt8]) {
         var reader = ByteReader(bytes[...], varints: .canonical)
-        for _ in 0..<min(try reader.number(), UInt(UInt64.bitWidth)) {
-            steps.append(
-                InputStep(
-                    name: try reader.varint(), command: try reader.varint(), recipe: try reader.varint(),
-                    platform: try reader.varint()))
-            steps[steps.count - 1].continuesWrites = try reader.byte() == 1
-        }
-        while !reader.isAtEnd {
-            let path = try reader.bytes()
-            let content = try reader.varint()
-            files[path] = File(
-                content: content == 0 ? nil : content, isFresh: try reader.byte() == 1,
-                time: try reader.time(),
-                steps: try reader.varint())
-        }
+        do {
+            guard try reader.byte() == Self.format else { return nil }
+            runs = try StepRuns(from: &reader)
+            while !reader.isAtEnd {
+                let key = try reader.varint()
+                var file = File(
+                    content: try reader.varint(), time: try reader.time(), outdatedUntil: try reader.signed(),
+                    changedIn: try reader.signed(), steps: try reader.varint())
+                let flags = try reader.byte()
+                file.isOfContext = flags & 1 != 0
+                file.isFresh = flags & 2 != 0
+                files[key] = file
+            }
+        } catch { return nil }
     }
 }

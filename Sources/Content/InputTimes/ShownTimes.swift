@@ -1,62 +1,75 @@
 // Decides which time a step with cache mounts sees for each of its inputs.
+import GoCompat
 package import Linux
 
-/// An input that a mount knows keeps its recorded time. Any other input is shown as later than everything in that
-/// mount.
+/// An input keeps its own time if that is past its limits in all mounts. Otherwise it gets the time that it was shown last,
+/// or the first second after its limits. With declared inputs, the time that it was shown last comes first.
 package struct ShownTimes: Equatable, Sendable {
-    /// This describes a cache mount that is not empty.
-    package struct Mount: Sendable {
-        let inputs: SeenInputs.Comparison
-        let newest: FileTime
-
-        /// - Parameter newest: the latest modification time in it.
-        package init(_ inputs: SeenInputs.Comparison, newest: FileTime) {
-            self.inputs = inputs
-            self.newest = newest
-        }
-    }
-
     private struct Inode: Hashable {
         let source: Int
-        let level: Int
+        let position: Int
         let number: UInt64
     }
 
     /// By entry of the tree.
-    package private(set) var times: [FileTime]
-    /// Nanoseconds, at most a second, until these times are no longer in the future.
+    package private(set) var times: [FileTime] = []
+    /// Nanoseconds, at most a second, until these times are no longer in the future. Outputs that are older than their source
+    /// would be built again.
     package private(set) var wait: Int64 = 0
+    /// The number of files that are shown as new although they would have had another time.
+    package private(set) var renewedCount = 0
+    package private(set) var cause: RenewalCause?
 
-    package init(_ tree: InputTree, for mounts: [Mount], now: FileTime) {
-        times = tree.entries.map(\.file.modified)
-        // New inputs keep their order.
-        let ranks = Dictionary(uniqueKeysWithValues: zip(Set(times).sorted(), Int64(0)...))
-        // Some tools compare whole seconds. Where they may have outputs to replace, the step waits for the next second.
-        let starts = mounts.map { mount in
-            mount.inputs.isOutdated || mount.newest.seconds != now.seconds
-                ? FileTime(seconds: mount.newest.seconds + 1).unixNanoseconds : mount.newest.unixNanoseconds + 1
-        }
-        for (index, own) in times.enumerated() {
-            let rank = ranks[own, default: 0]
-            // A context's times are rounded up, and outputs that are older than their source would be made again next time.
-            let actual =
-                own > now && own.seconds <= now.seconds + 1
-                ? FileTime(unixNanoseconds: now.unixNanoseconds + rank) : own
-            // A time from a host whose clock is ahead counts as none.
-            let known = mounts.map { $0.inputs.times[index].flatMap { $0.seconds <= now.seconds + 1 ? $0 : nil } }
-            let recorded = known.compactMap(\.self).max()
-            guard let start = zip(known, starts).filter({ $0.0 == nil }).map(\.1).max() else {
-                times[index] = recorded ?? actual
-                continue
+    package init(_ tree: InputTree, of step: InputStep, for mounts: [InputComparison], now: FileTime) {
+        // By entry, the second of its new time.
+        var renewed: [Int: Int64] = [:]
+        for (index, entry) in tree.entries.enumerated() {
+            var limit = InputComparison.Limit()
+            var recorded: FileTime?
+            for mount in mounts {
+                limit.raise(to: mount.limits[index])
+                // A time from a host whose clock is ahead counts as none.
+                if let time = mount.recorded[index], time.seconds <= now.seconds + 1 { recorded = max(recorded ?? time, time) }
             }
-            let earliest = FileTime(unixNanoseconds: start + rank)
-            let wanted = recorded ?? actual
-            times[index] = wanted.seconds > earliest.seconds ? wanted : earliest
-            if times[index] == earliest, earliest.seconds == now.seconds + 1 {
-                wait = max(wait, earliest.unixNanoseconds - now.unixNanoseconds)
-            }
+            let (preferred, other) = Self.choices(for: entry, recorded: recorded, limit, step, now: now)
+            let time = preferred.flatMap { $0.seconds > limit.second ? $0 : nil } ?? other.flatMap { $0.seconds > limit.second ? $0 : nil }
+            times.append(time ?? entry.file.modified)
+            if time == nil { renewed[index] = limit.second + 1 }
+            guard let preferred, preferred != time, !entry.file.isDirectory else { continue }
+            renewedCount += 1
+            if cause == nil || cause == .earlierRun { cause = limit.cause }
         }
+        order(renewed, of: tree)
         joinHardLinks(of: tree)
+        let latest = times.lazy.filter { $0 > now && $0.seconds <= now.seconds + 1 }.max()
+        wait = latest.map { $0.unixNanoseconds - now.unixNanoseconds } ?? 0
+    }
+
+    /// Returns the times that the entry may keep, the better one first.
+    private static func choices(
+        for entry: InputTree.Entry, recorded: FileTime?, _ limit: InputComparison.Limit, _ step: InputStep, now: FileTime
+    ) -> (FileTime?, FileTime?) {
+        let own = entry.file.modified
+        guard !step.declared.isEmpty, recorded != own, entry.isOfContext || step.declared.matches(entry.file.path) else {
+            return (own, recorded)
+        }
+        // A context's times are rounded up to a second. An earlier new time saves the wait for that second.
+        return (recorded, own > now && limit.second > StepRuns.never ? nil : own)
+    }
+
+    /// Gives new times the order of the inputs' own, so that a generated file stays later than its source.
+    private mutating func order(_ renewed: [Int: Int64], of tree: InputTree) {
+        var renewed = renewed
+        let seconds = Set(renewed.values)
+        for (index, time) in times.enumerated()
+        where tree.entries[index].isOfContext && time.nanoseconds == 0 && seconds.contains(time.seconds) {
+            renewed[index] = renewed[index] ?? time.seconds
+        }
+        let own = Set(renewed.keys.map { tree.entries[$0].file.modified }).sorted()
+        let ranks = Dictionary(uniqueKeysWithValues: zip(own, Int64(0)...))
+        for (index, second) in renewed {
+            times[index] = FileTime(seconds: second, nanoseconds: ranks[tree.entries[index].file.modified, default: 0])
+        }
     }
 
     /// The names of one file have one time.
@@ -71,7 +84,7 @@ package struct ShownTimes: Equatable, Sendable {
     package static func hardLinks(among indices: [Int], of tree: InputTree) -> [[Int]] {
         let inodes = Dictionary(grouping: indices.filter { tree.entries[$0].file.inode != 0 }) { index in
             let entry = tree.entries[index]
-            return Inode(source: entry.source, level: entry.level, number: entry.file.inode)
+            return Inode(source: entry.source, position: entry.position, number: entry.file.inode)
         }
         return Array(inodes.values)
     }

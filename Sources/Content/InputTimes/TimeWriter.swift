@@ -13,8 +13,6 @@ package final class TimeWriter {
         finder = EntryFinder(in: root)
     }
 
-    /// Does nothing where the path leads through something else than directories, as a toolchain may have made it.
-    ///
     /// - Parameter expected: an entry with another time is left alone.
     package func set(_ time: FileTime, of path: [UInt8], ifItIs expected: FileTime? = nil) throws {
         try Task.checkCancellation()

@@ -1,5 +1,5 @@
 // Reads, hashes and copies files through a reused buffer.
-import Digests
+package import Digests
 package import Layers
 
 // Safety: the buffer belongs to one object, which frees it once.
@@ -15,7 +15,7 @@ package import Layers
     deinit { unsafe buffer.deallocate() }
 
     /// Hashes the file, and writes it to `copy` if there is one.
-    func hash(_ file: OpenFile, copyingTo copy: OpenFile? = nil) throws -> (size: Int64, content: BlobDigest) {
+    package func hash(_ file: OpenFile, copyingTo copy: OpenFile? = nil) throws -> (size: Int64, content: BlobDigest) {
         hasher.restart()
         var size: Int64 = 0
         while case let count = try unsafe file.read(into: buffer), count > 0 {
@@ -29,7 +29,7 @@ package import Layers
     }
 
     /// Appends at most `limit` bytes of the file, and gives their count: 0 at its end.
-    package func read(_ file: OpenFile, atMost limit: Int64, into bytes: inout [UInt8]) throws -> Int {
+    func read(_ file: OpenFile, atMost limit: Int64, into bytes: inout [UInt8]) throws -> Int {
         let room = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[..<Int(min(limit, Int64(buffer.count)))])
         let count = try unsafe file.read(into: room)
         unsafe bytes += UnsafeRawBufferPointer(rebasing: buffer[..<count])

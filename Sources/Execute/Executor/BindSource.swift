@@ -115,7 +115,7 @@ private struct BoundContext {
 
     private func directory(of tree: WritableTree) throws -> String {
         let scratch = place.unusedPath("context")
-        guard let mirror = try mirrors?.open(tree, group: group, scratch: scratch) else {
+        guard let mirror = try mirrors?.open(tree, group: group, ctimes: place.ctimes, scratch: scratch) else {
             try tree.write(into: scratch)
             return scratch.string
         }

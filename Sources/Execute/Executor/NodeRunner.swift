@@ -161,7 +161,7 @@ package struct NodeRunner: StageRunner {
         if let process = order.work.process { policy.ownNetworks(for: process)?.prepare() }
         let place = try StagePlace(
             in: store, mountPoints: mountPoints, users: order.work.process == nil ? nil : policy.users,
-            isTraced: isTraced)
+            isTraced: isTraced, ctimes: order.work.mounts.contains { $0.cacheID != nil } ? .new : .any)
         defer {
             freeSpace.sample()
             place.remove(on: threads)

@@ -19,6 +19,8 @@ final class StagePlace: Sendable {
     let users: StepUsers?
     /// The step's writes are traced (`SetIDGuard`).
     let isTraced: Bool
+    /// What the mirrors of its layers and contexts must offer.
+    let ctimes: MirrorCtimes
     private let store: Store
     private let mountPoints: MountPoints
     private let mounts = Mutex<[FilePath]>([])
@@ -27,7 +29,8 @@ final class StagePlace: Sendable {
     private let holds = Mutex<[any Sendable]>([])
     private let layers = Mutex<[MountedLayers]>([])
 
-    init(in store: Store, mountPoints: MountPoints, users: StepUsers? = nil, isTraced: Bool = false) throws {
+    init(in store: Store, mountPoints: MountPoints, users: StepUsers? = nil, isTraced: Bool = false, ctimes: MirrorCtimes = .any) throws {
+        self.ctimes = ctimes
         self.store = store
         self.users = users
         self.isTraced = isTraced
@@ -96,9 +99,14 @@ final class StagePlace: Sendable {
 
     /// The lower directories of a mount, top first. The layers stay until the stage ends.
     func lowerPaths(of diffIDs: [BlobDigest]) throws -> [String] {
-        let mounted = try MountedLayers(diffIDs, of: store.layers)
+        let mounted = try MountedLayers(diffIDs, of: store.layers, ctimes: ctimes)
         layers.withLock { $0.append(mounted) }
         return mounted.paths.map(\.string)
+    }
+
+    /// Returns the layers whose files are in a directory of `lowerPaths`.
+    func layers(at lower: FilePath) -> [BlobDigest] {
+        layers.withLock { $0.lazy.compactMap { $0.layers(at: lower) }.first } ?? []
     }
 
     /// Returns a lower directory with other times for some of its files, which stays until the stage ends. Returns nil

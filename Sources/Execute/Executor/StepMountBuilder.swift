@@ -78,20 +78,24 @@ struct StepMountBuilder {
         _ requests: [CacheMounts.Request?], of work: RunWork, _ binds: inout [Int: BindSource],
         for set: inout StepMountSet
     ) async throws {
-        let recipe = StepRecipe(work, of: order)
-        var sources = try StepSources(root: set.lower, in: place, of: runner.store, paths: recipe.paths)
+        var sources = try StepSources(root: set.lower, order.inputLayers, in: place, of: runner.store)
         for (index, bind) in binds.sorted(by: { $0.key < $1.key }) { try bind.add(to: &sources, as: index) }
-        let step = try recipe.step(on: sources)
+        let step = InputStep(work, of: order)
         var facts = CopyUser.Work()
-        facts.command = step.command
-        facts.recipe = step.recipe
-        facts.sources = sources.tree.hash ^ step.platform
+        facts.command = step.recipe.command
+        facts.recipe = step.recipe.hash
+        facts.sources = sources.tree.hash ^ step.recipe.platform
         var caches = StepCacheMounts(
             runner.hostCaches, for: order, scope: runner.scope, remote: runner.remoteMounts)
         for case let (mount, request?) in zip(work.mounts, requests) { caches.add(mount, as: request) }
         try await caches.take(for: facts, report: report)
-        set.caches = caches
         let shown = try caches.times(of: sources.tree, for: step)
+        set.caches = caches
+        if let cause = shown.cause {
+            let count = shown.renewedCount == 1 ? "1 input is" : "\(shown.renewedCount) inputs are"
+            let line = "weft: \(count) shown as new, because \(cause.text(in: sources.tree))"
+            report(.stageOutput(order.title, line: line, isError: false))
+        }
         let due = ContinuousClock.now + .nanoseconds(shown.wait)
         for (mount, lower) in try await sources.show(shown.times) {
             if let mount { try binds[mount]?.replaceLayers(with: lower) } else { set.lower = lower }

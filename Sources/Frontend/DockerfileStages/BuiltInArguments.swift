@@ -1,5 +1,6 @@
 // The build arguments that take effect without an ARG in a stage (Dockerfiles.md#built-in-arguments).
 import Dockerfiles
+import GoCompat
 import Projects
 package import Stages
 
@@ -8,6 +9,8 @@ package struct BuiltInArguments: Sendable {
     let hostname: String?
     /// In front of the id of each cache mount; empty without a namespace.
     let cachePrefix: String
+    /// The declaration for steps that have no variable of that name.
+    private let declaration: String
     private let epoch: Result<Int64?, StagingError>
 
     private static let hostnameKey = "BUILDKIT_SANDBOX_HOSTNAME"
@@ -22,14 +25,15 @@ package struct BuiltInArguments: Sendable {
         hostname = try Self.hostname(given[Self.hostnameKey] ?? "", place: place)
         let namespace = given[Self.namespaceKey] ?? ""
         cachePrefix = namespace.isEmpty ? "" : "namespace \(namespace.utf8.count) \(namespace)\n"
+        declaration = given[DeclaredInputs.argument] ?? globals.values[DeclaredInputs.argument] ?? ""
         let text = given[Self.epochKey] ?? globals.values[Self.epochKey] ?? ""
         if text.isEmpty || Int64(text).map((0...Self.epochMax).contains) == true {
             epoch = .success(Int64(text))
             return
         }
-        let declaration = recipe.dockerfile.metaArgs.last { $0.arguments.contains { $0.key == Self.epochKey } }
+        let argument = recipe.dockerfile.metaArgs.last { $0.arguments.contains { $0.key == Self.epochKey } }
         let error = StagingError(
-            place: given[Self.epochKey] == nil ? declaration?.location.description ?? place : place,
+            place: given[Self.epochKey] == nil ? argument?.location.description ?? place : place,
             reason: "\(Self.epochKey) is \"\(text)\", not a number of seconds since 1970 from 0 to \(Self.epochMax): "
                 + "give a value such as that of `git log -1 --format=%ct`")
         // BuildKit can also take the time from a source that the value names. Such a Dockerfile still builds.
@@ -41,6 +45,15 @@ package struct BuiltInArguments: Sendable {
 
     /// The time of the exported image, in seconds since 1970.
     package func sourceDate() throws(StagingError) -> Int64? { try epoch.get() }
+
+    /// - Parameter variables: those of the step.
+    func declaredInputs(_ variables: [String: String], place: String) throws(StagingError) -> DeclaredInputs {
+        do { return try DeclaredInputs(variables[DeclaredInputs.argument] ?? declaration) } catch {
+            throw StagingError(
+                place: place,
+                reason: "\(DeclaredInputs.argument): \(error): write patterns as in .dockerignore, such as **/*.c,**/*.h")
+        }
+    }
 
     private static func hostname(_ text: String, place: String) throws(StagingError) -> String? {
         guard text.utf8.count <= 63,

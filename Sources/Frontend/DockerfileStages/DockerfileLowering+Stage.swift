@@ -41,6 +41,8 @@ extension DockerfileLowering {
         var previous: StageIndex?
         var instructionCount = 0
         var hasStages = false
+        /// The cache IDs of each earlier step of the stage that has cache mounts.
+        var caches: [Set<String>] = []
         /// Changes of the configuration from the base or an ARG, which the next stage applies.
         var pending: [ConfigChange]
 
@@ -181,6 +183,7 @@ extension DockerfileLowering {
             expanded, user: walk.scope.config.user, hostname: builtIns.hostname, scope: walk.scope)
         walk.instructionCount += 1
         walk.steps.count(expanded)
+        if case let caches = Set(made.work.mounts.compactMap(\.cacheID)), !caches.isEmpty { walk.caches.append(caches) }
         try append(made, located, names, &walk)
     }
 }

@@ -20,6 +20,8 @@ package struct DockerInputs: Sendable, Equatable {
     }
 
     package var scanner: SBOMScanner?
+    /// The last part of the repository in its first tag.
+    package var repositoryName: String?
     package var resources = Resources()
     /// Mounts get these agents and no others.
     package var ssh: [SSHSource]

@@ -65,6 +65,7 @@ package struct StageDraft: Sendable {
         let title = StageTitle(image: image, name: kind.rawValue, text: text, place: location.description)
         var stage = Stage(title: title, publicity: .published, parent: below?.index, work: .config, rule: rule)
         stage.isDeferred = true
+        stage.layerOrigin = kind == .from ? .base : kind.bringsGitFiles && kind.userStage == nil ? .context : .other
         stage.labels = labels.mapValues(StageLabel.text)
         var record = record
         record.add(kind.rawValue)
@@ -93,6 +94,7 @@ extension Stage {
         stage.labels = labels
         stage.selection = selection
         stage.ignoresCache = ignoresCache
+        stage.layerOrigin = layerOrigin
         return stage
     }
 }

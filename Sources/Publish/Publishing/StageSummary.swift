@@ -33,7 +33,7 @@ struct StageSummary: Hashable, Sendable {
             manifestDigest: isRemote ? manifestDigest : nil,
             createdAt: createdAt ?? Timestamp.nanoseconds(milliseconds: id.timestamp), byteCount: byteCount,
             addedByteCount: added, commit: commit)
-        return PublishedStage(facts: facts, labels: labels ?? [:])
+        return PublishedStage(facts: facts, labels: labels ?? [:], layers: diffIDs)
     }
 }
 

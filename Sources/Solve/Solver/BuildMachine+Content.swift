@@ -44,7 +44,7 @@ extension BuildMachine {
     }
 
     /// The stage whose run makes the layer of `index`.
-    private func maker(of index: StageIndex) -> StageIndex? {
+    func maker(of index: StageIndex) -> StageIndex? {
         switch images[index.image].states[index.number].fate {
         case .made: index
         case .follows(let maker): maker

@@ -47,6 +47,8 @@ package struct BuildRequest: Sendable {
     package let beganAt: Int64
     /// Tells this build from all others that may use a cache mount.
     package var id: BlobDigest
+    /// It is the same for the builds of one bake.
+    package var bakeID: String?
     package var mountReset: MountReset?
     /// For steps that fail.
     package var introspection: Introspection?

@@ -1,4 +1,5 @@
 // The request for one stage of a build.
+import Digests
 import Stages
 
 extension ExecRequest {
@@ -32,6 +33,9 @@ extension ExecRequest {
         taint = StepTaint(below: index, in: machine)
         isFinal = image.isFinalStep(index.number)
         existingDirectories = machine.carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
+        guard !stage.caches.isEmpty else { return }
+        inputLayers = InputLayers(below: index, in: machine)
+        invocation = machine.request.bakeID.map { BlobDigest(of: Array($0.utf8)) } ?? machine.request.id
     }
 }
 

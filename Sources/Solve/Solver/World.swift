@@ -10,8 +10,11 @@ package struct PublishedStage: Sendable {
     package let facts: StageFacts
     /// Its service labels (`StageLabel.isService`).
     package let labels: [String: String]
+    /// The diff IDs of its layers, lowest first.
+    let layers: [BlobDigest]
 
-    package init(facts: StageFacts, labels: [String: String] = [:]) {
+    package init(facts: StageFacts, labels: [String: String] = [:], layers: [BlobDigest] = []) {
+        self.layers = layers
         self.facts = facts
         self.labels = labels
     }

@@ -51,6 +51,9 @@ extension ExecRequest {
         order.parent = fill(parent, nil)
         for (stage, content) in sources.sorted(by: { $0.key < $1.key }) { order.sources[stage] = fill(content, stage) }
         order.awaited = open
+        for case let layer?? in inputLayers.awaitedContexts.map({ made[$0] }) {
+            order.inputLayers.contexts.insert(layer.diffID)
+        }
         return order
     }
 }

@@ -46,7 +46,7 @@ package struct CopyUser: Hashable, Sendable {
     /// These short hashes tell whether two steps would write the same files.
     package struct Work: Hashable, Sendable {
         package var command: UInt64 = 0
-        /// Of the command, with the variables and toolchains that it runs with.
+        /// Of the command, with its variables and base images.
         package var recipe: UInt64 = 0
         /// Of its input files and its platform.
         package var sources: UInt64 = 0

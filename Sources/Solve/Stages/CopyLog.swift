@@ -12,8 +12,6 @@ package struct CopyLog: Hashable, Sendable {
         package var version: UInt64
         /// -1 after it overwrote or rewrote a file. Each later run of another version that only added files raises it, up to 1.
         package var score: Int64
-        /// Its first run needed no writes and overwrote files, so it has the output paths of another command.
-        package var isRival = false
 
         package init(hash: UInt64, version: UInt64, score: Int64) {
             self.hash = hash
@@ -163,13 +161,9 @@ package struct CopyLog: Hashable, Sendable {
             users[index].flags.insert(.isSpoiled)
         }
         for user in writers where writers.count == 1 || user.flags.contains(.isChecked) {
-            let isFirst = !commands.contains { $0.hash == user.work.command }
-            // Its first run must stay unrecorded until it ends or overwrites a file, which would make it a rival.
-            if isFirst, oldestOverwritten == nil { continue }
+            // A first run that only rewrites files stays unrecorded until it ends.
+            guard oldestOverwritten != nil || commands.contains(where: { $0.hash == user.work.command }) else { continue }
             noteRun(of: user) { _ in -1 }
-            if isFirst, !user.flags.contains(.needsWrites) {
-                commands[commands.count - 1].isRival = true
-            }
         }
     }
 
@@ -207,8 +201,7 @@ package struct CopyLog: Hashable, Sendable {
 
     private mutating func noteRun(of user: CopyUser, score: (_ earlier: Command?) -> Int64) {
         let earlier = commands.firstIndex { $0.hash == user.work.command }.map { commands.remove(at: $0) }
-        var command = Command(hash: user.work.command, version: Self.version(of: user), score: score(earlier))
-        command.isRival = earlier?.isRival ?? false
+        let command = Command(hash: user.work.command, version: Self.version(of: user), score: score(earlier))
         commands = commands.suffix(Self.commandsMax - 1) + [command]
     }
 }

@@ -37,6 +37,10 @@ package struct ExecRequest: Sendable {
     package var cacheNeeds: [CacheMountNeed] = []
     /// Stands for the writes to its caches in its content key: equal layers below it do not mean equal files there.
     package var cacheSalt: BlobDigest?
+    /// It is set only for a step with cache mounts, like `invocation`.
+    package var inputLayers = InputLayers()
+    /// Identifies the client's command. All targets of a bake have the same one.
+    package var invocation: BlobDigest?
     /// The ID under which this run's writes are recorded. It is not sent: the host that runs the step draws it.
     package var cacheWrite: BlobDigest?
     /// It shares no cache mount with another image. It is not sent: the host sets it when it repeats the step.

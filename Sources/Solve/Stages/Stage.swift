@@ -110,6 +110,8 @@ package struct Stage: Sendable {
     package var deferredMounts: [RunMount] = []
     /// Of a deferred stage without a parent, the image ID of its base if that is another image of the project.
     package var deferredBase: BlobDigest?
+    /// A frontend sets this where the stage may be deferred. Otherwise the origin follows from its work.
+    package var layerOrigin: LayerOrigin?
     /// Only in a dry run.
     package var changedFiles: [ChangedFiles] = []
 

@@ -88,6 +88,10 @@ package struct RunWork: Sendable {
     package var hostname: String?
     /// At most one for each resource.
     package var ulimits: [Ulimit] = []
+    package var declaredInputs = DeclaredInputs()
+    /// Cache mounts know the step by this name, which survives edits of its command. It is in no key. Nil stands for the
+    /// step's title.
+    package var stableName: String?
 
     package init(
         arguments: [String], environment: [String], proxies: [String] = [], workingDirectory: String, user: String,

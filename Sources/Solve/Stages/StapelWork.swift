@@ -91,6 +91,10 @@ package struct StapelCommands: Sendable {
         case ansible
     }
 
+    /// These change with every commit, and werf reuses a stage whatever they are.
+    private static let commitVariables = DeclaredInputs(
+        variables: ["WERF_COMMIT_HASH", "WERF_COMMIT_TIME_HUMAN", "WERF_COMMIT_TIME_UNIX"])
+
     package var language: Language
     /// Shell commands, or Ansible tasks as JSON.
     package var items: [String]
@@ -124,9 +128,11 @@ package struct StapelCommands: Sendable {
     package func process(arguments: [String], overrides: [String] = []) -> RunWork {
         let names = Set(overrides.map { $0.prefix { $0 != "=" } })
         let kept = environment.filter { !names.contains($0.prefix { $0 != "=" }) }
-        return RunWork(
+        var work = RunWork(
             arguments: arguments, environment: kept + overrides, proxies: proxies, workingDirectory: "/", user: "0:0",
             mounts: mounts, network: network, wantsHostNetwork: wantsHostNetwork, hosts: [], script: nil,
             scriptName: nil)
+        work.declaredInputs = Self.commitVariables
+        return work
     }
 }

@@ -49,7 +49,9 @@ struct StepInputs {
     private func inputs(of work: RunWork) throws -> [DigestRuleInput] {
         let hostname: [DigestRuleInput] = work.hostname.map { [.measured("hostname", $0)] } ?? []
         let ulimits: [DigestRuleInput] = work.ulimits.map { .measured("ulimit", $0.description) }
-        let optional = try work.mounts.flatMap(inputs) + hostname + ulimits
+        let text = work.declaredInputs.text
+        let declared: [DigestRuleInput] = text.isEmpty ? [] : [.measured("declared inputs", text)]
+        let optional = try work.mounts.flatMap(inputs) + hostname + ulimits + declared
         return optional + localProxy(in: work.environment, isReachable: work.wantsHostNetwork) + [
             .measured("arguments", work.arguments), .measured("environment", work.environment),
             .measured("directory", work.workingDirectory), .measured("user", work.user),

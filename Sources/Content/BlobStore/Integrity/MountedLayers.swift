@@ -18,8 +18,9 @@ package struct MountedLayers: Sendable {
     /// The layers stay in the store, and their mirrors unchanged, while the value lives.
     ///
     /// - Parameter diffIDs: bottom first.
-    package init(_ diffIDs: [BlobDigest], of layers: LayerDirectory) throws {
+    package init(_ diffIDs: [BlobDigest], of layers: LayerDirectory, ctimes: MirrorCtimes = .any) throws {
         var stack = try LayerStack(diffIDs, in: layers)
+        stack.ctimes = ctimes
         hold = try stack.hold()
         paths = try stack.lowerPaths { try Task.checkCancellation() }
         self.layers = layers
@@ -42,6 +43,9 @@ package struct MountedLayers: Sendable {
         paths = [mirror.files]
         inodes = Self.inodes(of: paths)
     }
+
+    /// Returns the layers whose files are in one of `paths`, or nil for another directory.
+    package func layers(at path: FilePath) -> [BlobDigest]? { stack.contents[path] }
 
     private static func inodes(of paths: [FilePath]) -> [UInt64?] {
         paths.map { Disk.status($0).map { UInt64($0.st_ino) } }

@@ -67,7 +67,7 @@ package struct ListedLayer {
 
     /// Stores the damaged contents again from the layer's mirror. False if one is still missing.
     func restoreContents(of list: LayerList) throws -> Bool {
-        guard let mirror = try lastMirror() else { return false }
+        guard let mirror = try lastMirror(.any) else { return false }
         defer { withExtendedLifetime(mirror) {} }
         layers.blobs.removeDamaged(among: list.contents)
         var missing = Set(layers.blobs.missing(of: list.contents))
@@ -108,9 +108,9 @@ package struct ListedLayer {
     }
 
     /// A directory with the layer's files, which stays as it is while the result lives.
-    func mirror(checkpoint: @escaping Checkpoint) throws -> TreeMirror {
-        if let mirror = try lastMirror() { return mirror }
-        let mirror = try TreeMirrors(of: layers).open(tree(checkpoint), ofLayer: diffID)
+    func mirror(_ ctimes: MirrorCtimes, checkpoint: @escaping Checkpoint) throws -> TreeMirror {
+        if let mirror = try lastMirror(ctimes) { return mirror }
+        let mirror = try TreeMirrors(of: layers).open(tree(checkpoint), ofLayer: diffID, ctimes: ctimes)
         try? Disk.replace(mirrorHint, with: Array(mirror.name.hex.utf8), draft: layers.work.temporaryPath("mirror"))
         return mirror
     }
@@ -118,16 +118,16 @@ package struct ListedLayer {
     /// This file names the layer's last mirror, which saves reading the list for each step.
     private var mirrorHint: FilePath { folder.appending("mirror") }
 
-    private func lastMirror() throws -> TreeMirror? {
+    private func lastMirror(_ ctimes: MirrorCtimes) throws -> TreeMirror? {
         let name = (try? Disk.read(mirrorHint, atMost: 64)).flatMap {
             BlobDigest(hex: String(decoding: $0, as: UTF8.self))
         }
-        return try name.flatMap { try TreeMirrors(of: layers).share($0, ofLayer: diffID) }
+        return try name.flatMap { try TreeMirrors(of: layers).share($0, ofLayer: diffID, ctimes: ctimes) }
     }
 
     /// A further mirror, in which the files at these paths have other times.
     func mirror(at times: [[UInt8]: FileTime], checkpoint: @escaping Checkpoint) throws -> TreeMirror {
-        try TreeMirrors(of: layers).open(tree(checkpoint).retimed(to: times), ofLayer: nil)
+        try TreeMirrors(of: layers).open(tree(checkpoint).retimed(to: times), ofLayer: nil, ctimes: .new)
     }
 
     private func tree(_ checkpoint: @escaping Checkpoint) throws -> WritableTree {

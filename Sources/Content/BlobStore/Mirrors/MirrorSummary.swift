@@ -10,12 +10,15 @@ struct MirrorSummary: Equatable {
     private static let sampleCount = 32
     private static let keyCount = 4
     private static let layerGroup = "layer"
+    private static let newCtimesWord = "new"
     private static let record = SealedRecord(kind: "mirror", version: 1, bytesMax: 4_096) { _ in }
 
     /// The diff ID of a layer, or else the digest of the manifest's file.
     let digest: String
     private let group: String
     private let paths: [UInt64]
+    /// No entry has kept its ctime from another version.
+    var hasNewCtimes = true
 
     static func path(in mirror: FilePath) -> FilePath { mirror.appending("summary") }
 
@@ -42,12 +45,15 @@ struct MirrorSummary: Equatable {
         digest = String(words[1])
         group = String(words[2])
         paths = words[3...].compactMap { UInt64($0) }
+        hasNewCtimes = words.last == Self.newCtimesWord[...]
     }
 
     func write(in mirror: FilePath) throws {
-        let words = [Boot.current, digest, group] + paths.map { String($0) }
+        let words = [Boot.current, digest, group] + paths.map { String($0) } + (hasNewCtimes ? [Self.newCtimesWord] : [])
         try Disk.write(Self.record.sealed(Array(words.joined(separator: " ").utf8)), to: Self.path(in: mirror))
     }
+
+    func hasFiles(of other: MirrorSummary) -> Bool { digest == other.digest && group == other.group }
 
     /// An estimate of the share of all their paths that both have; 0 for another group.
     func similarity(to other: MirrorSummary) -> Double {

@@ -11,19 +11,26 @@ final class TreeMirror: Sendable {
     struct Version {
         let summary: MirrorSummary
         private let manifest: [UInt8]
+        fileprivate let ctimes: MirrorCtimes
 
-        init(ofContext manifest: TreeManifest, group: [String]) throws {
+        init(ofContext manifest: TreeManifest, group: [String], _ ctimes: MirrorCtimes) throws {
+            self.ctimes = ctimes
             self.manifest = try manifest.sealed()
             summary = MirrorSummary(manifest, digest: BlobDigest(of: self.manifest), group: group)
         }
 
         /// - Parameter diffID: nil for a layer with other times than its own.
-        init(ofLayer diffID: BlobDigest?, _ manifest: TreeManifest) throws {
+        init(ofLayer diffID: BlobDigest?, _ manifest: TreeManifest, _ ctimes: MirrorCtimes) throws {
+            self.ctimes = ctimes
             self.manifest = try manifest.sealed()
             summary = MirrorSummary(manifest, digest: diffID ?? BlobDigest(of: self.manifest), group: nil)
         }
 
-        fileprivate func write(in mirror: FilePath) throws {
+        func isIn(_ mirror: MirrorSummary?) -> Bool { mirror?.hasFiles(of: summary) == true && ctimes.allow(mirror) }
+
+        fileprivate func write(in mirror: FilePath, hasNewCtimes: Bool = true) throws {
+            var summary = summary
+            summary.hasNewCtimes = hasNewCtimes
             try Disk.remove(mirror.appending(manifestName))
             try Disk.write(manifest, to: mirror.appending(manifestName))
             try summary.write(in: mirror)
@@ -97,9 +104,13 @@ final class TreeMirror: Sendable {
         if let difference, losesMostBytes(by: difference) { return false }
         try Disk.remove(MirrorSummary.path(in: path))
         defer { removeIfInvalid() }
-        guard let difference, (try? prepare(for: difference, of: tree.manifest)) != nil else { return false }
+        guard var difference else { return false }
+        let all = tree.manifest.entries.indices
+        // Setting a file's times also sets its ctime.
+        if version.ctimes == .new { difference.retimed = Array(Set(all).subtracting(difference.written)).sorted() }
+        guard (try? prepare(for: difference, of: tree.manifest)) != nil else { return false }
         try tree.write(difference.written, files)
-        try version.write(in: path)
+        try version.write(in: path, hasNewCtimes: difference.written.count + difference.retimed.count == all.count)
         return true
     }
 

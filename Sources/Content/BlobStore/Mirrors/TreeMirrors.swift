@@ -31,10 +31,10 @@ package struct TreeMirrors {
     /// - Parameters:
     ///   - group: mirrors of other groups are not used.
     ///   - scratch: an unused path in the work area, which the caller removes afterwards.
-    package func open(_ tree: WritableTree, group: [String], scratch: FilePath) throws -> (
+    package func open(_ tree: WritableTree, group: [String], ctimes: MirrorCtimes = .any, scratch: FilePath) throws -> (
         files: FilePath, hold: (any Sendable)?
     ) {
-        let version = try TreeMirror.Version(ofContext: tree.manifest, group: group)
+        let version = try TreeMirror.Version(ofContext: tree.manifest, group: group, ctimes)
         let turn = try waitForTurn(of: version)
         defer { turn.removeFile() }
         // Through a shared FIFO, steps would read each other's data.
@@ -49,8 +49,8 @@ package struct TreeMirrors {
         return (mirror.files, mirror)
     }
 
-    func open(_ tree: WritableTree, ofLayer diffID: BlobDigest?) throws -> TreeMirror {
-        let version = try TreeMirror.Version(ofLayer: diffID, tree.manifest)
+    func open(_ tree: WritableTree, ofLayer diffID: BlobDigest?, ctimes: MirrorCtimes) throws -> TreeMirror {
+        let version = try TreeMirror.Version(ofLayer: diffID, tree.manifest, ctimes)
         let turn = try waitForTurn(of: version)
         defer { turn.removeFile() }
         if let mirror = try reuse(as: version, from: tree) { return mirror }
@@ -61,8 +61,10 @@ package struct TreeMirrors {
     }
 
     /// Nil unless the mirror still has this layer.
-    func share(_ name: BlobDigest, ofLayer diffID: BlobDigest) throws -> TreeMirror? {
-        guard let mirror = try TreeMirror(name, in: layers), mirror.share()?.layer == diffID else { return nil }
+    func share(_ name: BlobDigest, ofLayer diffID: BlobDigest, ctimes: MirrorCtimes) throws -> TreeMirror? {
+        guard let mirror = try TreeMirror(name, in: layers), let summary = mirror.share(), summary.layer == diffID,
+            ctimes.allow(summary)
+        else { return nil }
         return try mirror.verifyIfDue() ? mirror : nil
     }
 
@@ -73,11 +75,11 @@ package struct TreeMirrors {
     }
 
     private func reuse(as version: TreeMirror.Version, from tree: WritableTree) throws -> TreeMirror? {
-        for (name, summary) in try candidates(for: version.summary) {
+        for (name, summary) in try candidates(for: version) {
             guard let mirror = try TreeMirror(name, in: layers) else { continue }
-            let needsUpdate = summary != version.summary
+            let needsUpdate = !version.isIn(summary)
             if needsUpdate, try !mirror.update(to: version, from: tree) { continue }
-            guard mirror.share() == version.summary, try needsUpdate || mirror.verifyIfDue() else { continue }
+            guard version.isIn(mirror.share()), try needsUpdate || mirror.verifyIfDue() else { continue }
             index(name, under: version.summary)
             return mirror
         }
@@ -126,7 +128,8 @@ package struct TreeMirrors {
     }
 
     /// The best first. Mirrors that a crash or a reboot has made invalid are deleted on the way.
-    private func candidates(for wanted: MirrorSummary) throws -> [(BlobDigest, MirrorSummary)] {
+    private func candidates(for version: TreeMirror.Version) throws -> [(BlobDigest, MirrorSummary)] {
+        let wanted = version.summary
         try indexAllOnce()
         var found: [(name: BlobDigest, summary: MirrorSummary, score: Double, used: Int64)] = []
         for name in Set(wanted.keys.flatMap { Self.names(in: layers.similar.text(for: $0)) }) {
@@ -135,7 +138,7 @@ package struct TreeMirrors {
                 try TreeMirror(name, in: layers)?.removeIfInvalid()
                 continue
             }
-            let score = summary == wanted ? .infinity : summary.similarity(to: wanted)
+            let score = version.isIn(summary) ? 3 : summary.hasFiles(of: wanted) ? 2 : summary.similarity(to: wanted)
             if score >= 0.5 { found.append((name, summary, score, used)) }
         }
         return found.sorted { ($0.score, $0.used) > ($1.score, $1.used) }.prefix(Self.candidatesMax).map {

@@ -82,27 +82,3 @@ extension CacheMountCopies.Entry {
         isUpdating = try reader.byte() == 1
     }
 }
-
-extension [UInt8] {
-    mutating func append(signed number: Int64) { append(varint: number.zigzag) }
-
-    mutating func append<Value>(list: [Value], _ write: (inout [UInt8], Value) -> Void) {
-        append(varint: UInt64(list.count))
-        for value in list { write(&self, value) }
-    }
-}
-
-extension ByteReader {
-    /// Far beyond any time or generation, and small enough for sums of two.
-    private static let numberMax: Int64 = 1 << 61
-
-    mutating func signed() throws -> Int64 {
-        Swift.min(Swift.max(Int64(zigzag: try varint()), -Self.numberMax), Self.numberMax)
-    }
-
-    mutating func list<Value>(_ read: (inout ByteReader) throws -> Value) throws -> [Value] {
-        var values: [Value] = []
-        for _ in 0..<(try number() as Int) { values.append(try read(&self)) }
-        return values
-    }
-}

@@ -53,8 +53,8 @@ struct CopyCheckpoints {
         guard let log = try copies.update(key, directory: nil, { $0[place]?.log }) else { return true }
         let ids = ending ?? log.users.filter { $0.flags.contains(.hasEnded) }.map(\.id)
         let changes = log.checkpoint == 0 || log.needsCheckpoint(after: ids) ? try look(at: place, log, ids) : nil
-        let (isValid, isSpoiled) = try copies.update(key, directory: nil) { record -> (Bool, Bool) in
-            guard var entry = record[place] else { return (true, false) }
+        let isValid = try copies.update(key, directory: nil) { record -> Bool in
+            guard var entry = record[place] else { return true }
             if entry.log.checkpoint == 0 { entry.distrustEarlierWrites() }
             if let changes {
                 entry.log.noteCheckpoint(
@@ -62,15 +62,14 @@ struct CopyCheckpoints {
                     rewrittenAt: changes.rewrittenAt?.unixMilliseconds,
                     newest: changes.newest?.unixNanoseconds, of: &entry.copy)
             }
-            let isSpoiled = entry.log.users.contains { $0.flags.contains(.isSpoiled) }
             let results = ids.map {
                 entry.log.end($0, hasSucceeded: hasSucceeded, of: &entry.copy, now: FileTime.present.unixMilliseconds)
             }
             record[place] = entry
-            return (!results.contains(false), isSpoiled)
+            return !results.contains(false)
         }
-        // It is no longer known which inputs the outputs were built from.
-        if isSpoiled || log.checkpoint == 0 { try folder.write(.inputs, of: CopyStore.name(place), nil) }
+        // It is not known which inputs the outputs were built from.
+        if log.checkpoint == 0 { try folder.write(.inputs, of: CopyStore.name(place), nil) }
         return isValid
     }
 

@@ -7,13 +7,19 @@ import Stages
 
 /// `CopyInputs` compares a step's input files with those that one copy has seen, to choose the times that the step
 /// sees. Only a writable mount changes the record.
-struct CopyInputs {
+final class CopyInputs {
     private let copy: MountedCopy
     private let request: CacheMountRequest
     private let isWritable: Bool
     private let copies: CopyStore
+    private let step: InputStep
+    /// What `SeenInputs.begin` has returned.
+    private var run: Int64?
 
-    init(of copy: MountedCopy, _ request: CacheMountRequest, isWritable: Bool, in copies: CopyStore) {
+    init(of copy: MountedCopy, _ request: CacheMountRequest, for step: InputStep, isWritable: Bool, in copies: CopyStore) {
+        var step = step
+        step.hasWriters = !request.need.writes.isEmpty
+        self.step = step
         self.copy = copy
         self.request = request
         self.isWritable = isWritable
@@ -22,47 +28,64 @@ struct CopyInputs {
 
     /// The notes of all copies stay locked until the times are recorded, so that steps which start at once agree on them.
     static func times(
-        of tree: InputTree, for step: InputStep, in mounts: ArraySlice<CopyInputs>, known: [ShownTimes.Mount] = []
+        of tree: InputTree, for step: InputStep, in mounts: ArraySlice<CopyInputs>, known: [InputComparison] = []
     ) throws -> ShownTimes {
-        guard let first = mounts.first else { return ShownTimes(tree, for: known, now: .present) }
+        guard let first = mounts.first else { return ShownTimes(tree, of: step, for: known, now: .present) }
         return try first.copies.withNotes(of: first.copy.place) {
-            try first.record(tree, of: step) { mount in
-                try times(of: tree, for: step, in: mounts.dropFirst(), known: known + [mount].compactMap(\.self))
-            }
+            try first.begin(on: tree) { try times(of: tree, for: step, in: mounts.dropFirst(), known: known + [$0]) }
         }
     }
 
-    /// - Parameter decide: gets nil for an empty copy.
-    private func record(_ tree: InputTree, of step: InputStep, decide: (ShownTimes.Mount?) throws -> ShownTimes) throws
-        -> ShownTimes
-    {
-        let folder = copies.store.cacheFolder
-        let name = CopyStore.name(copy.place)
-        let log = try copies.update(request.key, directory: nil) { $0[copy.place]?.log } ?? CopyLog()
+    private func begin(on tree: InputTree, decide: (InputComparison) throws -> ShownTimes) throws -> ShownTimes {
+        let log = try readLog()
         let own = log.users.first { $0.id == copy.user }
         let others = log.users.filter { $0.id != copy.user && $0.flags.contains(.writes) }
         let company: SeenInputs.Company =
             others.isEmpty
             ? .none : others.allSatisfy { own?.work.agrees(with: $0.work) == true } ? .sameSources : .otherSources
-        var step = step
-        step.continuesWrites = !request.need.writes.isEmpty
-        let stored = folder.read(.inputs, of: name).flatMap { try? SeenInputs(encoded: $0) }
-        var seen = stored ?? SeenInputs()
+        let newest = try newest(in: log)
+        var seen = readRecord() ?? SeenInputs(newest: newest)
+        seen.catchUp(newest: newest, beside: company)
         if company == .otherSources, own?.flags.contains(.isChecked) == true,
             seen.hasOtherFreshFile(than: tree, of: step)
         {
             throw MountRetry.alone
         }
-        let shown = try decide(
-            try newest(in: log).map { newest in
-                guard isWritable || !step.continuesWrites else { return .init(seen.asRecorded(tree), newest: newest) }
-                let rivals = Set(log.commands.filter(\.isRival).map(\.hash))
-                return ShownTimes.Mount(seen.compare(tree, of: step, rivals: rivals), newest: newest)
-            })
+        // A step that only reads what its writers left can't rebuild anything there.
+        let comparison =
+            !isWritable && step.hasWriters
+            ? InputComparison(withoutLimits: tree, seen) : InputComparison(tree, of: step, with: seen, newest: newest)
+        let shown = try decide(comparison)
         guard isWritable else { return shown }
-        seen.note(tree, shown: shown.times, to: step, beside: company)
-        if seen != stored { try folder.write(.inputs, of: name, seen.encoded) }
+        run = seen.begin(step, on: tree, after: comparison, shown: shown.times, beside: company)
+        try write(seen)
         return shown
+    }
+
+    /// Called after the copy's checkpoint.
+    ///
+    /// - Parameter isValid: false if another step has overwritten files while this one ran.
+    func end(hasSucceeded: Bool, isValid: Bool) throws {
+        guard isWritable else { return }
+        try copies.withNotes(of: copy.place) {
+            guard var seen = readRecord() else { return }
+            let newest = try readLog().newest.map { FileTime(unixNanoseconds: $0) }
+            seen.end(step, newest: newest, succeeded: hasSucceeded && isValid ? run : nil)
+            if !isValid { seen.distrust() }
+            try write(seen)
+        }
+    }
+
+    private func readLog() throws -> CopyLog {
+        try copies.update(request.key, directory: nil) { $0[copy.place]?.log } ?? CopyLog()
+    }
+
+    private func readRecord() -> SeenInputs? {
+        copies.store.cacheFolder.read(.inputs, of: CopyStore.name(copy.place)).flatMap(SeenInputs.init(encoded:))
+    }
+
+    private func write(_ seen: SeenInputs) throws {
+        try copies.store.cacheFolder.write(.inputs, of: CopyStore.name(copy.place), seen.encoded)
     }
 
     /// Returns the time of the copy's newest file, after resetting times in the future to now. Inputs would otherwise

@@ -26,7 +26,8 @@ extension CacheMountCopies.Entry {
         bytes.append(list: log.commands) { bytes, command in
             for hash in [command.hash, command.version] { bytes.append(varint: hash) }
             bytes.append(signed: command.score)
-            bytes.append(command.isRival ? 1 : 0)
+            // The format has an unused byte here.
+            bytes.append(0)
         }
         bytes.append(list: log.images) { $0 += $1.rawBytes }
         bytes.append(list: log.dependencies) { $0 += $1.image.rawBytes + $1.write.rawBytes }
@@ -60,9 +61,9 @@ extension CacheMountCopies.Entry {
                 id: id, job: job, work: work, flags: CopyUser.Flags(rawValue: flags), startedAt: try reader.signed())
         }
         log.commands = try reader.list { reader in
-            var command = CopyLog.Command(
+            let command = CopyLog.Command(
                 hash: try reader.varint(), version: try reader.varint(), score: try reader.signed())
-            command.isRival = try reader.byte() == 1
+            _ = try reader.byte()
             return command
         }
         log.images = try reader.list { try $0.digest() }

@@ -17,6 +17,7 @@ struct StepCacheMounts {
         let request: CacheMountRequest
         var isWritable: Bool
         var copy: MountedCopy?
+        var inputs: CopyInputs?
         /// From where the copy came for this step, in words.
         var arrival: String?
         var isRestored = false
@@ -105,10 +106,13 @@ struct StepCacheMounts {
     func lease(of request: CacheMounts.Request) -> CacheMounts.Lease? { caches[request.id]?.copy?.lease }
 
     /// Decides the times that the step sees, and records them in the copies that it may write to.
-    func times(of tree: InputTree, for step: InputStep) throws -> ShownTimes {
-        let mounts = caches.sorted { $0.key < $1.key }.compactMap { _, cache in
-            cache.copy.map { CopyInputs(of: $0, cache.request, isWritable: cache.isWritable, in: host.copies) }
+    mutating func times(of tree: InputTree, for step: InputStep) throws -> ShownTimes {
+        for (id, cache) in caches {
+            caches[id]?.inputs = cache.copy.map {
+                CopyInputs(of: $0, cache.request, for: step, isWritable: cache.isWritable, in: host.copies)
+            }
         }
+        let mounts = caches.sorted { $0.key < $1.key }.compactMap(\.value.inputs)
         return try CopyInputs.times(of: tree, for: step, in: mounts[...])
     }
 
@@ -116,11 +120,12 @@ struct StepCacheMounts {
     ///
     /// - Parameter duration: nil for a command that failed.
     func finish(duration: Duration?) throws {
-        let valid = try caches.values.compactMap { cache in
-            try cache.copy.map {
-                try CopyCheckpoints(host.copies, cache.request.key).end(
-                    $0.user, on: $0.place, hasSucceeded: duration != nil)
-            }
+        let valid = try caches.values.map { cache -> Bool in
+            guard let copy = cache.copy else { return true }
+            let isValid = try CopyCheckpoints(host.copies, cache.request.key).end(
+                copy.user, on: copy.place, hasSucceeded: duration != nil)
+            try cache.inputs?.end(hasSucceeded: duration != nil, isValid: isValid)
+            return isValid
         }
         guard !valid.contains(false) else { throw MountRetry.alone }
         if duration == nil, order.ignoresCache,

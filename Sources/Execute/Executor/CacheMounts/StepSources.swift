@@ -25,35 +25,27 @@ struct StepSources {
 
     /// Fewer files are copied faster than a mirror is updated.
     private static let retimedMin = 64
+    private static let ownPosition = -1
 
     private(set) var tree = InputTree()
-    /// The names of the layers that `LayerInputs` takes for toolchains.
-    private(set) var toolchains: [String] = []
-    /// The number of layers in the step's root.
-    private(set) var layerCount = 0
     private var sources: [Source] = []
     private let place: StagePlace
-    private let listings: LayerDigests
-    /// A Stapel stage has written files to its own layer before its commands run.
-    private let ownFiles: Set<[UInt8]>
+    private let store: Store
+    private let origins: InputLayers
 
-    /// - Parameter paths: as `StepRecipe.paths`.
-    init(root lower: [String], in place: StagePlace, of store: Store, paths: [String]) throws {
+    init(root lower: [String], _ origins: InputLayers, in place: StagePlace, of store: Store) throws {
         self.place = place
-        listings = LayerDigests(of: store.layers)
-        let kept = LayerInputs.projects(around: paths.map(Self.path))
-        let own = try LayerInputs(reading: Directory(place.upper), sources: kept, mayBeToolchain: false)
-        ownFiles = Set(own.files.map(\.path))
-        let below = try layers(lower, keeping: kept)
-        tree.add([own] + below)
-        layerCount = below.count
+        self.store = store
+        self.origins = origins
+        // A Stapel stage has written a git patch to its own layer before its commands run.
+        let own = InputTree.Layer(try LayerInputs(reading: Directory(place.upper)), isContext: true, position: Self.ownPosition)
+        tree.add([own] + (try layers(lower, within: [])))
         sources = [Source(lower: lower, mount: nil, retime: place.retimed)]
     }
 
     /// - Parameter path: in the stage, without links.
     mutating func add(stage lower: [String], at path: [UInt8], as target: String, mount: Int) throws {
-        let layers = try layers(lower, keeping: LayerInputs.isInstalled(path) ? [path] : [])
-        tree.add(layers, at: path, as: Self.path(target))
+        tree.add(try layers(lower, within: path), at: path, as: Self.path(target))
         sources.append(Source(lower: lower, mount: mount, retime: place.retimed))
     }
 
@@ -68,16 +60,8 @@ struct StepSources {
                 content: ShortHash.of(entry.content + Array("\(entry.kind.rawValue) \(entry.mode)".utf8)),
                 modified: entry.modified)
         }
-        tree.add([LayerInputs(files: files)], at: path, as: Self.path(target))
+        tree.add([InputTree.Layer(LayerInputs(files: files), isContext: true, position: 0)], at: path, as: Self.path(target))
         sources.append(Source(lower: [directory], mount: mount) { try retime($1) })
-    }
-
-    /// Nil unless the entry is a regular file. One directory is open at a time, since a step may have hundreds of layers.
-    func open(_ entry: InputTree.Entry) throws -> OpenFile? {
-        for root in (entry.source == 0 ? [place.upper.string] : []) + sources[entry.source].lower {
-            if let file = try EntryFinder(in: Directory(FilePath(root))).openFile(entry.pathInSource) { return file }
-        }
-        return nil
     }
 
     private static func path(_ text: String) -> [UInt8] {
@@ -85,18 +69,26 @@ struct StepSources {
         return relative == "." ? [] : Array(relative.utf8)
     }
 
-    private mutating func layers(_ lower: [String], keeping kept: [[UInt8]]) throws -> [LayerInputs] {
-        let name = (["inputs"] + kept.map { String(decoding: $0, as: UTF8.self) }).joined(separator: "\n")
-        var layers: [LayerInputs] = []
-        for path in lower.map({ FilePath($0) }) {
-            let inputs = try LayerInputs(
-                encoded: listings.listing(name, of: path) {
-                    try LayerInputs(reading: Directory(path), sources: kept).encoded
-                })
-            if inputs.isToolchain { toolchains.append(listings.name(ofLayerAt: path)) }
-            layers.append(inputs)
+    /// Leaves out the layers of base images. Each position is an index of `lower`.
+    private func layers(_ lower: [String], within part: [UInt8]) throws -> [InputTree.Layer] {
+        try lower.enumerated().compactMap { position, text in
+            let path = FilePath(text)
+            let diffIDs = place.layers(at: path)
+            let origin = origins.origin(of: diffIDs)
+            guard origin != .base else { return nil }
+            let listed = diffIDs.count == 1 ? ListedLayer(diffIDs[0], in: store.layers) : nil
+            let inputs = try listed.map { LayerInputs(try $0.list()) } ?? read(path, within: part)
+            return InputTree.Layer(inputs, isContext: origin == .context, position: position)
         }
-        return layers
+    }
+
+    /// The files of an unpacked layer are hashed once.
+    private func read(_ layer: FilePath, within part: [UInt8]) throws -> LayerInputs {
+        let name = "input files \(BlobDigest(of: part).hex)"
+        return try LayerInputs(
+            encoded: LayerDigests(of: store.layers).listing(name, of: layer) {
+                try LayerInputs(reading: Directory(layer), within: part).encoded
+            })
     }
 
     // MARK: Times
@@ -110,10 +102,9 @@ struct StepSources {
         for (number, indices) in Dictionary(grouping: changed.filter { !isOwn($0) }, by: { tree.entries[$0].source }) {
             var directories = sources[number].lower
             var rest = [Int]()
-            // The first layer of the root is the step's own.
-            for (depth, part) in Dictionary(grouping: indices, by: { tree.entries[$0].layer - (number == 0 ? 1 : 0) }) {
+            for (depth, part) in Dictionary(grouping: indices, by: { tree.entries[$0].position }) {
                 let wanted = Dictionary(uniqueKeysWithValues: part.map { (tree.entries[$0].pathInSource, times[$0]) })
-                if part.count >= Self.retimedMin, let mirror = try sources[number].retime(directories[depth], wanted) {
+                if isWorthMirror(part, of: number, at: depth), let mirror = try sources[number].retime(directories[depth], wanted) {
                     directories[depth] = mirror
                 } else {
                     rest += part
@@ -135,8 +126,15 @@ struct StepSources {
         }
     }
 
-    private func isOwn(_ index: Int) -> Bool {
-        tree.entries[index].source == 0 && ownFiles.contains(tree.entries[index].pathInSource)
+    private func isOwn(_ index: Int) -> Bool { tree.entries[index].position == Self.ownPosition }
+
+    /// A layer of few files has a mirror only if they are large.
+    private func isWorthMirror(_ indices: [Int], of source: Int, at position: Int) -> Bool {
+        func isFile(_ entry: InputTree.Entry) -> Bool {
+            entry.source == source && entry.position == position && !entry.file.isDirectory
+        }
+        let count = indices.count { isFile(tree.entries[$0]) }
+        return count >= Self.retimedMin || count > 0 && count * 2 >= tree.entries.count(where: isFile)
     }
 
     private func layer(of indices: [Int], _ times: [FileTime], on lower: [String]) async throws -> [String] {

@@ -17,6 +17,8 @@ extension RunWork: Message {
         fields.flag(11, wantsHostNetwork)
         fields.text(12, present: hostname)
         fields.texts(13, ulimits.map(\.description))
+        fields.text(14, declaredInputs.text)
+        fields.text(15, present: stableName)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -40,6 +42,12 @@ extension RunWork: Message {
         guard Set(ulimits.map(\.resource)).count == limits.count else {
             throw MessageError("ulimits", .invalid("include one that is malformed or repeated"))
         }
+        let text = try fields.text(14, "declaredInputs")
+        guard let declared = try? DeclaredInputs(text) else {
+            throw MessageError("declaredInputs", .invalid("include a malformed pattern"))
+        }
+        declaredInputs = declared
+        stableName = try fields.optionalText(15, "stableName")
     }
 }
 
