@@ -1,4 +1,4 @@
-// Finds the outputs in a cache mount that each input of a step must be later than (CacheMounts.md#file-times).
+// Finds the outputs in a cache mount that each input of a step must be later than (Dockerfiles.md#file-times).
 import GoCompat
 package import Linux
 
@@ -44,7 +44,9 @@ package struct InputComparison: Sendable {
         }
         let end = max(
             seen.runs.end(of: sharers, before: step), last == nil ? seen.runs.unknownUntil : StepRuns.never)
-        if let cause = Self.recipeChange(of: step, seen.runs, sharers) { renewContexts(Limit(second: end, cause: cause)) }
+        if let cause = Self.recipeChange(of: step, seen.runs, sharers) {
+            renewContexts(Limit(second: end, cause: cause))
+        }
         if let last, hasRemovedFile(of: step, seen) { renew(after: last, Limit(second: end, cause: .removed), step) }
         for (index, limit) in findChanges(of: step, seen, end: end) { spread(limit, of: index, step, end: end) }
         for (index, entry) in tree.entries.enumerated() {
@@ -99,7 +101,9 @@ package struct InputComparison: Sendable {
                 let added = Limit(second: end, cause: .added(index))
                 if entry.isOfContext {
                     limit.raise(to: added)
-                    if let parent = tree.index(of: GoPath.parent(of: entry.file.path)) { limits[parent].raise(to: added) }
+                    if let parent = tree.index(of: GoPath.parent(of: entry.file.path)) {
+                        limits[parent].raise(to: added)
+                    }
                 } else if !step.declared.isEmpty {
                     changes.append((index, added))
                 }

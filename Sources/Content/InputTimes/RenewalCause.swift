@@ -1,4 +1,4 @@
-// Words the reasons for which a step's inputs are shown as new (CacheMounts.md#file-times).
+// Words the reasons for which a step's inputs are shown as new (Dockerfiles.md#file-times).
 
 /// A cause says why a cache mount may have outdated outputs that the inputs' own times do not reveal. The numbers are
 /// indices of an `InputTree`'s entries.
@@ -18,7 +18,9 @@ package enum RenewalCause: Equatable, Sendable {
     case earlierRun
 
     package func text(in tree: InputTree) -> String {
-        func path(_ index: Int) -> String { ("/" + String(decoding: tree.entries[index].file.path, as: UTF8.self)).debugDescription }
+        func path(_ index: Int) -> String {
+            ("/" + String(decoding: tree.entries[index].file.path, as: UTF8.self)).debugDescription
+        }
         return switch self {
         case .changed(let index): "\(path(index)) has changed, but is not later than the files in the mount"
         case .added(let index): "\(path(index)) was added, but is not later than the files in the mount"

@@ -29,10 +29,14 @@ package struct ShownTimes: Equatable, Sendable {
             for mount in mounts {
                 limit.raise(to: mount.limits[index])
                 // A time from a host whose clock is ahead counts as none.
-                if let time = mount.recorded[index], time.seconds <= now.seconds + 1 { recorded = max(recorded ?? time, time) }
+                if let time = mount.recorded[index], time.seconds <= now.seconds + 1 {
+                    recorded = max(recorded ?? time, time)
+                }
             }
             let (preferred, other) = Self.choices(for: entry, recorded: recorded, limit, step, now: now)
-            let time = preferred.flatMap { $0.seconds > limit.second ? $0 : nil } ?? other.flatMap { $0.seconds > limit.second ? $0 : nil }
+            let time =
+                preferred.flatMap { $0.seconds > limit.second ? $0 : nil }
+                ?? other.flatMap { $0.seconds > limit.second ? $0 : nil }
             times.append(time ?? entry.file.modified)
             if time == nil { renewed[index] = limit.second + 1 }
             guard let preferred, preferred != time, !entry.file.isDirectory else { continue }
@@ -47,10 +51,12 @@ package struct ShownTimes: Equatable, Sendable {
 
     /// Returns the times that the entry may keep, the better one first.
     private static func choices(
-        for entry: InputTree.Entry, recorded: FileTime?, _ limit: InputComparison.Limit, _ step: InputStep, now: FileTime
+        for entry: InputTree.Entry, recorded: FileTime?, _ limit: InputComparison.Limit, _ step: InputStep,
+        now: FileTime
     ) -> (FileTime?, FileTime?) {
         let own = entry.file.modified
-        guard !step.declared.isEmpty, recorded != own, entry.isOfContext || step.declared.matches(entry.file.path) else {
+        guard !step.declared.isEmpty, recorded != own, entry.isOfContext || step.declared.matches(entry.file.path)
+        else {
             return (own, recorded)
         }
         // A context's times are rounded up to a second. An earlier new time saves the wait for that second.

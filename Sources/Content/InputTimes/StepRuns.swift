@@ -139,7 +139,9 @@ extension StepRuns {
         bytes.append(signed: unknownUntil)
         bytes.append(list: runs) { bytes, run in
             let recipe = run.recipe
-            for hash in [run.name, run.build, recipe.command, recipe.platform, recipe.base] { bytes.append(varint: hash) }
+            for hash in [run.name, run.build, recipe.command, recipe.platform, recipe.base] {
+                bytes.append(varint: hash)
+            }
             bytes.append(list: Array(recipe.variables)) { bytes, variable in
                 bytes.append(varint: variable.key)
                 bytes.append(varint: variable.value)

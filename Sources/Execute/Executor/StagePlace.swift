@@ -29,7 +29,10 @@ final class StagePlace: Sendable {
     private let holds = Mutex<[any Sendable]>([])
     private let layers = Mutex<[MountedLayers]>([])
 
-    init(in store: Store, mountPoints: MountPoints, users: StepUsers? = nil, isTraced: Bool = false, ctimes: MirrorCtimes = .any) throws {
+    init(
+        in store: Store, mountPoints: MountPoints, users: StepUsers? = nil, isTraced: Bool = false,
+        ctimes: MirrorCtimes = .any
+    ) throws {
         self.ctimes = ctimes
         self.store = store
         self.users = users

@@ -51,7 +51,8 @@ package struct BuiltInArguments: Sendable {
         do { return try DeclaredInputs(variables[DeclaredInputs.argument] ?? declaration) } catch {
             throw StagingError(
                 place: place,
-                reason: "\(DeclaredInputs.argument): \(error): write patterns as in .dockerignore, such as **/*.c,**/*.h")
+                reason:
+                    "\(DeclaredInputs.argument): \(error): write patterns as in .dockerignore, such as **/*.c,**/*.h")
         }
     }
 

@@ -46,7 +46,8 @@ extension DockerfileLowering {
         work.hostname = builtIns.hostname
         work.ulimits = recipe.image.docker?.resources.ulimits ?? []
         if case let caches = Set(mounts.compactMap(\.cacheID)), !caches.isEmpty {
-            work.declaredInputs = try builtIns.declaredInputs(walk.scope.environment, place: located.location.description)
+            work.declaredInputs = try builtIns.declaredInputs(
+                walk.scope.environment, place: located.location.description)
             work.stableName = stableName(ofStepWith: caches, walk)
         }
         let words = (recipe.image.docker == nil ? [] : walk.scope.historyWords) + arguments

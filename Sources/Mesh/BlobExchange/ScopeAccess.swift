@@ -55,10 +55,10 @@ package final class ScopeAccess: Sendable {
 
     /// Lets others name the inputs of a step, so that they send only what they have changed. Reviews get the files of a
     /// protected ref, and a class gets the files and base images of its common steps.
-    package func share(files: [BlobDigest], bases: [BlobDigest], of partition: String) {
+    package func share(files: @autoclosure () -> [BlobDigest], bases: [BlobDigest], of partition: String) {
         let own = CachePartition(name: partition)
-        if own.isCommon { lists.add(files + bases, to: partition) }
-        if own.isProtected { lists.add(files, to: Self.checkout(of: partition)) }
+        if own.isCommon { lists.add(files() + bases, to: partition) }
+        if own.isProtected { lists.add(files(), to: Self.checkout(of: partition)) }
     }
 
     /// A client has one list for all its classes, and for the partitions that it keeps for its callers.

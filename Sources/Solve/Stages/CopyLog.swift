@@ -162,7 +162,9 @@ package struct CopyLog: Hashable, Sendable {
         }
         for user in writers where writers.count == 1 || user.flags.contains(.isChecked) {
             // A first run that only rewrites files stays unrecorded until it ends.
-            guard oldestOverwritten != nil || commands.contains(where: { $0.hash == user.work.command }) else { continue }
+            guard oldestOverwritten != nil || commands.contains(where: { $0.hash == user.work.command }) else {
+                continue
+            }
             noteRun(of: user) { _ in -1 }
         }
     }

@@ -1,4 +1,4 @@
-// Parses the files and variables that a user declares for steps with cache mounts (CacheMounts.md#declared-inputs).
+// Parses the files and variables that a user declares for steps with cache mounts (Dockerfiles.md#declared-inputs).
 package import GoCompat
 
 /// A declaration vouches that a step's tools rebuild all that depends on these inputs when only they have changed.
@@ -19,7 +19,8 @@ package struct DeclaredInputs: Equatable, Sendable {
         let words = text.split { $0 == "," || $0.isWhitespace }.map(String.init)
         self.text = words.joined(separator: ",")
         files = try IgnorePatterns(words.filter { !$0.hasPrefix(Self.variablePrefix) })
-        variables = Set(words.filter { $0.hasPrefix(Self.variablePrefix) }.map { String($0.dropFirst(Self.variablePrefix.count)) })
+        variables = Set(
+            words.filter { $0.hasPrefix(Self.variablePrefix) }.map { String($0.dropFirst(Self.variablePrefix.count)) })
     }
 
     init(variables: Set<String>) {

@@ -72,7 +72,7 @@ struct BuildCommand: AsyncParsableCommand {
         let records: [ImageRecord]
         do {
             let result = try await BuildSession(
-                opened: opened, environment: environment, flags: build.options, verifies: verify
+                opened: opened, environment: environment, flags: try build.options(), verifies: verify
             )
             .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { _, _ in }
             outcome = result.outcome

@@ -12,7 +12,7 @@ enum BuiltImage {
         var flags = try BuildFlags.parse([])
         flags.checkBuiltImages = true
         let outcome = try await withEnvironment(repo, isReadOnly: false) { environment in
-            try await BuildSession(opened: opened, environment: environment, flags: flags.options)
+            try await BuildSession(opened: opened, environment: environment, flags: flags.options())
                 .build([name], copyingTo: nil) { _, _ in }.outcome
         }
         if let failure = outcome.failure { throw UsageError(failure) }

@@ -77,7 +77,7 @@ struct RunCommand: AsyncParsableCommand {
         do {
             if !start.dryRun { try environment.store.requireHostForSteps() }
             let result = try await BuildSession(
-                opened: opened, environment: environment, flags: build.options, only: platform
+                opened: opened, environment: environment, flags: try build.options(), only: platform
             )
             .build([image], copyingTo: finals.finalRepo) { records, fetcher -> BaseImage? in
                 start.dryRun ? nil : try await brought(record(of: image, in: records), by: fetcher, environment.report)

@@ -95,14 +95,14 @@ struct BuildFlags: ParsableArguments {
 
     var compressionOptions: CompressionOptions { CompressionOptions(format: compression, level: compressionLevel) }
 
-    var options: BuildOptions {
+    func options() throws -> BuildOptions {
         var options = BuildOptions(
             parallel: parallel, parallelTasksLimit: parallelTasksLimit, keepGoing: keepGoing,
             checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly, publishTimeout: publishTimeout,
             noCache: noCache, noCacheFilter: noCacheFilter)
         options.introspection = IntrospectionOptions(
             afterError: introspectError, beforeError: introspectBeforeError, stages: introspectStage)
-        options.caches = caches.options
+        options.caches = try caches.options
         return options
     }
 }

@@ -14,10 +14,9 @@ struct CacheFlags: ParsableArguments {
                 + "Dockerfile stages, and cache mounts; may be repeated.", valueName: "cache"))
     var cacheTo: [String] = []
 
-    /// `validate` has refused the values that this would leave out.
-    var options: RemoteCacheOptions { (try? RemoteCacheOptions(from: cacheFrom, to: cacheTo)) ?? RemoteCacheOptions() }
+    var options: RemoteCacheOptions { get throws { try RemoteCacheOptions(from: cacheFrom, to: cacheTo) } }
 
     func validate() throws {
-        do { _ = try RemoteCacheOptions(from: cacheFrom, to: cacheTo) } catch { throw ValidationError("\(error)") }
+        do { _ = try options } catch { throw ValidationError("\(error)") }
     }
 }

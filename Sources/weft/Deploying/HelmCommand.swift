@@ -116,7 +116,7 @@ struct HelmCommand: AsyncParsableCommand {
                 repo.options, network: network.backendNetwork, allowing: network.allow,
                 compression: build.compressionOptions
             ) { console.show($0) }
-            var flags = build.options
+            var flags = try build.options()
             flags.finalImagesOnly = true
             do {
                 let result = try await BuildSession(opened: opened, environment: environment, flags: flags)

@@ -64,7 +64,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
         let variables = ProcessInfo.processInfo.environment
         let choice = try ProgressChoice(progress: progress, quiet: quiet, environment: variables)
         var request = try input.values(context: context).request(on: Self.caller(variables))
-        request.caches = caches.options
+        request.caches = try caches.options
         var outputFlags = output.values
         outputFlags.multiPlatform = request.argument("BUILDKIT_MULTI_PLATFORM")
         outputFlags.metadataProvenance = variables["BUILDX_METADATA_PROVENANCE"] ?? ""

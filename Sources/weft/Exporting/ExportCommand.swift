@@ -66,7 +66,7 @@ struct ExportCommand: AsyncParsableCommand {
             compression: build.compressionOptions
         ) { console.show($0) }
         do {
-            let session = BuildSession(opened: opened, environment: environment, flags: build.options)
+            let session = BuildSession(opened: opened, environment: environment, flags: try build.options())
             let dates = try session.sourceDates(of: names)
             let result: BuildResult<[String]> = try await session.build(names, copyingTo: finals.finalRepo) {
                 records, fetcher in

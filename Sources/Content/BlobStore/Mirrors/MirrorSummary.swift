@@ -49,7 +49,8 @@ struct MirrorSummary: Equatable {
     }
 
     func write(in mirror: FilePath) throws {
-        let words = [Boot.current, digest, group] + paths.map { String($0) } + (hasNewCtimes ? [Self.newCtimesWord] : [])
+        let words =
+            [Boot.current, digest, group] + paths.map { String($0) } + (hasNewCtimes ? [Self.newCtimesWord] : [])
         try Disk.write(Self.record.sealed(Array(words.joined(separator: " ").utf8)), to: Self.path(in: mirror))
     }
 

@@ -16,7 +16,9 @@ final class CopyInputs {
     /// What `SeenInputs.begin` has returned.
     private var run: Int64?
 
-    init(of copy: MountedCopy, _ request: CacheMountRequest, for step: InputStep, isWritable: Bool, in copies: CopyStore) {
+    init(
+        of copy: MountedCopy, _ request: CacheMountRequest, for step: InputStep, isWritable: Bool, in copies: CopyStore
+    ) {
         var step = step
         step.hasWriters = !request.need.writes.isEmpty
         self.step = step

@@ -38,7 +38,8 @@ struct StepSources {
         self.store = store
         self.origins = origins
         // A Stapel stage has written a git patch to its own layer before its commands run.
-        let own = InputTree.Layer(try LayerInputs(reading: Directory(place.upper)), isContext: true, position: Self.ownPosition)
+        let own = InputTree.Layer(
+            try LayerInputs(reading: Directory(place.upper)), isContext: true, position: Self.ownPosition)
         tree.add([own] + (try layers(lower, within: [])))
         sources = [Source(lower: lower, mount: nil, retime: place.retimed)]
     }
@@ -60,7 +61,8 @@ struct StepSources {
                 content: ShortHash.of(entry.content + Array("\(entry.kind.rawValue) \(entry.mode)".utf8)),
                 modified: entry.modified)
         }
-        tree.add([InputTree.Layer(LayerInputs(files: files), isContext: true, position: 0)], at: path, as: Self.path(target))
+        tree.add(
+            [InputTree.Layer(LayerInputs(files: files), isContext: true, position: 0)], at: path, as: Self.path(target))
         sources.append(Source(lower: [directory], mount: mount) { try retime($1) })
     }
 
@@ -104,7 +106,9 @@ struct StepSources {
             var rest = [Int]()
             for (depth, part) in Dictionary(grouping: indices, by: { tree.entries[$0].position }) {
                 let wanted = Dictionary(uniqueKeysWithValues: part.map { (tree.entries[$0].pathInSource, times[$0]) })
-                if isWorthMirror(part, of: number, at: depth), let mirror = try sources[number].retime(directories[depth], wanted) {
+                if isWorthMirror(part, of: number, at: depth),
+                    let mirror = try sources[number].retime(directories[depth], wanted)
+                {
                     directories[depth] = mirror
                 } else {
                     rest += part

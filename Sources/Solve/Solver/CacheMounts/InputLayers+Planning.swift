@@ -62,7 +62,8 @@ extension ImageState {
             case .config, .base, .makeDirectory, .collect: false
             }
         }
-        let collects = !writers.isEmpty && writers.allSatisfy { !stages[$0.number].copiesFromStage && origin(of: $0) == .context }
+        let collects =
+            !writers.isEmpty && writers.allSatisfy { !stages[$0.number].copiesFromStage && origin(of: $0) == .context }
         return collects ? .context : .other
     }
 }
