@@ -437,7 +437,7 @@ let modules: [Target] = [
         ]),
     tests(of: "Layers", in: .content, with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
     tests(of: "Mirroring", in: .content, with: ["Digests", "Layers", "Linux", "Wire", .system]),
-    tests(of: "InputTimes", in: .content, with: ["Layers", "Linux", .system]),
+    tests(of: "InputTimes", in: .content, with: ["Digests", "GoCompat", "Layers", "Linux", .system]),
     tests(of: "BlobStore", in: .content, with: ["CLinux", "Digests", "Layers", "Linux", .system]),
     tests(
         of: "Sandbox", in: .execute,

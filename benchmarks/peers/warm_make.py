@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Times CI jobs of a C project whose objects are in a cache mount: weft beside a warm BuildKit, with the same Dockerfile.
 
-    sudo benchmarks/peers/warm_make.py (--buildkitd PATH | --only ENGINE…) [--files N] [--jobs N] [--rounds N]
+    sudo benchmarks/peers/warm_make.py (--buildkitd PATH | --only ENGINE…) [--files N] [--jobs N] [--rounds N] [--undeclared]
 
   cold      an empty store, so the base is pulled and every file is compiled
   one file  --jobs further jobs on the same builder. Each has a fresh checkout, in which one more file has changed.
 
 The engines are `weft docker build`, buildx with `weft docker serve`, and buildctl with buildkitd. The Dockerfile copies the
-sources and runs make, with gcc -O2 on all cores. Each file includes three headers of libc and has 20 small functions. A checkout
+sources and runs make, with gcc -O2 on all cores. It declares the C files as inputs, unless --undeclared is given.
+Each file includes three headers of libc and has 20 small functions. A checkout
 gives all files the present time, as git does, and always has the same path. The base has the host's gcc and make.
 
 In every round each engine has a new store and a new loopback registry. The clock runs around the whole command, which writes the
@@ -50,6 +51,7 @@ PAUSE_SECONDS = 1.1
 DOCKERFILE = '''FROM {base} AS build
 WORKDIR /src
 COPY . .
+ARG WEFT_DECLARED_INPUTS={declared}
 RUN --mount=type=cache,target=/objects touch /compiled && make -s -j{cores} && cp /objects/program /
 FROM scratch
 COPY --from=build /program /compiled /
@@ -88,11 +90,11 @@ def sources(versions: list[int]) -> dict[str, str]:
 class Bench:
     """One round of one engine."""
 
-    def __init__(self, world: World, engine: str, layers: list[bytes]) -> None:
+    def __init__(self, world: World, engine: str, layers: list[bytes], declared: str) -> None:
         self.world, self.engine = world, engine
         self.context, self.output = pathlib.Path(world.path('checkout')), pathlib.Path(world.path('output'))
         base = toolchains.push_toolchain(world.registry(), *layers)
-        self.dockerfile = DOCKERFILE.format(base=base, cores=len(os.sched_getaffinity(0)))
+        self.dockerfile = DOCKERFILE.format(base=base, declared=declared, cores=len(os.sched_getaffinity(0)))
 
     def start(self, options: argparse.Namespace, stack: contextlib.ExitStack) -> rounds.Command:
         """The command of every job."""
@@ -137,7 +139,8 @@ def measure(options: argparse.Namespace, engines: list[str]) -> Samples:
             for engine in rounds.rotated(engines, number):
                 world = worlds.enter_context(chains.new_world(os.path.abspath(options.weft)))
                 with contextlib.ExitStack() as stack:
-                    bench, versions = Bench(world, engine, layers), [0] * (options.files - 1)
+                    bench = Bench(world, engine, layers, '' if options.undeclared else '**/*.c')
+                    versions = [0] * (options.files - 1)
                     command = bench.start(options, stack)
                     samples['cold', engine].append(bench.job(command, 'cold', versions))
                     for job in range(options.jobs):
@@ -177,6 +180,7 @@ def main() -> None:
     parser.add_argument('--files', type=rounds.positive, default=bounds.Sized(60, 300), metavar='N',
                         help='C files, 2 or more; default: %(default)s')
     parser.add_argument('--jobs', type=rounds.positive, default=3, metavar='N', help='after the cold one; default: %(default)s')
+    parser.add_argument('--undeclared', action='store_true', help='declare no inputs, so that each job compiles all files')
     options = bounds.parse(parser)
     if options.files < 2:
         parser.error('--files is at least 2')
@@ -194,7 +198,7 @@ def main() -> None:
     versions = {'BuildKit' if engine == 'BuildKit' else 'weft': program for engine, program in programs.items()} | {'gcc': 'gcc'}
     report = {'machine': rounds.machine(tempfile.gettempdir(), load), 'rounds': rounds.round_count(options),
               'versions': {name: rounds.first_line([program, '--version']) for name, program in versions.items()},
-              'files': options.files, 'jobs': options.jobs,
+              'files': options.files, 'jobs': options.jobs, 'undeclared': options.undeclared,
               'rows': [{'case': case, 'engine': engine, 'samples': found} for (case, engine), found in samples.items()]}
     rounds.write(options, report, rounds.heading(report) + table(samples) + goals(samples))
 

@@ -1,19 +1,24 @@
-"""A step that decides by file times what to rebuild in a cache mount gives what a clean build gives, and rebuilds no more."""
+"""A step with a cache mount sees its inputs as after a real copy, and as new where their own times would hide a change."""
 import collections
 import glob
 import io
 import os
+import re
 import tarfile
+import time
 
 from images import entry, folder, hard_link, link, tar
 from mesh_world import Mesh
 from services import wait_until
 from support.cache_mount_world import RUN, SERIALS, build, only, states
 from support.docker_world import Builder, build_at_once, on_nodes
-from support.image_contents import layer_entries
+from support.image_contents import ImageReader, layer_entries
 from support.remote_cache_world import RegistryCache, restored, unpacked
+from support.stapel_world import ALLOWED, KEPT, stapel
 from support.toolchains import cargo_layer, gcc_layer, make_layer, push_toolchain
 from tiers import long, quick, slow
+from world import image as dockerfile_image
+from world import werf
 
 # `sources` gives the files of a program that prints the texts of its parts a, b and c. `command` builds it as /kept/program, and
 # appends the parts that it has compiled to /compiled.
@@ -21,7 +26,9 @@ Tool = collections.namedtuple('Tool', 'layers sources command')
 PARTS, ALL = 'abc', 'a b c'
 # The ways in which sources reach a step: the instructions before it, and its flags.
 INPUTS = {'copy': ('COPY src /src\n', ''), 'bind': ('', '--mount=source=src,target=/src'),
-          'stage': ('', '--mount=from=sources,source=/src,target=/src')}
+          'stage': ('', '--mount=from=sources,source=/src,target=/src'),
+          'copied_stage': ('COPY --from=sources /src /src\n', '')}
+DECLARED = '**/*.in,**/*.c,**/*.rs'
 # Older than any build, like the time of a commit.
 OLD_TIME = 1_600_000_000
 # Long enough for another job to compile.
@@ -65,23 +72,25 @@ CARGO = Tool(lambda: [gcc_layer(compiles=False), cargo_layer()], rust_sources,
 
 
 class Pipeline:
-    """Each job has a fresh checkout, and a build argument that no earlier job had, so its step is no cache hit."""
+    """Each job has a fresh checkout, and a declared variable with a new value, so its step is no cache hit."""
 
-    def __init__(self, builder, tool=SCRIPT, way='copy', pause='true'):
-        self.builder, self.tool, self.way, self.pause = builder, tool, way, pause
+    def __init__(self, builder, tool=SCRIPT, way='copy', pause='true', declared=''):
+        self.builder, self.tool, self.way, self.pause, self.declared = builder, tool, way, pause, declared
         self.base, self.setup = push_toolchain(builder.registry, *tool.layers()), ''
 
     def checkout(self, text, file_time=None):
-        """`text` has a word for each part."""
+        """`text` has a word for each part. `file_time` is that of all files, or those of some by their paths."""
         before, flags = INPUTS[self.way]
         sources = self.tool.sources(dict(zip(PARTS, text.split(), strict=False)))
         directory = self.builder.directory(
             f'FROM scratch AS sources\nCOPY src /src\nFROM --platform=$BUILDPLATFORM {self.base} AS build\n{self.setup}{before}'
-            f'ARG JOB={next(SERIALS)}\n{RUN},id={self.way} {flags} cd /src && touch /compiled && {self.tool.command}'
+            f'ARG JOB={next(SERIALS)} WEFT_DECLARED_INPUTS=env:JOB,{self.declared}\n'
+            f'{RUN},id={self.way} {flags} cd /src && touch /compiled && {self.tool.command}'
             f' && {self.pause} && /kept/program > /printed\nFROM scratch\nCOPY --from=build /printed /compiled /\n',
             {f'src/{path}': content for path, content in sources.items()})
         for path in sources if file_time else []:
-            os.utime(directory.path(f'src/{path}'), (file_time, file_time))
+            modified = file_time.get(path, OLD_TIME) if isinstance(file_time, dict) else file_time
+            os.utime(directory.path(f'src/{path}'), (modified, modified))
         return directory
 
     def job(self, text, *flags, builder=None, file_time=None):
@@ -99,8 +108,13 @@ def printed(image):
     return ' '.join(image['/printed'].data.decode().split())
 
 
+def causes(run):
+    """Why the log says that inputs are shown as new."""
+    return re.findall(r'weft: \d+ inputs? (?:is|are) shown as new, because (.*)', run.all)
+
+
 def check_edit_and_revert(job):
-    """An edit, its revert, no change, and an edit whose files are older than every object."""
+    """For declared inputs: an edit, its revert, no change, and an edit whose files are older than every object."""
     wanted = [('1 1 1', ALL), ('1 2 1', 'b'), ('1 1 1', 'b'), ('1 1 1', ''), ('3 2 1', 'a b')]
     found = [job(text, file_time=OLD_TIME if text == '3 2 1' else None) for text, _ in wanted]
     assert found == wanted, found
@@ -115,7 +129,7 @@ def check_branches_at_once(pipeline):
 
 def check_restored_mount(world, tool):
     """Both branches were checked out before the first job, and each job has an empty store."""
-    pipeline, cache = Pipeline(Builder(world), tool), RegistryCache(world.registry())
+    pipeline, cache = Pipeline(Builder(world), tool, declared=DECLARED), RegistryCache(world.registry())
     wanted, found = [('1 1 1', ALL), ('1 2 1', 'b'), ('1 1 1', 'b')], []
     for text, _ in wanted:
         found.append(pipeline.job(text, *cache.both, builder=pipeline.builder.with_empty_store(), file_time=OLD_TIME))
@@ -128,131 +142,177 @@ def two_nodes(world):
     return mesh, on_nodes(world, mesh, mesh.registry())
 
 
+def check_own_times(pipeline):
+    """A fresh checkout, an edit in a kept tree, no change, and then times that hide an edit and a revert."""
+    def job(text, file_time, compiled, *why):
+        found = pipeline.job(text, file_time=file_time)
+        assert (found, causes(pipeline.run)) == ((text, compiled), list(why)), pipeline.run
+
+    hidden = '"/src/sub/b.in" has changed, but is not later than the files in the mount'
+    job('1 1 1', OLD_TIME, ALL)
+    job('1 2 1', None, ALL)
+    edited = {'sub/b.in': time.time()}
+    job('1 3 1', edited, 'b')
+    job('1 3 1', edited, '')
+    job('1 4 1', OLD_TIME, ALL, hidden)
+    job('1 1 1', OLD_TIME, ALL, hidden)
+    job('1 1 1', OLD_TIME, '')
+
+
 @quick
-def test_only_changed_and_reverted_files_are_new(world):
-    check_edit_and_revert(Pipeline(Builder(world)).job)
+def test_inputs_have_their_own_times_unless_those_hide_a_change(world):
+    check_own_times(Pipeline(Builder(world)))
 
 
-def test_files_of_bind_mounts_get_their_times_too(world):
+@slow
+def test_bind_mounts_and_copies_of_a_stage_with_sources_follow_the_same_rule(world):
     builder = Builder(world)
-    for way in 'bind', 'stage':
-        check_edit_and_revert(Pipeline(builder, way=way).job)
+    for way in 'bind', 'stage', 'copied_stage':
+        check_own_times(Pipeline(builder, way=way))
+
+
+def test_only_changed_files_are_new_if_they_are_declared(world):
+    builder = Builder(world)
+    for way in INPUTS:
+        check_edit_and_revert(Pipeline(builder, way=way, declared=DECLARED).job)
+
+
+def test_a_change_that_is_not_declared_makes_all_files_new(world):
+    """No rule lists the makefile, and make links again only if an object is newer than the program."""
+    pipeline = Pipeline(Builder(world), declared=DECLARED)
+    pipeline.job('1 2 3')
+    pipeline.tool = SCRIPT._replace(
+        sources=lambda texts: script_sources(texts) | {'Makefile': 'MODE = x\n' + script_sources(texts)['Makefile']})
+    assert pipeline.job('1 2 3') == ('1x 2x 3x', ALL), pipeline.run
+    assert causes(pipeline.run) == ['"/src/Makefile" has changed, and is no declared input'], pipeline.run
+    assert pipeline.job('1 2') == ('1x 2x', 'a b'), pipeline.run
+    assert causes(pipeline.run) == ['a file was removed from the context'], pipeline.run
+    assert pipeline.job('1 2 4') == ('1x 2x 4x', 'c') and not causes(pipeline.run), pipeline.run
+
+
+def test_a_declaration_may_be_an_argument_without_an_arg_and_must_be_well_formed(world):
+    builder = Builder(world)
+    steps = f'COPY src /src\n{RUN} stat -c %Y /src/same > /seen && touch /kept/object\n'
+    seen = []
+    for text, file_time in ('1', OLD_TIME), ('2', OLD_TIME + 1):
+        directory = builder.directory(steps, {'src/same': '', 'src/edited.c': text})
+        os.utime(directory.path('src/same'), (file_time, file_time))
+        seen.append(int(builder.image(directory, '--build-arg=WEFT_DECLARED_INPUTS=**/*.h **/*.c')['/seen'].data))
+    assert seen == [OLD_TIME, OLD_TIME], seen
+    builder.fails(directory, '--build-arg=WEFT_DECLARED_INPUTS=src/[a', says=['Dockerfile:3', 'WEFT_DECLARED_INPUTS', 'src/[a'])
 
 
 def test_a_changed_file_is_later_than_an_object_from_the_future(world):
     """A mount may come from a host whose clock is ahead."""
-    pipeline = Pipeline(Builder(world), pause='touch -d @$(($(date +%s) + 3600)) /kept/*.o')
+    pipeline = Pipeline(Builder(world), pause='touch -d @$(($(date +%s) + 3600)) /kept/*.o', declared=DECLARED)
     found = [pipeline.job(text) for text in ('1 1 1', '1 2 1')]
     assert found == [('1 1 1', ALL), ('1 2 1', 'b')], found
 
 
-def test_removing_a_source_makes_its_directory_new(world):
-    """make links again only if an object is newer than the program."""
+def test_a_removed_source_makes_its_context_new(world):
     pipeline = Pipeline(Builder(world))
     found = [pipeline.job(text, file_time=OLD_TIME) for text in ('1 2 3', '1 2', '1 2 4')]
-    assert found == [('1 2 3', ALL), ('1 2', 'b'), ('1 2 4', 'c')], found
+    assert found == [('1 2 3', ALL), ('1 2', 'a b'), ('1 2 4', ALL)], found
 
 
-def test_another_platform_command_or_variable_makes_all_inputs_new(world):
-    pipeline = Pipeline(Builder(world), SCRIPT._replace(command=SCRIPT.command.replace('-s', '-s MODE=$PROFILE')))
-    found, wanted = [], []
-
-    def expect(suffix, *flags, compiled=ALL):
-        found.append(pipeline.job('1 2 3', *flags, file_time=OLD_TIME))
-        wanted.append((f'1{suffix} 2{suffix} 3{suffix}', compiled))
-
-    pipeline.setup = 'ARG PROFILE CC CFLAGS UNRELATED\n'
-    expect('')
-    expect('', '--build-arg=UNRELATED=x', compiled='')
-    for name in 'PROFILE', 'CC', 'CFLAGS':
-        expect(name, f'--build-arg={name}={name}')
-    expect('')
-    pipeline.tool = SCRIPT._replace(command=SCRIPT.command.replace('-s', '-s MODE=fast'))
-    expect('fast')
-    pipeline.tool, pipeline.setup = SCRIPT, 'ARG TARGETARCH\n'
-    for architecture in 'amd64', 'arm64':
-        expect(architecture, f'--platform=linux/{architecture}')
-    assert found == wanted, found
-
-
-def check_scripts(pipeline, script='build', command='sh build'):
-    """Each job changes one thing that no rule lists, and the program shows it. The last changes what nothing reads."""
-    files = {
-        'Makefile': ('include flags.mk\n/kept/program: /kept/a.o /kept/b.o /kept/c.o\n\tcat $^ > $@\n'
-                     '/kept/%.o: %.in\n\techo $* >> /compiled\n'
-                     '\techo echo r1 $(FLAG) $$(cat text.h) $(ARGUMENT) $(level) > $@\n'),
-        'flags.mk': '# YYYY-MM-DD\nFLAG = f1\n', 'text.h': 'h1', 'README': '1', 'deploy.sh': 'echo $JOB',
-        'vendor/Makefile': 'CFLAGS = -MMD',
-        script: '#!/bin/sh\nmake -s ARGUMENT=s1 && busybox chmod +x /kept/program\n'}
-    pipeline.tool = SCRIPT._replace(sources=lambda texts: script_sources(texts) | {'b.in': '', 'c.in': ''} | files,
-                                    command=command)
-    pipeline.setup, words = 'ARG level\n', ['r1', 'f1', 'h1', 's1', 'v1']
-
-    def check(compiled=ALL):
-        found = pipeline.job('1', f'--build-arg=level={words[-1]}', file_time=OLD_TIME)
-        assert found == (' '.join(words * 3), compiled), (words, found)
-
-    check()
-    for index, name in enumerate(['Makefile', 'flags.mk', 'text.h', script, 'README']):
-        old, words[index] = words[index], words[index].replace('1', '2')
-        files[name] = files[name].replace(old, words[index])
-        check()
-    files.update({'README': '2', 'deploy.sh': 'echo $JOB again', 'vendor/new.h': ''})
-    check(compiled='')
-
-
-def test_a_changed_makefile_script_header_or_variable_makes_all_inputs_new(world):
-    check_scripts(Pipeline(Builder(world)))
-
-
-def test_a_script_counts_however_its_name_is_spelled(world):
-    for script, command in ('my c++ build.sh', 'sh my\\ c++\\ build.sh'), ('compile', 'sh ${TOOL:-compile}'):
-        check_scripts(Pipeline(Builder(world)), script, command)
-
-
-def test_a_makefiles_change_counts_for_each_step_that_sees_it(world):
+def test_another_platform_command_variable_or_base_makes_contexts_new(world):
     pipeline = Pipeline(Builder(world))
-    pipeline.setup = f'COPY src/Makefile /src/\n{RUN},id=copy make -v -f /src/Makefile\n'
-    for mode in 'x', 'y':
-        def sources(texts, mode=mode):
-            return script_sources(texts) | {'Makefile': f'MODE = {mode}\n' + script_sources(texts)['Makefile']}
 
-        pipeline.tool = SCRIPT._replace(sources=sources)
-        assert (found := pipeline.job('1 2 3', file_time=OLD_TIME)) == (f'1{mode} 2{mode} 3{mode}', ALL), found
+    def expect(suffix, *flags, why=None):
+        found = pipeline.job('1 2 3', *flags, file_time=OLD_TIME)
+        assert (found, causes(pipeline.run)) == ((f'1{suffix} 2{suffix} 3{suffix}', ALL), [why] if why else []), pipeline.run
+
+    pipeline.setup = 'ARG MODE\n'
+    expect('')
+    expect('x', '--build-arg=MODE=x', why='the variable "MODE" has changed')
+    expect('', why='a variable was removed')
+    for mode, setup in ('fast', 'RUN true\n'), ('small', ''), ('fast', 'RUN true\n'):
+        pipeline.tool, pipeline.setup = SCRIPT._replace(command=SCRIPT.command.replace('-s', f'-s MODE={mode}')), setup
+        expect(mode, why='the command has changed')
+    compiler = tar([entry('usr/bin/compiler', b'y', 0o755)])
+    pipeline.base = push_toolchain(pipeline.builder.registry, make_layer(), compiler, tag='other')
+    expect('fasty', why='the base image has changed')
+    pipeline.setup = 'ARG TARGETARCH\n'
+    expect('arm64fasty', '--platform=linux/arm64', why='the mount was last used for another platform')
 
 
-@slow
-def test_scripts_in_bind_mounts_count_too(world):
+def test_a_later_step_of_the_build_finds_the_outputs_up_to_date(world):
+    """That is `make` and then `make install`, in a first build, after an edit, after its revert, and with another variable."""
+    pipeline = Pipeline(Builder(world), pause=f'true\n{RUN},id=copy cd /src && make -s')
+    pipeline.setup = 'ARG MODE\n'
+    for text, mode in ('1 1 1', ''), ('1 2 1', ''), ('1 1 1', ''), ('1 1 1', 'x'):
+        run, image = build(pipeline.builder, pipeline.checkout(text), f'--build-arg=MODE={mode}')
+        assert printed(image).replace(mode, '') == text and image['/compiled'].data.split() == [b'a', b'b', b'c'], run
+
+
+def test_only_the_differing_files_of_other_layers_are_new(world):
+    """The third job's generated file comes from the first job's layer. The large file is never copied, so it keeps its ctime."""
     builder = Builder(world)
-    for way in 'bind', 'stage':
-        check_scripts(Pipeline(builder, way=way))
+    directory = builder.directory(
+        'RUN head -c 2000000 /dev/zero > /large\nARG TEXT\nRUN echo $TEXT > /generated && echo same > /compiler\nARG JOB\n'
+        f'RUN stat -c %Y /compiler > /own\n{RUN} [ /kept/object -nt /generated ] || cp /generated /kept/object;'
+        ' cp /kept/object / && stat -c %Y /compiler > /seen && stat -c %z /large > /ctime\n')
+    images = [builder.image(directory, f'--build-arg=TEXT={text}', f'--build-arg=JOB={job}') for job, text in enumerate('aba')]
+    assert [image['/object'].data for image in images] == [b'a\n', b'b\n', b'a\n']
+    assert all(image['/seen'].data == image['/own'].data for image in images)
+    assert len({image['/ctime'].data for image in images}) == 1
 
 
-@slow
-def test_a_header_with_dependency_files_makes_only_its_sources_compile(world):
-    def sources(texts):
-        makefile = ('/kept/program: /kept/main.o /kept/a.o /kept/b.o /kept/c.o\n\t$(CC) -o $@ $^\n'
-                    '-include $(wildcard /kept/*.d)\n'
-                    '/kept/%.o: %.c\n\techo $* >> /compiled\n\t$(CC) -MMD -c -o $@ $<\n')
-        files = c_sources(texts) | {'Makefile': makefile}
-        for part, text in texts.items():
-            files[f'{part}.h'] = f'#define TEXT "{text}"\n'
-            files[f'{part}.c'] = f'#include "parts.h"\n#include "{part}.h"\nvoid {part}(void) {{ puts(TEXT); }}\n'
-        return files
+def test_each_file_of_another_layer_has_another_ctime(world):
+    """A mirror is updated in place, here first for a step without a cache mount. Two steps on one layer see one ctime."""
+    builder = Builder(world)
+    look = '--mount=source=src,target=/bound stat -c %z /src/0 /bound/0'
+    directory = builder.directory(f'COPY src /src\nRUN {look}\n{RUN} {look} > /first\n{RUN} {look} > /second\n',
+                                  {f'src/{number}': '' for number in range(300)})
+    ctimes = []
+    for text in '123':
+        directory.write({'src/1': text})
+        run, image = build(builder, directory)
+        assert image['/first'].data == image['/second'].data and not causes(run), run
+        ctimes += image['/first'].data.splitlines()
+    assert len(set(ctimes[0::2])) == len(set(ctimes[1::2])) == 3, ctimes
+    assert len(glob.glob(f'{world.store}/contexts/*/fs/src/0')) == 2
 
-    check_edit_and_revert(Pipeline(Builder(world), GCC._replace(sources=sources)).job)
+
+def test_a_step_sees_the_times_that_the_image_has(world):
+    """Python records them in .pyc files. Each checkout is younger than a second, and a writer has run since."""
+    builder = Builder(world)
+    times = 'stat -c %Y /src/*'
+    steps = f'COPY lock /\n{RUN} touch /kept/$(cat /lock)\nCOPY src /src\n{RUN} {times} > /seen\nRUN {times} > /own\n'
+    for text in '12':
+        image = builder.image(builder.directory(steps, {'lock': text, 'src/edited': text, 'src/same': ''}))
+        assert image['/seen'].data == image['/own'].data, text
 
 
-def test_another_toolchain_makes_all_inputs_new(world):
-    pipeline, found = Pipeline(Builder(world)), []
-    for version in 'x', 'y':
-        compiler = tar([entry('usr/bin/compiler', version.encode(), 0o755)])
-        pipeline.base = push_toolchain(pipeline.builder.registry, make_layer(), compiler, tag=version)
-        found.append(pipeline.job('1 2 3', file_time=OLD_TIME))
-    for version in 'z', 'w':
-        pipeline.setup = f'RUN echo {version} > /usr/bin/compiler\n'
-        found.append(pipeline.job('1 2 3', file_time=OLD_TIME))
-    assert found == [(f'1{version} 2{version} 3{version}', ALL) for version in 'xyzw'], found
+def test_every_kind_of_werf_image_follows_the_rule(world):
+    """All files have one old time. `derived` compiles the sources of another image, and a commit alone makes nothing new."""
+    builder = Builder(world)
+    make = 'for f in a b; do [ /kept/$f -nt /src/$f ] || { cp /src/$f /kept; echo $f; }; done > /compiled; cat /kept/? > /program'
+
+    def step(name):
+        return f'{RUN},id={name} --mount=source=job,target=/job {make}\n'
+
+    below = [{'image': 'sources', 'imports': [{'type': 'ImageName', 'targetBuildArg': 'BELOW'}]}]
+    git = [{'add': '/src', 'to': '/src', 'stageDependencies': {'install': ['**']}}]
+    sources = f'FROM {builder.base}\nCOPY src /src\n'
+    project = world.project({
+        'werf-giterminism.yaml': ALLOWED, 'sources': sources, 'staged': sources + step('staged'),
+        'derived': 'ARG BELOW\nFROM $BELOW\n' + step('derived'), 'src/a': '1', 'src/b': '', 'job': '',
+        'werf.yaml': werf(dockerfile_image('sources', 'sources'), dockerfile_image('staged', 'staged', staged=True),
+                          dockerfile_image('derived', 'derived', dependencies=below),
+                          stapel('stapel', builder.base, git=git, mount=[KEPT], shell={'install': make}))})
+    compiled = []
+    for job, text in enumerate('1213'):
+        project.write({'src/b': text, 'job': str(job)})
+        project.commit()
+        for name in 'ab':
+            os.utime(os.path.join(project.folder, 'src', name), (OLD_TIME, OLD_TIME))
+        report = world.build(project, f'--repo={builder.registry.host}/shop').report['Images']
+        images = {name: ImageReader([]).from_registry(builder.registry, 'shop', report[name]['DockerTag'])
+                  for name in ('staged', 'derived', 'stapel')}
+        assert {found['/program'].data.decode() for found in images.values()} == {'1' + text}, (job, images)
+        compiled = {name: found['/compiled'].data.split() for name, found in images.items()}
+    assert compiled == {'staged': [b'a', b'b'], 'derived': [b'b'], 'stapel': [b'b']}, compiled
 
 
 def test_jobs_at_once_get_their_own_programs(world):
@@ -271,7 +331,7 @@ def test_jobs_at_once_get_their_own_programs_on_a_mesh(world):
 @long
 def test_times_move_with_a_mount_from_node_to_node(world):
     mesh, builder = two_nodes(world)
-    pipeline, names = Pipeline(builder, pause='sleep 1'), enumerate('ababa')
+    pipeline, names = Pipeline(builder, pause='sleep 1', declared=DECLARED), enumerate('ababa')
 
     def handovers():
         return sum(node.log.count('cache mounts were handed over') for node in mesh.nodes.values())
@@ -287,7 +347,7 @@ def test_times_move_with_a_mount_from_node_to_node(world):
 
 
 def test_make_compiles_only_what_an_edit_or_a_revert_changed(world):
-    check_edit_and_revert(Pipeline(Builder(world), GCC).job)
+    check_edit_and_revert(Pipeline(Builder(world), GCC, declared=DECLARED).job)
 
 
 @slow
@@ -302,7 +362,7 @@ def test_make_continues_in_a_restored_mount(world):
 
 @slow
 def test_cargo_compiles_only_what_an_edit_or_a_revert_changed(world):
-    check_edit_and_revert(Pipeline(Builder(world), CARGO).job)
+    check_edit_and_revert(Pipeline(Builder(world), CARGO, declared=DECLARED).job)
 
 
 @long
@@ -383,7 +443,7 @@ def check_layer_times(builder, count):
         f'{RUN} cp /kept/seen /seen\n')
     seen = []
     for job in 'cold', 'warm':
-        # Other content makes the files new, and another value of a variable that the command names makes all inputs new.
+        # Another value of the variable makes all files of the context new.
         files = {f'src/{path}': job for path in ('deep/mode', 'deep/linked', *(f'deep/er/{n}' for n in range(count)))}
         directory.write(files)
         for path in *files, 'src/deep/er', 'src/deep', 'src':
@@ -434,23 +494,15 @@ def test_many_inputs_get_their_times_in_a_mirror_and_are_not_copied(world):
     def padded(texts):
         return script_sources(texts) | {f'data/{number % 9}/{number}.txt': str(number) for number in range(300)}
 
-    for way in INPUTS:
+    for way in 'copy', 'bind', 'stage':
         builder = Builder(world).with_empty_store()
-        pipeline = Pipeline(builder, SCRIPT._replace(sources=padded), way)
+        pipeline = Pipeline(builder, SCRIPT._replace(sources=padded), way, declared=DECLARED)
         check_edit_and_revert(pipeline.job)
         # One has the checkout's times, and one those that the step saw.
         mirrors = glob.glob(f'{builder.store}/contexts/*/fs/src/data/0/0.txt')
         inodes = sorted(os.stat(path).st_ino for path in mirrors)
         assert pipeline.job('3 4 1') == ('3 4 1', 'b') and sorted(os.stat(path).st_ino for path in mirrors) == inodes, way
         assert len(mirrors) == 2, way
-
-
-def test_a_command_does_not_keep_the_objects_of_another(world):
-    pipeline, found = Pipeline(Builder(world)), []
-    for mode, setup in ('release', ''), ('debug', 'RUN true\n'), ('release', ''):
-        pipeline.tool, pipeline.setup = SCRIPT._replace(command=SCRIPT.command.replace('-s', f'-s MODE={mode}')), setup
-        found.append(pipeline.job('1 2 3', file_time=OLD_TIME)[0].split()[0])
-    assert found == ['1release', '1debug', '1release']
 
 
 def test_a_read_only_step_finds_its_writers_outputs_up_to_date(world):

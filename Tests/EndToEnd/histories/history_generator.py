@@ -48,7 +48,8 @@ class Generator:
         first = self.random.choice(['copy', 'copy', 'copy_owned', 'copy_linked', 'copy_excluding'])
         stages = self.random.sample(['copy_stage', 'mount_stage'], 2)
         others = self.random.sample(['mount', 'setuid', 'download', *steps(1)], 4)
-        makes, passes = self.random.sample(['make', 'make_mounted'], 2), self.random.sample(['pass', 'inherit'], 2)
+        makes = self.random.sample(['make', 'make_mounted', 'make_declared'], 2)
+        passes = self.random.sample(['pass', 'inherit'], 2)
         # In `lib`, `inherit` is the writer. Its file reaches `c` through `a`, with or without a step of `a` that mounts it.
         chosen = {'lib': ['inherit'], 'a': [first, stages[0], *others[:2], makes[0], passes[0]],
                   'b': [first, stages[1], *others[2:], makes[1], passes[1]], 'c': [*steps(4), 'inherit']}

@@ -31,11 +31,12 @@ CAPABILITY = '\x01\0\0\x02\0\x04' + '\0' * 14
 # The cache's file is named by its content and appears at once, so a mount of any build may serve.
 DOWNLOAD = ('key=/cache/$(sha256sum < {0} | head -c 64); [ -e $key ] || '
             '{{ part=$(busybox mktemp -p /cache) && cat {0} > $part && mv $part $key; }}; cat $key > /out/download')
-# As make does, it keeps an object that is newer than its source, although the makefile's text goes into each.
-# Objects appear at once, for steps that overlap.
-MAKE = ('cd {0} && rules=$(find . -path ./src/rules.mk -type f -exec sha256sum {{}} +) && '
-        'for f in $(find . -type f ! -path "*/bulk/*" | sort); do o=/objects/$(echo $f | busybox tr / +); [ $o -nt $f ] || '
+# As make does, it keeps an object that is newer than its source and than the other files that its rule lists. The text of
+# deps.txt goes into each object. Objects appear at once, for steps that overlap.
+MAKE = ('cd {0} && rules=$(sha256sum deps.txt) && for f in $(find . -type f ! -path "*/bulk/*" | sort); do '
+        'o=/objects/$(echo $f | busybox tr / +); [ $o -nt $f {2} ] || '
         '{{ part=$(busybox mktemp -p /objects) && echo $(sha256sum $f) $rules > $part && mv $part $o; }}; cat $o; done > {1}')
+LISTED = '-a $o -nt deps.txt'
 PASSED, LINKED = '--mount=type=cache,target=/passed', '--mount=type=cache,target=/linked'
 # The step `inherit` reads what `lib` has written. That is in a mount only where one build makes both images, and there
 # LINKED_ARGUMENTS are set. Other builds, the clean ones of bake among them, read the same bytes from a layer.
@@ -59,9 +60,13 @@ STEPS = {
     'mount_writable': 'RUN --mount=source=src,target=/in,rw list /in > /out/writable && rm -rf /in/a /in/bulk/1 && echo >/in/x',
     'download': f'COPY deps.txt /opt/\nRUN --mount=type=cache,target=/cache {DOWNLOAD.format("/opt/deps.txt")}',
     'make': ('COPY --exclude=**/bulk . /opt/sources/\n'
-             f'RUN --mount=type=cache,id=copied-on-BELOW,target=/objects {MAKE.format("/opt/sources", "/out/made")}'),
+             'RUN --mount=type=cache,id=copied-on-BELOW,target=/objects ' + MAKE.format('/opt/sources', '/out/made', LISTED)),
     'make_mounted': ('RUN --mount=target=/in --mount=type=cache,id=mounted-on-BELOW,target=/objects '
-                     + MAKE.format('/in', '/out/made-in')),
+                     + MAKE.format('/in', '/out/made-in', LISTED)),
+    # No rule lists deps.txt here, and neither does the declaration.
+    'make_declared': ('COPY --exclude=**/bulk . /opt/declared/\nARG WEFT_DECLARED_INPUTS=opt/declared/src\n'
+                      'RUN --mount=type=cache,id=declared-on-BELOW,target=/objects '
+                      + MAKE.format('/opt/declared', '/out/made-declared', '') + '\nARG WEFT_DECLARED_INPUTS='),
     # The reader fails without its file: only then is an evicted one written again.
     'pass': (f'RUN {PASSED} --mount=source=src,target=/in list /in > /passed/IMAGE\n'
              f'COPY config deps.txt /opt/pass/\nRUN {PASSED} cp /passed/IMAGE /out/passed'),

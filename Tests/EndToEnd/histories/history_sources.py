@@ -32,7 +32,7 @@ class Sources:
         for number, (name, image) in enumerate(IMAGES.items()):
             # The services differ in the content of some files, and in no path or size.
             texts = {'config': name, 'deps.txt': 'one', 'src/a0': name, 'src/a/a': 'first', 'src/a/skip': 'first',
-                     'src/below': 'first', 'src/dir/x': name, 'src/rules.mk': 'first'}
+                     'src/below': 'first', 'src/dir/x': name}
             files = {path: File('file', 0o644, filled(text, 5), None) for path, text in texts.items()}
             files |= {'src/tool': File('file', 0o4755, b'first', None), 'src/a.b': File('link', 0o777, b'a0', None),
                       'src/empty': DIRECTORY._replace(mode=0o1777)}

@@ -4,119 +4,135 @@ import Linux
 import Testing
 
 @Suite struct `The times of inputs` {
-    /// A mount whose newest file is from second 1,000. Files are `PATH=CONTENT`, or `PATH/` for a directory.
-    private struct Mount {
-        var seen = SeenInputs()
-        var newest: FileTime?
-        var now = FileTime(seconds: 2_000)
-        var wait: Int64 = 0
+    private var mount = RecordedMount()
 
-        /// Gives the paths that are later than the mount.
-        ///
-        /// - Parameter layers: bottom first, each with the time of its files.
-        @discardableResult
-        mutating func run(
-            _ layers: (String, Int64)..., name: UInt64 = 1, command: UInt64 = 1, recipe: UInt64 = 1,
-            platform: UInt64 = 1,
-            continuesWrites: Bool = false, company: SeenInputs.Company = .none, rivals: Set<UInt64> = []
-        ) throws -> String {
-            var tree = InputTree()
-            tree.add(layers.reversed().map { LayerInputs(files: Self.files($0, at: $1)) })
-            var step = InputStep(name: name, command: command, recipe: recipe ^ tree.toolsHash, platform: platform)
-            step.continuesWrites = continuesWrites
-            let inputs = seen.compare(tree, of: step, rivals: rivals)
-            let shown = ShownTimes(tree, for: newest.map { [ShownTimes.Mount(inputs, newest: $0)] } ?? [], now: now)
-            seen.note(tree, shown: shown.times, to: step, beside: company)
-            seen = try SeenInputs(encoded: seen.encoded)
-            let new = zip(tree.entries, shown.times).filter { !$0.file.isDirectory && $1 > newest ?? $1 }
-            newest = FileTime(seconds: max(shown.times.max()?.seconds ?? 0, 999) + 1)
-            wait = shown.wait
-            return new.map { String(decoding: $0.0.file.path, as: UTF8.self) }.sorted().joined(separator: " ")
-        }
+    private func old(_ text: String) -> RecordedMount.Layer { .init(text: text, seconds: 5) }
+    private func fresh(_ text: String) -> RecordedMount.Layer { .init(text: text, seconds: mount.now.seconds) }
+    private func built(_ text: String) -> RecordedMount.Layer { .init(text: text, seconds: 5, isContext: false) }
 
-        private static func files(_ text: String, at seconds: Int64) -> [InputFile] {
-            text.split(separator: " ").map { word in
-                let parts = word.split(separator: "=")
-                let kind: InputFile.Kind =
-                    word.hasSuffix("/")
-                    ? .directory : word.hasSuffix("!") ? .whiteout : word.hasSuffix("@") ? .symbolicLink : .file
-                let path = kind == .directory || kind == .whiteout ? word.dropLast() : parts[0]
-                return InputFile(
-                    path: Array(path.utf8), kind: kind, content: UInt64(parts.last?.utf8.first ?? 1),
-                    modified: FileTime(seconds: seconds))
-            }
-        }
+    @Test mutating func `are their own after a fresh checkout, whatever has changed`() throws {
+        try mount.run(fresh("a=1 b=1"))
+        #expect(try mount.run(fresh("a=1 b=2")) == "" && mount.run(fresh("a=1 c=1")) == "")
+        #expect(try mount.run(fresh("a=1 c=1"), as: mount.step(variables: ["A=1"], platform: 2)) == "")
+        #expect(mount.cause == nil)
     }
 
-    private var mount = Mount()
-
-    @Test(arguments: [1, 500, 1_500] as [Int64]) mutating func `follow contents, whatever a checkout says`(time: Int64)
+    @Test(arguments: ["a=1 b=2", "a=1 b=1 c=1", "a=1"])
+    mutating func `are new for a whole context whose change they would hide, until the step succeeds`(files: String)
         throws
     {
-        try mount.run(("a=1 b=1", 500))
-        #expect(
-            try ["a=1 b=2", "a=1 b=1", "a=1 b=1", "a=1 b=1 c=1"].map { try mount.run(($0, time)) } == [
-                "b", "b", "", "c",
-            ])
+        let all = files.split(separator: " ").map { $0.prefix(1) }.joined(separator: " ")
+        try mount.run(old("vendor=1"), old("a=1 b=1"))
+        #expect(try mount.run(old("vendor=1"), old(files), .failure) == all)
+        #expect(try mount.run(old("vendor=1"), old(files), .killed) == all)
+        #expect(try mount.run(old("vendor=1"), old(files)) == all && mount.shown["a"]?.seconds == 1_006)
+        #expect(try mount.run(old("vendor=1"), old(files)) == "")
     }
 
-    @Test mutating func `are all new without a record, and for another platform or recipe`() throws {
-        mount.newest = FileTime(seconds: 1_000)
-        #expect(try mount.run(("a=1", 5)) == "a" && mount.run(("a=1", 5)) == "")
-        #expect(try mount.run(("a=1", 5), platform: 2) == "a" && mount.run(("a=1", 5)) == "a")
-        #expect(try mount.run(("a=1", 5), command: 2, recipe: 2) == "a" && mount.run(("a=1", 5)) == "a")
-        #expect(try mount.run(("a=1", 5), name: 2, recipe: 3) == "a" && mount.run(("a=1", 5)) == "a")
+    @Test mutating func `are later than what a killed step may have written`() throws {
+        try mount.run(old("a=1"), .killed)
+        #expect(try mount.run(old("a=2")) == "a" && mount.shown["a"]?.seconds == 1_006)
     }
 
-    @Test mutating func `stay for a step that builds on the last one, and for another project's files`() throws {
-        try mount.run(("a/ a/x=1", 5))
-        #expect(try mount.run(("a/ a/x=1", 5), name: 2, command: 2, recipe: 2, continuesWrites: true) == "")
-        #expect(try mount.run(("b/ b/x=1", 5), name: 3, command: 3, recipe: 3) == "b/x")
-        #expect(try mount.run(("a/ a/x=1", 5)) == "")
+    @Test mutating func `are new for all contexts with another recipe, and not for other layers`() throws {
+        try mount.run(built("cc=1"), old("a=1"), old("b=1"))
+        #expect(try mount.run(built("cc=1"), old("a=1"), old("b=1"), as: mount.step(variables: ["A=1"])) == "a b")
+        #expect(mount.cause == #"the variable "A" has changed"#)
     }
 
-    @Test(arguments: [[], [1], [2]] as [Set<UInt64>])
-    mutating func `are all new after another command that has the same outputs`(rivals: Set<UInt64>) throws {
-        try mount.run(("a=1", 5))
-        try mount.run(("a=1", 5), name: 2, command: 2, recipe: 2)
-        #expect(try mount.run(("a=1", 5), rivals: rivals) == (rivals.isEmpty ? "" : "a"))
-        #expect(try mount.run(("a=1", 5), rivals: rivals) == "")
+    @Test mutating func `are new after another step has used the sources for another platform`() throws {
+        try mount.run(old("a=1"))
+        try mount.run(old("a=1"), as: mount.step("other", platform: 2))
+        #expect(try mount.run(old("a=1")) == "a" && mount.run(old("a=1")) == "")
     }
 
-    @Test mutating func `show a removal in its directory, also by a whiteout`() throws {
-        let files = "a/ a/x=1 a/y=1 a/z/ a/z/x=1 b=1"
-        try mount.run((files, 5))
-        #expect(try mount.run((files, 5), ("a/ a/z!", 5)) == "a/x a/y")
-        #expect(try mount.run((files, 5)) == "a/z/x")
+    @Test mutating func `are new once in a mount without a record`() throws {
+        mount.newest = FileTime(seconds: 900)
+        mount.seen = SeenInputs(newest: mount.newest)
+        #expect(try mount.run(old("a=1")) == "a" && mount.run(old("a=1")) == "")
+        #expect(SeenInputs(encoded: [1, 0, 0, 0, 0, 0]) == nil)
     }
 
-    @Test(arguments: [("link=1@", "link=2@"), ("bin/cc=1", "bin/cc=2")])
-    mutating func `are all new after a change that no tool would see`(before: String, after: String) throws {
-        try mount.run(("a=1 " + before, 5))
-        #expect(try mount.run(("a=1 " + after, 5)).hasPrefix("a "))
+    @Test mutating func `are the same for all steps of a build`() throws {
+        for (build, files, variable) in [("1", "a=1 b=1", "A=1"), ("2", "a=1 b=2", "A=1"), ("3", "a=1 b=2", "A=2")] {
+            var times: Set<FileTime?> = []
+            for name in ["make", "install", "service"] {
+                try mount.run(old(files), as: mount.step(name, build: build, variables: [variable]))
+                times.insert(mount.shown["a"])
+            }
+            #expect(times.count == 1 && (times.first == FileTime(seconds: 5)) == (build == "1"))
+        }
     }
 
-    @Test mutating func `keep a generated file as new as its source`() throws {
-        try mount.run(("a/ a/parser.y=1 a/parser.c=1 b=1", 5))
-        #expect(try mount.run(("a/ a/parser.y=2 a/parser.c=1 b=1", 5)) == "a/parser.c a/parser.y")
+    @Test mutating func `replace what a step of the same build has made from a placeholder`() throws {
+        try mount.run(built("main=0"), as: mount.step("dependencies", build: "1"))
+        #expect(try mount.run(built("main=0"), old("main=1"), as: mount.step(build: "1")) == "main")
     }
 
-    @Test mutating func `keep a source later than a new output in a lower layer`() throws {
-        try mount.run(("object=1", 10), ("older=1", 5), ("touched=1", 20))
-        #expect(try mount.run(("object=2", 1_500), ("older=1", 5), ("touched=1", 1_600)) == "object touched")
+    @Test mutating func `do not take a step's rewrite of a source for a change`() throws {
+        for build in ["1", "2"] {
+            #expect(try mount.run(old("a=1 lock=1"), as: mount.step("first", build: build)) == "")
+            #expect(try mount.run(old("a=1 lock=1"), built("lock=2"), as: mount.step("second", build: build)) == "")
+        }
+        let step = try mount.step("second", variables: ["A=1"])
+        #expect(try mount.run(old("a=1 lock=1"), built("lock=2"), as: step) == "a lock")
+    }
+
+    @Test mutating func `are new for the differing files of another layer, and then for the contexts`() throws {
+        try mount.run(built("cc=1 header=1"), old("a=1"))
+        #expect(try mount.run(built("cc=1 header=2 added=1"), old("a=1")) == "a header")
+        #expect(try mount.run(built("cc=1 header=2 added=1"), old("a=1")) == "")
+    }
+
+    @Test mutating func `stay in the layers of images that only share the mount`() throws {
+        try mount.run(built("module=1"), as: mount.step("one"))
+        try mount.run(built("module=2"), as: mount.step("two"))
+        #expect(try mount.run(built("module=1"), as: mount.step("one")) == "")
+        #expect(try mount.run(built("module=2"), as: mount.step("two")) == "")
+    }
+
+    @Test mutating func `are new for a file that returns with another content`() throws {
+        try mount.run(built("a=1 generated=1"))
+        try mount.run(built("a=1 generated=1"), built("generated!"))
+        #expect(try mount.run(built("a=1 generated=2")) == "generated")
+    }
+
+    @Test mutating func `are new for a step that the record has forgotten`() throws {
+        try mount.run(old("a=1"))
+        for number in 1...64 { try mount.run(old("x\(number)=1"), as: mount.step("\(number)")) }
+        #expect(try mount.run(old("a=1")) == "a")
+    }
+
+    @Test mutating func `are the recorded ones while only declared files change`() throws {
+        func run(_ files: String) throws -> [String] {
+            let end = mount.newest ?? mount.now
+            try mount.run(fresh("d/ " + files), as: mount.step(declared: ["**/*.c"]))
+            return mount.shown.filter { $0.value > end }.keys.sorted()
+        }
+        _ = try run("d/a.c=1 d/b.c=1 rules=1")
+        #expect(try run("d/a.c=1 d/b.c=2 rules=1") == ["d/b.c"])
+        #expect(try run("d/a.c=1 d/b.c=2 d/c.c=1 rules=1") == ["d", "d/c.c"])
+        #expect(try run("d/a.c=1 d/b.c=2 d/c.c=1 rules=2") == ["d", "d/a.c", "d/b.c", "d/c.c", "rules"])
+        #expect(try run("d/a.c=1 rules=2") == ["d", "d/a.c", "rules"] && run("d/a.c=1 rules=2") == [])
     }
 
     @Test mutating func `are new again after steps with different contents ran at once`() throws {
-        try mount.run(("a=1 b=1", 5))
-        try mount.run(("a=1 b=2", 5), company: .otherSources)
-        #expect(try mount.run(("a=1 b=2", 5)) == "b")
+        try mount.run(old("a=1"), .killed)
+        try mount.run(old("a=2"), beside: .otherSources)
+        #expect(try mount.run(old("a=2")) == "a" && mount.shown["a"]?.seconds == 1_016)
     }
 
-    @Test mutating func `make a step wait for the next second only if it has outputs to replace`() throws {
-        try mount.run(("a=1", 5))
-        mount.now = FileTime(seconds: 1_000, nanoseconds: 750_000_000)
-        #expect(try mount.run(("a=1 b=1", 5)) == "b" && mount.wait == 0)
-        mount.now.seconds = 1_001
-        #expect(try mount.run(("a=2 b=1", 5)) == "a" && mount.wait == 250_000_000)
+    @Test mutating func `keep their order when they are new`() throws {
+        try mount.run(old("source=1"))
+        let layers = [7, 1_006].map { RecordedMount.Layer(text: "made\($0)=1", seconds: $0) }
+        try mount.run(old("source=1"), layers[0], layers[1], as: mount.step(variables: ["A=1"]))
+        #expect(mount.shown.sorted { $0.value < $1.value }.map(\.key) == ["source", "made7", "made1006"])
+        #expect(Set(mount.shown.values).count == 3)
+    }
+
+    @Test mutating func `make a step wait until none is in the next second`() throws {
+        mount.now.nanoseconds = 750_000_000
+        #expect(try mount.run(.init(text: "a=1", seconds: 1_001)) == "" && mount.wait == 250_000_000)
+        #expect(try mount.run(.init(text: "a=2", seconds: 5_000)) == "" && mount.wait == 0)
     }
 }
