@@ -78,7 +78,7 @@ struct StepMountBuilder {
         _ requests: [CacheMounts.Request?], of work: RunWork, _ binds: inout [Int: BindSource],
         for set: inout StepMountSet
     ) async throws {
-        var sources = try StepSources(root: set.lower, order.inputLayers, in: place, of: runner.store)
+        var sources = try StepSources(root: set.lower, order.layerOrigins, in: place, of: runner.store)
         for (index, bind) in binds.sorted(by: { $0.key < $1.key }) { try bind.add(to: &sources, as: index) }
         let step = InputStep(work, of: order)
         var facts = CopyUser.Work()

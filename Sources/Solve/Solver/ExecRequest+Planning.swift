@@ -34,7 +34,7 @@ extension ExecRequest {
         isFinal = image.isFinalStep(index.number)
         existingDirectories = machine.carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
         guard !stage.caches.isEmpty else { return }
-        inputLayers = InputLayers(below: index, in: machine)
+        layerOrigins = LayerOrigins(below: index, in: machine)
         invocation = machine.request.bakeID.map { BlobDigest(of: Array($0.utf8)) } ?? machine.request.id
     }
 }

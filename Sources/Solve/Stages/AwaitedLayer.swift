@@ -51,8 +51,8 @@ extension ExecRequest {
         order.parent = fill(parent, nil)
         for (stage, content) in sources.sorted(by: { $0.key < $1.key }) { order.sources[stage] = fill(content, stage) }
         order.awaited = open
-        for case let layer?? in inputLayers.awaitedContexts.map({ made[$0] }) {
-            order.inputLayers.contexts.insert(layer.diffID)
+        for case let layer?? in layerOrigins.awaitedContexts.map({ made[$0] }) {
+            order.layerOrigins.contexts.insert(layer.diffID)
         }
         return order
     }

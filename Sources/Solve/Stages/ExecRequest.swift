@@ -38,7 +38,7 @@ package struct ExecRequest: Sendable {
     /// Stands for the writes to its caches in its content key: equal layers below it do not mean equal files there.
     package var cacheSalt: BlobDigest?
     /// It is set only for a step with cache mounts, like `invocation`.
-    package var inputLayers = InputLayers()
+    package var layerOrigins = LayerOrigins()
     /// Identifies the client's command. All targets of a bake have the same one.
     package var invocation: BlobDigest?
     /// The ID under which this run's writes are recorded. It is not sent: the host that runs the step draws it.

@@ -17,7 +17,7 @@ extension InputStep {
         recipe.command = ShortHash.of(words: command + [work.workingDirectory, work.user, declared.text])
         recipe.platform = ShortHash.of(words: [order.cacheNeeds.first?.job.platform ?? ""])
         recipe.base = ShortHash.of(
-            words: order.inputLayers.base.sorted().map(\.hex) + [order.programPlatform?.description ?? ""])
+            words: order.layerOrigins.base.sorted().map(\.hex) + [order.programPlatform?.description ?? ""])
         self.declared = declared.files
     }
 }

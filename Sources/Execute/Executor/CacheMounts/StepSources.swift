@@ -31,9 +31,9 @@ struct StepSources {
     private var sources: [Source] = []
     private let place: StagePlace
     private let store: Store
-    private let origins: InputLayers
+    private let origins: LayerOrigins
 
-    init(root lower: [String], _ origins: InputLayers, in place: StagePlace, of store: Store) throws {
+    init(root lower: [String], _ origins: LayerOrigins, in place: StagePlace, of store: Store) throws {
         self.place = place
         self.store = store
         self.origins = origins

@@ -27,9 +27,9 @@ extension ExecRequest: Message {
         fields.flag(17, hasCacheImports)
         fields.flag(18, skipsRemoteCache)
         taint.write(to: &fields, at: 19)
-        fields.digests(21, inputLayers.base.sorted())
-        fields.digests(22, inputLayers.contexts.sorted())
-        fields.messages(23, inputLayers.awaitedContexts.sorted())
+        fields.digests(21, layerOrigins.base.sorted())
+        fields.digests(22, layerOrigins.contexts.sorted())
+        fields.messages(23, layerOrigins.awaitedContexts.sorted())
         fields.digest(24, invocation)
     }
 
@@ -59,9 +59,9 @@ extension ExecRequest: Message {
         hasCacheImports = try fields.flag(17, "hasCacheImports")
         skipsRemoteCache = try fields.flag(18, "skipsRemoteCache")
         taint = try StepTaint(from: &fields, at: 19)
-        inputLayers.base = Set(try fields.blobDigests(21, "baseLayers"))
-        inputLayers.contexts = Set(try fields.blobDigests(22, "contextLayers"))
-        inputLayers.awaitedContexts = Set(try fields.messages(23, "awaitedContexts", as: StageIndex.self))
+        layerOrigins.base = Set(try fields.blobDigests(21, "baseLayers"))
+        layerOrigins.contexts = Set(try fields.blobDigests(22, "contextLayers"))
+        layerOrigins.awaitedContexts = Set(try fields.messages(23, "awaitedContexts", as: StageIndex.self))
         invocation = try fields.optionalBlobDigest(24, "invocation")
     }
 }

@@ -11,7 +11,7 @@ package enum LayerOrigin: Sendable {
 }
 
 /// This covers the layers of a request's parent and of its sources. A layer that it does not name has the origin `other`.
-package struct InputLayers: Hashable, Sendable {
+package struct LayerOrigins: Hashable, Sendable {
     package var base: Set<BlobDigest> = []
     package var contexts: Set<BlobDigest> = []
     /// The stages whose layers join `contexts` once the request's shard has produced them.

@@ -4,7 +4,7 @@ import Images
 import Reports
 import Stages
 
-extension InputLayers {
+extension LayerOrigins {
     /// The result does not depend on which stages are cache hits, since a mount compares it from build to build.
     init(below index: StageIndex, in machine: BuildMachine) {
         self.init()
