@@ -51,7 +51,7 @@ package struct InputComparison: Sendable {
         for (index, limit) in findChanges(of: step, seen, end: end) { spread(limit, of: index, step, end: end) }
         for (index, entry) in tree.entries.enumerated() {
             limits[index].raise(to: groups[entry.group])
-            // A file that was dated in the future has since been given an earlier time.
+            // The limit may come from a host whose clock is ahead.
             limits[index].second = min(limits[index].second, newest.seconds)
         }
     }

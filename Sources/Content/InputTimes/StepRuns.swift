@@ -72,8 +72,10 @@ struct StepRuns: Equatable, Sendable {
 
     /// Accounts for the runs that have not reported their end. If no step is running, they were cancelled or killed.
     mutating func catchUp(newest: Int64, isIdle: Bool) {
-        for index in runs.indices where runs[index].runningCount > 0 {
-            runs[index].end = newest
+        for index in runs.indices {
+            // Files that were dated in the future have since been given an earlier time.
+            runs[index].end = runs[index].runningCount > 0 ? newest : min(runs[index].end, newest)
+            runs[index].earlierEnd = min(runs[index].earlierEnd, newest)
             if isIdle { runs[index].runningCount = 0 }
         }
     }

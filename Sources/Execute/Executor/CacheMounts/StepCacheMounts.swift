@@ -108,9 +108,10 @@ struct StepCacheMounts {
     /// Decides the times that the step sees, and records them in the copies that it may write to.
     mutating func times(of tree: InputTree, for step: InputStep) throws -> ShownTimes {
         for (id, cache) in caches {
-            caches[id]?.inputs = cache.copy.map {
+            let inputs = cache.copy.map {
                 CopyInputs(of: $0, cache.request, for: step, isWritable: cache.isWritable, in: host.copies)
             }
+            caches[id]?.inputs = inputs
         }
         let mounts = caches.sorted { $0.key < $1.key }.compactMap(\.value.inputs)
         return try CopyInputs.times(of: tree, for: step, in: mounts[...])
