@@ -168,7 +168,7 @@ def test_inputs_have_their_own_times_unless_those_hide_a_change(world):
 def test_bind_mounts_and_copies_of_a_stage_with_sources_follow_the_same_rule(world):
     builder = Builder(world)
     for way in 'bind', 'stage', 'copied_stage':
-        check_own_times(Pipeline(builder, way=way))
+        check_own_times(Pipeline(builder.with_empty_store(), way=way))
 
 
 def test_only_changed_files_are_new_if_they_are_declared(world):
