@@ -50,7 +50,7 @@ struct RecordedMount {
     @discardableResult
     mutating func run(
         _ layers: Layer..., as step: InputStep? = nil, beside company: SeenInputs.Company = .none,
-        _ outcome: Outcome = .success
+        outcome: Outcome = .success
     ) throws -> String {
         let step = try step ?? self.step()
         var tree = InputTree()

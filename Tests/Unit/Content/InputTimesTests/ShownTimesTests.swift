@@ -23,14 +23,14 @@ import Testing
     {
         let all = files.split(separator: " ").map { $0.prefix(1) }.joined(separator: " ")
         try mount.run(old("vendor=1"), old("a=1 b=1"))
-        #expect(try mount.run(old("vendor=1"), old(files), .failure) == all)
-        #expect(try mount.run(old("vendor=1"), old(files), .killed) == all)
+        #expect(try mount.run(old("vendor=1"), old(files), outcome: .failure) == all)
+        #expect(try mount.run(old("vendor=1"), old(files), outcome: .killed) == all)
         #expect(try mount.run(old("vendor=1"), old(files)) == all && mount.shown["a"]?.seconds == 1_006)
         #expect(try mount.run(old("vendor=1"), old(files)) == "")
     }
 
     @Test mutating func `are later than what a killed step may have written`() throws {
-        try mount.run(old("a=1"), .killed)
+        try mount.run(old("a=1"), outcome: .killed)
         #expect(try mount.run(old("a=2")) == "a" && mount.shown["a"]?.seconds == 1_006)
     }
 
@@ -117,7 +117,7 @@ import Testing
     }
 
     @Test mutating func `are new again after steps with different contents ran at once`() throws {
-        try mount.run(old("a=1"), .killed)
+        try mount.run(old("a=1"), outcome: .killed)
         try mount.run(old("a=2"), beside: .otherSources)
         #expect(try mount.run(old("a=2")) == "a" && mount.shown["a"]?.seconds == 1_016)
     }
