@@ -22,15 +22,22 @@ def output_of(*words):
     return subprocess.check_output(words, text=True).strip()
 
 
-def layer(programs, files=()):
-    """The programs with their shared libraries, and further files or directories. /lib is a link to /usr/lib."""
+def files_below(directory, but='^$'):
+    """Follows links, and leaves out the dangling ones and the paths that match `but`."""
+    paths = (f'{parent}/{name}' for parent, _, names in os.walk(directory, followlinks=True) for name in names)
+    return [path for path in paths if os.path.exists(path) and not re.search(but, path)]
+
+
+def layer(programs, files=(), prefix='/usr/local'):
+    """The programs with their shared libraries, and further files or directories. /lib is a link to /usr/lib, and what the
+    host has in `prefix` goes to /usr/local."""
     libraries = re.findall(r'\s(/\S+) \(0x', output_of('ldd', *programs))
     data = BytesIO()
     with tarfile.open(fileobj=data, mode='w', dereference=True) as archive:
         archive.addfile(link('lib', 'usr/lib')[0])
         paths = {re.sub('^/lib/', '/usr/lib/', os.path.normpath(path)): path for path in [*programs, *libraries, *files]}
         for name, path in sorted(paths.items()):
-            archive.add(path, name)
+            archive.add(path, re.sub(f'^{re.escape(prefix)}/', '/usr/local/', name))
     return data.getvalue()
 
 

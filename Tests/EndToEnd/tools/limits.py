@@ -1,0 +1,35 @@
+"""How much work an event may take: BuildKit's counts, which benchmarks/peers/real_tools.py has measured."""
+import json
+from pathlib import Path
+
+from tools.events import HISTORY
+from tools.package_server import MEASURES
+
+# Tool → tree → event → the count of each of MEASURES, and whether the images were right.
+FILE = Path(__file__).with_name('buildkit_counts.json')
+
+
+def recorded():
+    return json.loads(FILE.read_bytes())
+
+
+def record(counts):
+    """Writes one line for each event."""
+    def text(value, indent):
+        if 'is_right' in value:
+            return json.dumps(value)
+        lines = ',\n'.join(f'{indent}  {json.dumps(key)}: {text(each, indent + "  ")}' for key, each in value.items())
+        return f'{{\n{lines}\n{indent}}}'
+
+    FILE.write_text(text(counts, '') + '\n')
+
+
+def limits(trees, setting, event):
+    """Measure → its limit. `trees` are BuildKit's counts for one tool.
+
+    `weft build` reads a commit and not the tree, so it is always compared with a fresh checkout. Where BuildKit's image is wrong,
+    it has skipped work that a right one needs: each job may then do what BuildKit does for an edit in a fresh checkout.
+    """
+    counts = trees['fresh' if setting.way == 'werf' else setting.tree][event]
+    jobs = 0 if counts['is_right'] else len(HISTORY[event].commits)
+    return {measure: max(counts[measure], jobs * trees['fresh']['revert'][measure]) for measure in MEASURES}
