@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Counts the work of real package managers and compilers with cache mounts: weft beside BuildKit, with the same Dockerfiles.
 
-    sudo benchmarks/peers/real_tools.py --buildkitd PATH [--tools NAME…] [--only ENGINE] [--record]
+    sudo benchmarks/peers/real_tools.py (--buildkitd PATH [--record] | --only weft) [--tools NAME…]
 
 Both engines play the history of the test Tests/EndToEnd/tools through buildx, on one host: once from fresh checkouts, and once
 in a kept tree. Steps report to the server from which they get their packages, and it counts the RUN steps, the downloaded
@@ -9,7 +9,7 @@ packages and the compiler calls. An image is wrong if its program does not print
 timed, so several histories run at once, each with its own store, registry and network namespace.
 
 The test's limits are BuildKit's counts in Tests/EndToEnd/tools/buildkit_counts.json. The run fails if it measures others;
---record writes them there.
+--record writes them there. With `--only weft` the table shows those.
 Needs root, runc, qemu-user-static, docker-buildx on the PATH, and the programs that this command installs:
 cluster-config/test end-to-end tools/
 """
@@ -114,7 +114,8 @@ def main() -> None:
     report: dict[str, Any] = {
         'machine': rounds.machine(tempfile.gettempdir(), load), 'rounds': 1, 'counts': counts,
         'versions': {engine: rounds.first_line([program, '--version']) for engine, program in programs.items()}}
-    rounds.write(options, report, rounds.heading(report) + table(counts, options.tools))
+    shown = counts if 'BuildKit' in programs else counts | {'BuildKit, as recorded': limits.recorded()}
+    rounds.write(options, report, rounds.heading(report) + table(shown, options.tools))
     if options.record:
         limits.record(limits.recorded() | counts.get('BuildKit', {}))
     if sum(len(trees) for tools in counts.values() for trees in tools.values()) < len(programs) * len(options.tools) * len(TREES):

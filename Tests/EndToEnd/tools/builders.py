@@ -14,7 +14,7 @@ from support.image_contents import ImageReader
 from world import busybox, image, werf
 
 from tools.package_server import PackageServer
-from tools.recipe import reporting_layer
+from tools.recipe import common_layer
 
 Setting = collections.namedtuple('Setting', 'way place tree')
 WAYS, PLACES, TREES = ('docker', 'buildx', 'werf'), ('host', 'mesh'), ('fresh', 'kept')
@@ -25,7 +25,7 @@ HOST_NETWORK = [{'name': 'default', 'network': 'host', 'publish': ['**']}]
 
 def base_images(recipe):
     """A word of the Dockerfile → the image that it stands for."""
-    layers = {'BASE': [shell_layer(busybox()), reporting_layer(), *recipe.layers()], **recipe.other_images()}
+    layers = {'BASE': [shell_layer(busybox()), common_layer(), *recipe.layers()], **recipe.other_images()}
     return {word: HandMade(each, {'Env': ['PATH=/usr/bin:/bin']}) for word, each in layers.items()}
 
 

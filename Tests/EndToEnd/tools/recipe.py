@@ -61,8 +61,10 @@ def scripts(texts):
     return [entry(f'usr/bin/{name}', f'#!/bin/sh\n{text}\n'.encode(), 0o755) for name, text in texts.items()]
 
 
-def reporting_layer():
-    return tar([folder('out'), folder('root'), *[link(f'bin/{name}', 'busybox') for name in APPLETS.split()], *scripts(SCRIPTS)])
+def common_layer():
+    """Tools keep their caches in root's home, which must be /root for the mounts to hold them."""
+    return tar([folder('out'), folder('root'), entry('etc/passwd', b'root:x:0:0:root:/root:/bin/sh\n'),
+                *[link(f'bin/{name}', 'busybox') for name in APPLETS.split()], *scripts(SCRIPTS)])
 
 
 def conda_prefix(name):

@@ -73,8 +73,16 @@ def check_history(world, recipe, bases, setting, clean_images):
     return faults
 
 
+def check_mounts_save_work(tool):
+    """If the tool kept its cache outside of the mounts, any builder would be within the limits."""
+    events = recorded()[tool]['kept']
+    warm, cold = (events[event]['downloads'] + events[event]['compiles'] for event in ('lock file', 'cold'))
+    assert warm < cold, f'with BuildKit, the mounts of {tool} save nothing'
+
+
 def tool_test(index, recipe):
     def test(parent):
+        check_mounts_save_work(recipe.name)
         bases, clean_images, faults = base_images(recipe), {}, []
         for setting in chosen_settings(index):
             world = World(parent.program, parent.random.random())
