@@ -13,7 +13,8 @@ MOUNTS = '--mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=c
 # Name, version and dependency. apt records in /var/lib/apt which packages came as dependencies.
 PACKAGES = [*(('library', version, 'helper') for version in LIBRARY_VERSIONS), ('helper', 1, None),
             ('checker', 1, 'checker-data'), ('checker-data', 1, None)]
-DIRECTORIES = 'etc/apt/apt.conf.d etc/apt/preferences.d var/lib/dpkg/info var/lib/dpkg/updates var/log/apt'
+DIRECTORIES = ('etc/apt/apt.conf.d', 'etc/apt/preferences.d', 'var/cache/apt', 'var/lib/apt', 'var/lib/dpkg/info',
+               'var/lib/dpkg/updates', 'var/log/apt')
 PROGRAMS = ('/usr/bin/apt-get', '/usr/lib/apt/methods/http', '/usr/lib/apt/methods/store', '/usr/bin/dpkg', '/usr/bin/dpkg-deb',
             '/usr/bin/dpkg-split', '/usr/bin/tar', '/usr/bin/diff')
 
@@ -49,7 +50,7 @@ RUN {MOUNTS} apt-get update && apt-get install -y --no-install-recommends checke
         # dpkg refuses to start without these two programs, and calls neither.
         unused = [link('usr/sbin/ldconfig', '/bin/true'), link('usr/sbin/start-stop-daemon', '/bin/true')]
         return [layer(installed(*PROGRAMS), [f'/usr/share/dpkg/{name}table' for name in ('abi', 'cpu', 'os', 'tuple')]),
-                tar([*map(folder, DIRECTORIES.split()), entry('var/lib/dpkg/status'), *unused,
+                tar([*map(folder, DIRECTORIES), entry('var/lib/dpkg/status'), *unused,
                      entry('etc/apt/sources.list', f'deb [trusted=yes] {URL} ./\n'.encode())])]
 
     def pages(self):

@@ -87,6 +87,10 @@ class DeclaredInputs(Make):
     def arguments(self, commit):
         return {'WEFT_DECLARED_INPUTS': '**/*.c'}
 
+    def compared_tree(self, setting, event):
+        """A change of declared files costs what it does in a kept tree, and any other what it does in a fresh checkout."""
+        return 'fresh' if event in ('lock file', 'removed file') else 'kept'
+
 
 class Ccache(Make):
     """The compiler, which ccache knows by its size and time, is installed above the base. Each commit has its own argument."""
@@ -98,7 +102,7 @@ ENV CC="ccache counted-cc" CCACHE_DIR=/root/.cache/ccache
 WORKDIR /src
 COPY . .
 ARG COMMIT
-RUN --mount=type=cache,target=/root/.cache/ccache mkdir /build && make install && {RUN_PROGRAM} && echo $COMMIT >/out/commit
+RUN --mount=type=cache,target=/root/.cache/ccache make install && {RUN_PROGRAM} && echo $COMMIT >/out/commit
 ''' + image_of('build')
 
     def layers(self):

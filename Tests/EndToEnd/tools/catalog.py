@@ -1,4 +1,4 @@
-"""All recipes. CI plays two neighbours, so one that takes long stands between two that do not."""
+"""All recipes. CI plays two neighbours, so those that take longest are not next to each other."""
 from tools.apt_recipe import Apt
 from tools.c_recipes import Ccache, CMake, DeclaredInputs, Make
 from tools.cargo_recipes import Cargo, DummyMain
@@ -8,4 +8,4 @@ from tools.npm_recipe import Npm
 from tools.python_recipes import Pip, Uv
 
 RECIPES = {recipe.name: recipe() for recipe in (
-    Uv, Go, Make, Maven, Ccache, Cargo, Npm, CMake, Pip, DeclaredInputs, DummyMain, Apt, Services)}
+    Uv, Go, Make, Cargo, Ccache, Npm, CMake, Pip, DeclaredInputs, DummyMain, Apt, Services, Maven)}

@@ -61,12 +61,12 @@ RUN {MOUNTS} go build -o /out/program . && /out/program 2>/out/result
     main_directories = ('.',)
 
     def layers(self):
-        """Of the standard library, the image has the sources that `go vet` loads, and Debian's archives of the runtime."""
+        """Of the standard library, the image has the sources that `go vet` loads, and the archives that it would compile."""
         root, tools = output_of(*installed(GO), 'env', 'GOROOT', 'GOTOOLDIR').split()
         files = [f'{root}/VERSION', f'{root}/pkg/include', *(f'{tools}/{name}' for name in ('asm', 'compile', 'link', 'vet'))]
         for name in output_of(GO, 'list', '-deps', 'testing/internal/testdeps', 'testing').split():
             files += filter(os.path.isfile, glob.glob(f'{root}/src/{name}/*'))
-        for name in output_of(GO, 'list', '-deps', 'runtime').split():
+        for name in output_of(GO, 'list', '-deps', 'fmt').split():
             files += glob.glob(f'{root}/pkg/linux_*/{name}.a')
         return [layer([f'{root}/bin/go'], files), tar(scripts({'counted': COUNTED, 'go': f'exec {root}/bin/go "$@"'}))]
 

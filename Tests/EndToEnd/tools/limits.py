@@ -24,13 +24,12 @@ def record(counts):
     FILE.write_text(text(counts, '') + '\n')
 
 
-def limits(trees, setting, event):
+def limits(trees, tree, event):
     """Measure → its limit. `trees` are BuildKit's counts for one tool.
 
-    A kept tree has the limits of a fresh checkout where its times tell weft nothing: `weft build` reads a commit and not the
-    tree, and no time shows a removal. Where BuildKit's image is wrong, it has skipped work that a right one needs: each job may
-    then do what BuildKit does for an edit in a fresh checkout.
+    Where BuildKit's image is wrong, it has skipped work that a right one needs. Each job may then do what BuildKit does for the
+    revert, which edits one file, in a fresh checkout.
     """
-    counts = trees['fresh' if setting.way == 'werf' or event == 'removed file' else setting.tree][event]
+    counts = trees[tree][event]
     jobs = 0 if counts['is_right'] else len(HISTORY[event].commits)
     return {measure: max(counts[measure], jobs * trees['fresh']['revert'][measure]) for measure in MEASURES}

@@ -53,6 +53,8 @@ def library_jar(version):
 
 class Maven(Recipe):
     name, held = 'maven', 'mvn'
+    # Its builds take minutes in all.
+    is_in_ci = False
     dockerfile = '''FROM BASE AS build
 ENV MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 WORKDIR /app

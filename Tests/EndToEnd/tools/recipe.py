@@ -26,6 +26,7 @@ class Recipe:
     targets = ('app',)
     data_directory = 'data'
     varying = '^$'
+    is_in_ci = True
 
     def layers(self):
         """The base's layers above busybox."""
@@ -45,6 +46,11 @@ class Recipe:
     def arguments(self, commit):
         return {}
 
+    def compared_tree(self, setting, event):
+        """The tree whose counts with BuildKit are the limits. `weft build` reads a commit and not the tree, and no time shows
+        that a file was removed: weft may treat both as a fresh checkout."""
+        return 'fresh' if setting.way == 'werf' or event == 'removed file' else setting.tree
+
     def files(self, commit):
         data = {f'{self.data_directory}/{number}.txt': f'{number}\n' for number in range(DATA_FILES)}
         return {'.dockerignore': '.git\n', **data, **self.sources(commit)}
@@ -63,7 +69,7 @@ def scripts(texts):
 
 def common_layer():
     """Tools keep their caches in root's home, which must be /root for the mounts to hold them."""
-    return tar([folder('out'), folder('root'), entry('etc/passwd', b'root:x:0:0:root:/root:/bin/sh\n'),
+    return tar([*map(folder, ['build', 'out', 'root']), entry('etc/passwd', b'root:x:0:0:root:/root:/bin/sh\n'),
                 *[link(f'bin/{name}', 'busybox') for name in APPLETS.split()], *scripts(SCRIPTS)])
 
 

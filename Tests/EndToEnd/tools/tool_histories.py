@@ -10,19 +10,19 @@ from world import World
 
 from tools.builders import SETTINGS, Builder, base_images
 from tools.catalog import RECIPES
-from tools.events import HISTORY
 from tools.known_excess import known_excess
 from tools.limits import limits, recorded
 from tools.play import Play, wrong_outputs
 
-TOOLS_IN_CI = 2
 SEED = seeds(1)[0]
+CANDIDATES = [recipe for recipe in RECIPES.values() if recipe.is_in_ci]
+IN_CI = [CANDIDATES[(SEED + offset) % len(CANDIDATES)] for offset in range(2)]
 
 
 def chosen_settings(index):
     """The seed gives each tool one. $WEFT_TOOL_SETTINGS chooses all that have its words, such as `buildx,mesh`, or `all`."""
     if not (text := os.environ.get('WEFT_TOOL_SETTINGS')):
-        return [SETTINGS[(SEED // len(RECIPES) + index) % len(SETTINGS)]]
+        return [SETTINGS[(SEED // len(CANDIDATES) + index) % len(SETTINGS)]]
     settings = [setting for setting in SETTINGS if set(text.split(',')) <= {'all', *setting}]
     assert settings, f'WEFT_TOOL_SETTINGS={text} matches none of {SETTINGS}'
     return settings
@@ -45,18 +45,21 @@ def image_faults(builder, images, clean_images):
     return faults
 
 
-def work_faults(tool, setting, event, work):
-    faults, trees = [], recorded()[tool]
-    for measure, limit in limits(trees, setting, event).items():
-        names, excess = work[measure], known_excess(tool, event, measure)
-        if excess and excess.is_certain and len(names) <= limit:
-            faults.append(f'{len(names)} {measure} are within the limit: correct this entry of known_excess.py: {excess}')
+def work_faults(recipe, setting, event, work):
+    faults, trees = [], recorded()[recipe.name]
+    for measure, limit in limits(trees, recipe.compared_tree(setting, event), event).items():
+        names, excess = work[measure], known_excess(recipe.name, event, measure)
+        cold = trees['fresh']['cold'][measure]
+        if excess and not excess.is_certain:
+            continue
         if excess:
-            limit += len(HISTORY[event].commits) * trees['fresh']['cold'][measure]
+            if len(names) <= limit:
+                faults.append(f'{len(names)} {measure} are within the limit: correct this entry of known_excess.py: {excess}')
+            limit += cold
         if len(names) > limit:
             faults.append(f'{len(names)} {measure}, with a limit of {limit}: {names}')
         # A cold build can save nothing, so a lower count means that work goes unreported.
-        if event == 'cold' and len(names) < trees['fresh']['cold'][measure] and measure != 'downloads':
+        if event == 'cold' and len(names) < cold:
             faults.append(f'only {len(names)} {measure} were counted: {names}')
     return faults
 
@@ -64,7 +67,7 @@ def work_faults(tool, setting, event, work):
 def check_history(world, recipe, bases, setting, clean_images):
     builder, faults, counts = Builder(world, recipe, bases, setting), [], []
     for event, outcome in Play(builder).events():
-        found = image_faults(builder, outcome.images, clean_images) + work_faults(recipe.name, setting, event, outcome.work)
+        found = image_faults(builder, outcome.images, clean_images) + work_faults(recipe, setting, event, outcome.work)
         faults += [f'{event}: {fault}' for fault in found]
         counts.append(f'{event} {"/".join(str(len(names)) for names in outcome.work.values())}')
     print(f'{recipe.name} ({",".join(setting)}), steps/downloads/compiles: {", ".join(counts)}', flush=True)
@@ -95,7 +98,7 @@ def tool_test(index, recipe):
             faults += [f'WEFT_TOOL_SETTINGS={",".join(setting)}', *found] if found else []
         assert not faults, '\n'.join(faults)
 
-    if (index - SEED) % len(RECIPES) < TOOLS_IN_CI:
+    if recipe in IN_CI:
         return test
     test.is_in_shares = False
     return slow(test)
