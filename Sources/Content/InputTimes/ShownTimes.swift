@@ -45,7 +45,7 @@ package struct ShownTimes: Equatable, Sendable {
         }
         order(renewed, of: tree)
         joinHardLinks(of: tree)
-        let latest = times.lazy.filter { $0 > now && $0.seconds <= now.seconds + 1 }.max()
+        let latest = times.filter { $0 > now && $0.seconds <= now.seconds + 1 }.max()
         wait = latest.map { $0.unixNanoseconds - now.unixNanoseconds } ?? 0
     }
 

@@ -41,8 +41,8 @@ struct StepRuns: Equatable, Sendable {
     /// Zero for a step that is not recorded.
     func bit(of step: InputStep) -> UInt64 { index(of: step).map { 1 << $0 } ?? 0 }
 
-    private func runs(in steps: UInt64) -> some Sequence<Run> {
-        runs.indices.lazy.filter { steps & 1 << $0 != 0 }.map { runs[$0] }
+    private func runs(in steps: UInt64) -> [Run] {
+        runs.indices.filter { steps & 1 << $0 != 0 }.map { runs[$0] }
     }
 
     /// Returns the time until which these steps may have written outputs.

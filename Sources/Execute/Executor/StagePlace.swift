@@ -109,7 +109,7 @@ final class StagePlace: Sendable {
 
     /// Returns the layers whose files are in a directory of `lowerPaths`.
     func layers(at lower: FilePath) -> [BlobDigest] {
-        layers.withLock { $0.lazy.compactMap { $0.layers(at: lower) }.first } ?? []
+        layers.withLock { $0.compactMap { $0.layers(at: lower) }.first } ?? []
     }
 
     /// Returns a lower directory with other times for some of its files, which stays until the stage ends. Returns nil

@@ -45,21 +45,8 @@ extension DockerfileLowering {
             scriptName: executable?.name)
         work.hostname = builtIns.hostname
         work.ulimits = recipe.image.docker?.resources.ulimits ?? []
-        if case let caches = Set(mounts.compactMap(\.cacheID)), !caches.isEmpty {
-            work.declaredInputs = try builtIns.declaredInputs(
-                walk.scope.environment, place: located.location.description)
-            work.stableName = stableName(ofStepWith: caches, walk)
-        }
         let words = (recipe.image.docker == nil ? [] : walk.scope.historyWords) + arguments
         return Built(work: .run(work), sources: sources, history: "RUN " + words.joined(separator: " "))
-    }
-
-    /// The name has the image, the Dockerfile stage, and the number of that stage's earlier steps with one of the caches. It
-    /// leaves out the directory of a Docker build, which may differ from job to job.
-    private func stableName(ofStepWith caches: Set<String>, _ walk: Walk) -> String {
-        let image = recipe.image.docker.map { $0.repositoryName ?? "" } ?? recipe.image.name
-        let earlier = walk.caches.count { !$0.isDisjoint(with: caches) }
-        return "\(image) \(recipe.dockerfile.stages[walk.index].name ?? String(walk.index)) \(earlier)"
     }
 
     private func checkRun(_ run: RunInstruction, _ located: LocatedInstruction) throws(StagingError) {

@@ -41,10 +41,24 @@ extension DockerfileLowering {
         var previous: StageIndex?
         var instructionCount = 0
         var hasStages = false
-        /// The cache IDs of each earlier step of the stage that has cache mounts.
-        var caches: [Set<String>] = []
         /// Changes of the configuration from the base or an ARG, which the next stage applies.
         var pending: [ConfigChange]
+        var cacheSteps = CacheMountSteps()
+
+        /// Counts a lowered instruction, and completes its work if that has cache mounts.
+        mutating func count(
+            _ instruction: Instruction, _ work: inout StageWork, at place: SourceLocation,
+            in lowering: DockerfileLowering
+        ) throws(StagingError) {
+            instructionCount += 1
+            steps.count(instruction)
+            guard case .run(var run) = work, let name = cacheSteps.add(run, in: index, of: lowering.recipe) else {
+                return
+            }
+            run.stableName = name
+            run.declaredInputs = try lowering.builtIns.declaredInputs(scope.environment, place: place.description)
+            work = .run(run)
+        }
 
         mutating func takePending() -> [ConfigChange] {
             defer { pending = [] }
@@ -181,9 +195,7 @@ extension DockerfileLowering {
         var made = try make(expanded, located, &walk)
         made.isRevised = Revision.affects(
             expanded, user: walk.scope.config.user, hostname: builtIns.hostname, scope: walk.scope)
-        walk.instructionCount += 1
-        walk.steps.count(expanded)
-        if case let caches = Set(made.work.mounts.compactMap(\.cacheID)), !caches.isEmpty { walk.caches.append(caches) }
+        try walk.count(expanded, &made.work, at: located.location, in: self)
         try append(made, located, names, &walk)
     }
 }

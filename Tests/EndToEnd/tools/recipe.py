@@ -47,9 +47,9 @@ class Recipe:
         return {}
 
     def compared_tree(self, setting, event):
-        """The tree whose counts with BuildKit are the limits. `weft build` reads a commit and not the tree, and no time shows
-        that a file was removed: weft may treat both as a fresh checkout."""
-        return 'fresh' if setting.way == 'werf' or event == 'removed file' else setting.tree
+        """The tree whose counts with BuildKit are the limits. No time shows that a file was removed, so weft may treat that as
+        a fresh checkout."""
+        return 'fresh' if event == 'removed file' else setting.tree
 
     def files(self, commit):
         data = {f'{self.data_directory}/{number}.txt': f'{number}\n' for number in range(DATA_FILES)}

@@ -11,7 +11,7 @@ extension LayerOrigins {
         let image = machine.images[index.image]
         for top in image.stages[index.number].inputs {
             let chain = image.chain(upTo: top)
-            let hasBase = !machine.isOnImageOfBuild(chain[0])
+            let hasBase = !Self.isImageOfBuild(chain[0], in: machine)
             var below: BlobDigest?
             for stage in chain {
                 let published = image.states[stage.number].published?.layers
@@ -29,14 +29,13 @@ extension LayerOrigins {
             }
         }
     }
-}
 
-extension BuildMachine {
     /// Whether the lowest stage of a chain stands for another image of the build, whose layers may hold sources.
-    fileprivate func isOnImageOfBuild(_ root: StageIndex) -> Bool {
+    private static func isImageOfBuild(_ root: StageIndex, in machine: BuildMachine) -> Bool {
+        let images = machine.images
         let stage = images[root.image].stages[root.number]
         guard case .base(let base) = stage.work else { return stage.deferredBase != nil }
-        return unpublishedContent(of: root) != nil
+        return machine.unpublishedContent(of: root) != nil
             || images[root.image].target.needs.contains {
                 images[$0].published?.facts.imageID == base.manifest.config.digest
             }
