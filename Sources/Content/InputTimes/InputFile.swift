@@ -1,5 +1,5 @@
 // Describes one entry of a layer or a build context.
-import Digests
+package import Digests
 import GoCompat
 package import Linux
 
@@ -18,7 +18,7 @@ package struct InputFile: Equatable, Sendable {
     /// Relative, and never empty except for a file that is mounted by itself.
     package var path: [UInt8]
     package let kind: Kind
-    /// A hash of all that a step can see of it, except its times.
+    /// A hash of its kind, its bytes and its permissions.
     package let content: UInt64
     package let modified: FileTime
     /// Equal for the names of one file in one layer; 0 for a file with one name.
@@ -31,13 +31,19 @@ package struct InputFile: Equatable, Sendable {
         self.modified = modified
     }
 
-    /// Gives a listed layer and an unpacked one the same `content` for the same file.
+    /// A file has the same `content` in a bind mount, a listed layer and an unpacked one. Its owner does not count, since one
+    /// step often mounts a lock file that `COPY --chown` then brings for the next.
     ///
     /// - Parameter digest: that of a file's bytes or a link's target.
-    static func content(_ digest: BlobDigest?, _ kind: Kind, permissions: UInt32, owner: FileOwner) -> UInt64 {
-        guard kind == .file || kind == .symbolicLink else { return 1 }
-        let metadata = [UInt32(kind.rawValue), permissions, owner.uid, owner.gid]
-        return metadata.reduce(UInt64(leading: digest?.rawBytes ?? [])) { Mixing.spread($0 &+ UInt64($1)) }
+    package init(path: [UInt8], kind: Kind, digest: BlobDigest?, permissions: UInt32, modified: FileTime) {
+        let bytes = UInt64(leading: digest?.rawBytes ?? [])
+        let content: UInt64 =
+            switch kind {
+            case .file: Mixing.spread(bytes &+ UInt64(permissions))
+            case .symbolicLink: ~bytes
+            case .directory, .opaqueDirectory, .whiteout: 1
+            }
+        self.init(path: path, kind: kind, content: content, modified: modified)
     }
 
     package var isDirectory: Bool { kind == .directory || kind == .opaqueDirectory }

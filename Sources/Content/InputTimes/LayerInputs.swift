@@ -20,8 +20,7 @@ package struct LayerInputs: Equatable, Sendable {
                 case .link: .symbolicLink
                 }
             return InputFile(
-                path: entry.path, kind: kind,
-                content: InputFile.content(entry.content, kind, permissions: entry.permissions, owner: entry.owner),
+                path: entry.path, kind: kind, digest: entry.content, permissions: entry.permissions,
                 modified: FileTime(seconds: entry.seconds))
         }
     }
@@ -32,11 +31,9 @@ package struct LayerInputs: Equatable, Sendable {
         try TreeWalk.run(layer) { entry in
             guard entry.path.isWithin(part) || part.isWithin(entry.path) else { return false }
             let status = entry.status
-            let kind = try Self.kind(of: entry)
-            let content = InputFile.content(
-                try Self.digest(of: entry, buffer), kind, permissions: status.permissions,
-                owner: FileOwner(uid: status.owner, gid: status.group))
-            var file = InputFile(path: entry.path, kind: kind, content: content, modified: status.modified)
+            var file = InputFile(
+                path: entry.path, kind: try Self.kind(of: entry), digest: try Self.digest(of: entry, buffer),
+                permissions: status.permissions, modified: status.modified)
             if status.linkCount > 1, !file.isDirectory { file.inode = status.identity.inode }
             files.append(file)
             return true

@@ -36,7 +36,7 @@ struct BindSource {
             isOverlay = !stage.lower.isEmpty
         } else if let key = source.key(of: [PathText.relative(path)]) {
             let context = BoundContext(
-                tree: try runner.inputs.snapshot(of: order.stage, key).tree, place: place,
+                snapshot: try runner.inputs.snapshot(of: order.stage, key), place: place,
                 mirrors: order.mayReuseFiles ? TreeMirrors(of: runner.store.layers) : nil,
                 group: [runner.scope.mountPartition] + key.encoded)
             self.context = context
@@ -50,8 +50,8 @@ struct BindSource {
     func add(to sources: inout StepSources, as mount: Int) throws {
         let real = Array(try root.hostPath(of: path).utf8.dropFirst(root.hostPath(of: "/").utf8.count + 1))
         if let context {
-            sources.add(
-                context: context.tree.manifest, in: lower[0], at: real, as: target, mount: mount,
+            try sources.add(
+                context: context.snapshot, in: lower[0], at: real, as: target, mount: mount,
                 retime: context.retimed)
         } else if isOverlay {
             try sources.add(stage: lower, at: real, as: target, mount: mount)
@@ -100,17 +100,17 @@ struct BindSource {
 /// `BoundContext` puts the files of a context into a directory. It reuses a mirror in the store where the request
 /// allows that.
 private struct BoundContext {
-    let tree: WritableTree
+    let snapshot: ContextSnapshot
     let place: StagePlace
     /// Nil if the step is to be built from nothing.
     let mirrors: TreeMirrors?
     let group: [String]
 
     /// Other steps may read the same directory, so nothing may write to it. It stays until the stage ends.
-    func directory() throws -> String { try directory(of: tree) }
+    func directory() throws -> String { try directory(of: snapshot.tree) }
 
     func retimed(to times: [[UInt8]: FileTime]) throws -> String? {
-        mirrors == nil ? nil : try directory(of: tree.retimed(to: times))
+        mirrors == nil ? nil : try directory(of: snapshot.tree.retimed(to: times))
     }
 
     private func directory(of tree: WritableTree) throws -> String {

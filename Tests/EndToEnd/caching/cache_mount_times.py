@@ -284,6 +284,20 @@ def test_a_step_sees_the_times_that_the_image_has(world):
         assert image['/seen'].data == image['/own'].data, text
 
 
+def test_a_file_that_is_mounted_and_then_copied_has_not_changed(world):
+    """The guides of uv, pip and npm mount the lock file for one step, and copy it with the sources for the next."""
+    builder = Builder(world)
+    times = 'stat -c %Y /src/*'
+    for count, flag in (1, ''), (300, '--chown=7:8 '):
+        directory = builder.directory(
+            f'{RUN} --mount=source=src/lock,target=/src/lock --mount=source=src/links,target=/src/links touch /kept/package\n'
+            f'COPY {flag}src /src\n{RUN} {times} > /seen\nRUN {times} > /own\n',
+            {'src/lock': 'lock', 'src/links/file': '', **{f'src/{number}': '' for number in range(count)}})
+        os.symlink('file', directory.path('src/links/link'))
+        run, image = build(builder.with_empty_store(), directory)
+        assert not causes(run) and image['/seen'].data == image['/own'].data, run
+
+
 def test_every_kind_of_werf_image_follows_the_rule(world):
     """All files have one old time. `derived` compiles the sources of another image, and a commit alone makes nothing new."""
     builder = Builder(world)

@@ -1,10 +1,10 @@
 // Shows the input files of a step with cache mounts with other times (MeshInternals.md#file-times).
 import BlobStore
 import Digests
+import Fetching
 import InputTimes
 import Layers
 import Linux
-import Mirroring
 import Sandbox
 import Stages
 import SystemPackage
@@ -51,15 +51,19 @@ struct StepSources {
     }
 
     mutating func add(
-        context: TreeManifest, in directory: String, at path: [UInt8], as target: String, mount: Int,
+        context: ContextSnapshot, in directory: String, at path: [UInt8], as target: String, mount: Int,
         retime: @escaping ([[UInt8]: FileTime]) throws -> String?
-    ) {
-        let files = context.entries.filter { !$0.path.isEmpty }.map { entry in
+    ) throws {
+        let entries = context.tree.manifest.entries
+        let digests = try context.digests()
+        // A file of `contextAddFiles` may have no digest. The others can't be matched with theirs then.
+        let hasDigests = digests.count == entries.count { $0.kind != .directory }
+        let files = entries.enumerated().filter { !$1.path.isEmpty }.map { index, entry in
             InputFile(
                 path: entry.path,
                 kind: entry.kind == .directory ? .directory : entry.kind == .link ? .symbolicLink : .file,
-                content: ShortHash.of(entry.content + Array("\(entry.kind.rawValue) \(entry.mode)".utf8)),
-                modified: entry.modified)
+                digest: hasDigests && index < digests.count ? digests[index] : BlobDigest(of: entry.content),
+                permissions: entry.mode, modified: entry.modified)
         }
         tree.add(
             [InputTree.Layer(LayerInputs(files: files), isContext: true, position: 0)], at: path, as: Self.path(target))
