@@ -93,7 +93,7 @@ package struct InputComparison: Sendable {
             let known = seen.files[entry.key]
             var limit = Limit()
             if let known, known.content != entry.file.content {
-                limit = Limit(second: seen.outdatedUntil(entry, known, for: step), cause: .changed(index))
+                limit = Limit(second: seen.runs.outdatedUntil(entry, known, for: step), cause: .changed(index))
             } else if let known, known.changedIn > last?.succeeded ?? 0 {
                 limit = Limit(second: known.outdatedUntil, cause: .earlierRun)
             }

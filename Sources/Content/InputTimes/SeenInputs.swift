@@ -4,7 +4,7 @@ import Mirroring
 import Wire
 
 /// The record has the last content of each input, and the time until which the mount may have outputs of other contents.
-package struct SeenInputs: Equatable, Sendable {
+package struct SeenInputs: Sendable {
     /// This describes the steps that are already writing to the mount.
     package enum Company: Sendable {
         case none
@@ -13,7 +13,7 @@ package struct SeenInputs: Equatable, Sendable {
         case otherSources
     }
 
-    struct File: Equatable, Sendable {
+    struct File: Sendable {
         /// Zero after steps with different contents ran at once, and for a file that no step sees any more.
         fileprivate(set) var content: UInt64
         /// The time that the last step was shown.
@@ -55,15 +55,6 @@ package struct SeenInputs: Equatable, Sendable {
         }
     }
 
-    /// Returns the time until which outputs may come from another version of the entry than the step's.
-    ///
-    /// A file that steps write may change within one build, as in a clean build. A context's file must also replace what the
-    /// same build has made from a placeholder at its path.
-    func outdatedUntil(_ entry: InputTree.Entry, _ known: File, for step: InputStep) -> Int64 {
-        let end = entry.role == .context ? runs.end(of: known.steps) : runs.end(of: known.steps, before: step)
-        return max(known.outdatedUntil, end)
-    }
-
     /// Called before the step runs: one that is killed may have written outputs too. Returns the run's number for `end`, or
     /// nil if another run of the step is under way.
     package mutating func begin(
@@ -71,7 +62,7 @@ package struct SeenInputs: Equatable, Sendable {
         beside company: Company
     ) -> Int64? {
         forget(runs.bit(of: step) | runs.surplus(for: step), unlessIn: runs.last(of: step) == nil ? InputTree() : tree)
-        let earlier = self
+        let earlier = runs
         let isAlone = runs.begin(step, on: tree.groups.map(\.hash))
         let bit = runs.bit(of: step)
         files.reserveCapacity(tree.entries.count)

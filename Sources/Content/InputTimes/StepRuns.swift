@@ -4,8 +4,8 @@ import Wire
 
 /// Each step has one bit, by which a file's record names the steps that saw it. Times are the Unix seconds of the mount's
 /// newest file, so they do not depend on the clock of the host that reads them.
-struct StepRuns: Equatable, Sendable {
-    struct Run: Equatable, Sendable {
+struct StepRuns: Sendable {
+    struct Run: Sendable {
         fileprivate let name: UInt64
         /// It is empty if the outputs may be those of several recipes.
         fileprivate(set) var recipe = InputStep.Recipe()
@@ -41,22 +41,31 @@ struct StepRuns: Equatable, Sendable {
     /// Zero for a step that is not recorded.
     func bit(of step: InputStep) -> UInt64 { index(of: step).map { 1 << $0 } ?? 0 }
 
-    private func runs(in steps: UInt64) -> [Run] {
-        runs.indices.filter { steps & 1 << $0 != 0 }.map { runs[$0] }
+    /// This is called for each changed file, so it allocates nothing.
+    private func latest(among steps: UInt64, _ time: (Run) -> Int64) -> Int64 {
+        runs.indices.reduce(Self.never) { steps & 1 << $1 == 0 ? $0 : max($0, time(runs[$1])) }
     }
 
     /// Returns the time until which these steps may have written outputs.
-    func end(of steps: UInt64) -> Int64 { runs(in: steps).map(\.end).max() ?? Self.never }
+    func end(of steps: UInt64) -> Int64 { latest(among: steps) { $0.end } }
 
     /// Leaves out what the step's own build has written for its platform: a clean build has that too.
     func end(of steps: UInt64, before step: InputStep) -> Int64 {
-        runs(in: steps).map { $0.isOfBuild(of: step) ? $0.earlierEnd : $0.end }.max() ?? Self.never
+        latest(among: steps) { $0.isOfBuild(of: step) ? $0.earlierEnd : $0.end }
+    }
+
+    /// Returns the time until which outputs may come from another version of the entry than the step's.
+    ///
+    /// A file that steps write may change within one build, as in a clean build. A context's file must also replace what the
+    /// same build has made from a placeholder at its path.
+    func outdatedUntil(_ entry: InputTree.Entry, _ known: SeenInputs.File, for step: InputStep) -> Int64 {
+        max(known.outdatedUntil, entry.role == .context ? end(of: known.steps) : end(of: known.steps, before: step))
     }
 
     /// Whether one of these steps has run for another platform since `step` last succeeded.
     func haveOtherPlatform(_ steps: UInt64, than step: InputStep) -> Bool {
         let succeeded = last(of: step)?.succeeded ?? 0
-        return runs(in: steps).contains { $0.number > succeeded && $0.recipe.platform != step.recipe.platform }
+        return latest(among: steps) { $0.recipe.platform == step.recipe.platform ? Self.never : $0.number } > succeeded
     }
 
     /// Whether a running step may write other contents to the paths of this one's outputs.
@@ -92,8 +101,8 @@ struct StepRuns: Equatable, Sendable {
             unknownUntil = max(unknownUntil, end(of: surplus))
             runs[surplus.trailingZeroBitCount] = Run(name: step.name)
         }
-        if index(of: step) == nil { runs.append(Run(name: step.name)) }
-        guard let index = index(of: step) else { return false }
+        let index = index(of: step) ?? runs.count
+        if index == runs.count { runs.append(Run(name: step.name)) }
         var run = runs[index]
         let isAlone = run.runningCount == 0
         number += 1

@@ -12,13 +12,11 @@ package enum ShortHash {
     package static func of(words: [String]) -> UInt64 { of(Array(words.joined(separator: "\0").utf8)) }
 
     /// A reader hashes many files with one buffer.
-    package struct Reader {
+    struct Reader {
         private let buffer = FileBuffer()
 
-        package init() {}
-
         /// Covers the entry's kind, owner, mode and content or target, but no time.
-        package func of(_ entry: TreeWalk.Entry) throws -> UInt64 {
+        func of(_ entry: TreeWalk.Entry) throws -> UInt64 {
             var bytes: [UInt8] =
                 switch entry.status.kind {
                 case .regular: try [0] + buffer.hash(entry.parent.openFile(entry.name)).content.rawBytes

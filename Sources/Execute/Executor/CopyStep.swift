@@ -21,7 +21,7 @@ struct CopyStep {
     func run(on below: LayersBelow) async throws -> LayerSummary? {
         let key = work.patterns.isEmpty ? nil : work.source.key(of: work.patterns)
         let context = try key.map { try runner.inputs.snapshot(of: order.stage, $0) }
-        let mayReuse = order.mayReuseFiles && !order.copiesFromStage
+        let mayReuse = order.mayReuseFiles && !order.work.copiesFromStage
         if mayReuse, let context, let layer = try await list(context, on: below) { return layer }
         let isSmall = context?.tree.manifest.entries.count ?? 0 < ListedLayerDraft.entriesMin
         try await write(context, on: below, usesOutline: mayReuse && isSmall)

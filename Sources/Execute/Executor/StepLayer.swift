@@ -47,7 +47,7 @@ struct StepLayer {
     /// Listing the copy of a stage takes about half as long again, and saves space only if further versions follow.
     private static func scan(_ upper: FilePath, of order: ExecRequest, for layers: LayerDirectory) throws -> Scanned {
         if case .copy = order.work, order.mayReuseFiles,
-            let directory = try ListedDirectory(upper, onlyIfSeenIn: order.copiesFromStage ? layers : nil)
+            let directory = try ListedDirectory(upper, onlyIfSeenIn: order.work.copiesFromStage ? layers : nil)
         {
             return .listed(directory)
         }

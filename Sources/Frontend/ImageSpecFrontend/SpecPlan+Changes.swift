@@ -7,7 +7,7 @@ import Stages
 
 extension SpecPlan {
     /// werf's Stapel builder leaves them behind.
-    private static let buildVariables = ["WERF_COMMIT_HASH", "WERF_COMMIT_TIME_HUMAN", "WERF_COMMIT_TIME_UNIX"]
+    private static let buildVariables = StapelCommands.commitVariables.variables
     private static let agentSocket = (name: "SSH_AUTH_SOCK", value: "/.werf/tmp/ssh-auth-sock")
     private static let nanosecondsPerSecond: Int64 = 1_000_000_000
 

@@ -60,15 +60,11 @@ extension ExecRequest {
 
     /// The content key without the stage that is copied from.
     private var copyKey: StageDigest? {
-        guard copiesFromStage, var origins = contentOrigins else { return nil }
+        guard work.copiesFromStage, var origins = contentOrigins else { return nil }
         origins.sources = [:]
         return try? key(by: origins, files: { _ in "" })
     }
 
     /// False where the step is to be built from nothing: with `--no-cache`, and for `--verify`, which sends no digest.
     package var mayReuseFiles: Bool { digest != nil && !ignoresCache }
-
-    package var copiesFromStage: Bool {
-        if case .copy(let copy) = work, case .stage = copy.source { true } else { false }
-    }
 }

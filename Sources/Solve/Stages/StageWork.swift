@@ -28,6 +28,10 @@ extension StageWork {
     /// Its layer does not depend on what is below it.
     package var needsNothingBelow: Bool { if case .copy(let copy) = self { copy.needsNothingBelow } else { false } }
 
+    package var copiesFromStage: Bool {
+        if case .copy(let copy) = self, case .stage = copy.source { true } else { false }
+    }
+
     /// What ADD fetches from the web for it.
     package var remoteFiles: [RemoteFile] { if case .copy(let copy) = self { copy.remoteFiles } else { [] } }
 

@@ -92,7 +92,7 @@ package struct StapelCommands: Sendable {
     }
 
     /// These change with every commit, and werf reuses a stage whatever they are.
-    private static let commitVariables = DeclaredInputs(
+    package static let commitVariables = DeclaredInputs(
         variables: ["WERF_COMMIT_HASH", "WERF_COMMIT_TIME_HUMAN", "WERF_COMMIT_TIME_UNIX"])
 
     package var language: Language

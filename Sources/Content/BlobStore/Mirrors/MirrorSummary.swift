@@ -6,7 +6,7 @@ import SystemPackage
 
 /// A summary has the digest of a mirror's version and a sample of its paths. A mirror without a summary from the
 /// current boot is invalid.
-struct MirrorSummary: Equatable {
+struct MirrorSummary {
     private static let sampleCount = 32
     private static let keyCount = 4
     private static let layerGroup = "layer"

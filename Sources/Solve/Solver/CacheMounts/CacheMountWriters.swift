@@ -88,12 +88,14 @@ struct CacheMountWriters {
             }
             return Lineage(latest: indexes(graph.latest(of: writers, cache)), all: indexes(writers.sorted()))
         }
-        guard let id = baseID(of: index) else { return Lineage() }
-        guard let need = images[index.image].target.needs.first(where: { images[$0].published?.facts.imageID == id })
-        else {
-            return Lineage(bases: [Base(id: id)])
-        }
-        return lineage(of: need, cache)
+        if let need = imageBelow(index) { return lineage(of: need, cache) }
+        return Lineage(bases: baseID(of: index).map { [Base(id: $0)] } ?? [])
+    }
+
+    /// Returns the published image of the build that the stage is built on, if its base is one.
+    func imageBelow(_ index: StageIndex) -> Int? {
+        guard let id = baseID(of: index) else { return nil }
+        return images[index.image].target.needs.first { images[$0].published?.facts.imageID == id }
     }
 
     /// An unstaged image that was a cache hit has no steps, and may be built on any image that it needs.

@@ -11,7 +11,8 @@ extension LayerOrigins {
         let image = machine.images[index.image]
         for top in image.stages[index.number].inputs {
             let chain = image.chain(upTo: top)
-            let hasBase = !Self.isImageOfBuild(chain[0], in: machine)
+            // The layers of another image of the build may hold sources.
+            let hasBase = machine.unpublishedContent(of: chain[0]) == nil && machine.cacheWriters.imageBelow(top) == nil
             var below: BlobDigest?
             for stage in chain {
                 let published = image.states[stage.number].published?.layers
@@ -28,17 +29,6 @@ extension LayerOrigins {
                 }
             }
         }
-    }
-
-    /// Whether the lowest stage of a chain stands for another image of the build, whose layers may hold sources.
-    private static func isImageOfBuild(_ root: StageIndex, in machine: BuildMachine) -> Bool {
-        let images = machine.images
-        let stage = images[root.image].stages[root.number]
-        guard case .base(let base) = stage.work else { return stage.deferredBase != nil }
-        return machine.unpublishedContent(of: root) != nil
-            || images[root.image].target.needs.contains {
-                images[$0].published?.facts.imageID == base.manifest.config.digest
-            }
     }
 }
 
@@ -62,7 +52,8 @@ extension ImageState {
             }
         }
         let collects =
-            !writers.isEmpty && writers.allSatisfy { !stages[$0.number].copiesFromStage && origin(of: $0) == .context }
+            !writers.isEmpty
+            && writers.allSatisfy { !stages[$0.number].work.copiesFromStage && origin(of: $0) == .context }
         return collects ? .context : .other
     }
 }
@@ -72,9 +63,5 @@ extension Stage {
     fileprivate var baseLayers: [BlobDigest] {
         guard case .base(let base) = work else { return [] }
         return (base.linked.map(\.base) ?? base)?.config.diffIDs ?? []
-    }
-
-    fileprivate var copiesFromStage: Bool {
-        if case .copy(let copy) = work, case .stage = copy.source { true } else { false }
     }
 }
