@@ -5,6 +5,7 @@ import subprocess
 from pathlib import Path
 
 from support.repo_cleanup_world import Shop, abandoned
+from tiers import slow
 
 BAD = 'Bogus?'
 SOURCES = Path(__file__).parents[2] / 'Sources'
@@ -75,6 +76,7 @@ class Runs:
         return None if is_refused and self.tags == before else f'{path}: {name}: exit code {done.returncode}: {error[:100]!r}'
 
 
+@slow
 def test_every_flag_that_is_no_text_refuses_a_bad_value(world):
     runs, seen, complaints = Runs(world), set(), []
     for path, arguments in runs.commands.items():

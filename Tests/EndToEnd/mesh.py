@@ -245,6 +245,7 @@ def test_a_build_into_a_registry(world):
     assert steps_run(more) == 1, f'one stage is new: {more}'
 
 
+@slow
 def test_two_clients_at_once(world):
     """What both want is made once, also for the staged image, whose stages each publishes for itself."""
     mesh = Mesh(world)

@@ -121,6 +121,7 @@ def test_a_renewed_certificate_is_shown(world):
     assert mesh['a'].is_running and mesh.status()['a']['state'] == 'alive'
 
 
+@slow
 def test_a_node_drains_and_works_again(world):
     """As an administrator says, and nobody else; all nodes hear of it."""
     mesh = listening(Mesh(world, 'ab', start=False, clients={CLIENT: 'default', 'you': 'default'}))

@@ -26,6 +26,7 @@ def findings(run):
     return [(each['ruleName'], each['location']['ranges'][0]['start']['line']) for each in json.loads(run.output)['warnings']]
 
 
+@slow
 def test_checks_warn_in_a_build_and_fail_it_on_request(world):
     built = [('FromAsCasing', 3), ('SecretsUsedInArgOrEnv', 4), ('CopyIgnoredFile', 5)]
     for builder in both_ways(world):

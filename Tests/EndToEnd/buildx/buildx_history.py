@@ -9,7 +9,7 @@ from support.blocked_steps import release_all, running
 from support.buildx_mesh_world import NetworkServer
 from support.buildx_world import both_ways, served
 from support.docker_world import NEVER, SERIALS
-from tiers import quick
+from tiers import quick, slow
 
 PROVENANCE = 'buildx.build.provenance'
 PRINT = 'RUN echo line-$((6 * 7))\n'
@@ -65,6 +65,7 @@ def test_builds_are_listed_inspected_printed_exported_and_removed(world):
     assert list(listed(buildx)) == [failed, second] and buildx.docker('buildx', 'history', 'inspect', first).code == 1
 
 
+@slow
 def test_a_running_build_is_followed_and_a_long_log_is_cut(world):
     _, buildx = served(world)
     directory = buildx.directory(f'{PRINT}RUN sleep 2086; seq 200000\n')

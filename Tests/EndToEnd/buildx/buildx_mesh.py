@@ -12,6 +12,7 @@ from support.recorded_builds import builds
 from tiers import slow
 
 
+@slow
 def test_bake_outlives_a_node_and_a_second_caller_runs_no_step(world):
     mesh = Mesh(world, 'abc')
     registry = mesh.registry()

@@ -14,9 +14,11 @@ from support.buildx_world import CREATE, Buildx, Server, served
 from support.docker_world import STAMP, Builder, WebServer
 from support.multiarch import HOST
 from support.released_world import DOCKER_RELEASES
+from tiers import slow
 from traces import areas, mounts
 
 
+@slow
 def test_buildx_closes_its_sessions_without_a_protocol_error(world):
     """Such an error costs a build one second. It is a race, which was lost in about one build of ten."""
     _, buildx = served(world)

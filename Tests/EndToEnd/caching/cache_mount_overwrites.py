@@ -67,6 +67,7 @@ def test_any_change_of_a_writers_file_runs_it_again(world):
         assert OVERWROTE in run.errors and ran(run) == 'writer', f'{command}: {run}'
 
 
+@slow
 def test_added_rewritten_and_later_files_run_no_writer_again(world):
     builder = Builder(world)
     check_commit(builder, 'ours')

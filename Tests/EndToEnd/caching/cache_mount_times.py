@@ -360,6 +360,7 @@ def test_times_move_with_a_mount_from_node_to_node(world):
     assert states(pipeline.run) != ['empty'], pipeline.run
 
 
+@slow
 def test_make_compiles_only_what_an_edit_or_a_revert_changed(world):
     check_edit_and_revert(Pipeline(Builder(world), GCC, declared=DECLARED).job)
 
@@ -504,6 +505,7 @@ def test_jobs_that_add_the_same_file_at_once_get_their_own_objects(world):
     assert [image['/program'].data for _, image in built] == [b'a', b'b']
 
 
+@slow
 def test_many_inputs_get_their_times_in_a_mirror_and_are_not_copied(world):
     def padded(texts):
         return script_sources(texts) | {f'data/{number % 9}/{number}.txt': str(number) for number in range(300)}

@@ -126,6 +126,7 @@ def test_a_fresh_checkout_changes_only_the_times_of_a_mirror(world):
         assert os.fstat(mounted.fileno()).st_mtime == os.fstat(copied.fileno()).st_mtime == sources.time
 
 
+@slow
 def test_contents_are_stored_once_whatever_the_checkout_the_parent_and_the_instruction(world):
     builder = Builder(world)
     sources = Sources(builder, '', world.random)

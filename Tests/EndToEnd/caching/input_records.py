@@ -203,6 +203,7 @@ def check_no_cache(world, **options):
     assert_variant(world.build(project, '--no-cache').report['Images']['other'], other)
 
 
+@slow
 def test_no_cache_runs_the_steps_concerned_again(world):
     check_no_cache(world)
 

@@ -25,6 +25,7 @@ def chain(builder, count):
                              {f'f{number}': f'{count} {number}\n' for number in range(count)})
 
 
+@slow
 def test_fresh_checkouts_of_several_clients_add_little_to_the_nodes(world):
     mesh = Mesh(world, 'ab')
     builder = on_nodes(world, mesh, mesh.registry())
@@ -44,6 +45,7 @@ def test_fresh_checkouts_of_several_clients_add_little_to_the_nodes(world):
         assert not list(Path(store).glob('layers/*/fs/app/1/1'))
 
 
+@slow
 def test_clients_that_start_at_once_send_their_context_once(world):
     mesh = Mesh(world, 'a')
     builder = on_nodes(world, mesh, mesh.registry())
@@ -56,6 +58,7 @@ def test_clients_that_start_at_once_send_their_context_once(world):
     assert contents(builder.image(jobs[3][1]), '/3') == {name[4:]: data for name, data in files.items()}
 
 
+@slow
 def test_a_copy_from_a_stage_adds_only_the_contents_that_changed(world):
     builder = Builder(world)
     first = 'FROM BASE AS built\nCOPY src /src\nRUN cat /src/a0 /src/a0 > /src/twice\nFROM BASE\n'
@@ -197,6 +200,7 @@ def test_load_into_containerd_does_not_count_on_an_image_that_was_pulled_again(w
     assert [path.stat().st_size > len(large) for path in sorted(daemon.glob('archive*'))] == [True, False, True]
 
 
+@slow
 def test_load_sends_only_the_layers_that_docker_lacks(world):
     builder, docker = Builder(world), Docker(world)
     world.services.append(docker)

@@ -5,7 +5,7 @@ import os
 from mesh_world import CLIENT, Mesh
 from services import wait_until
 from support.stapel_world import ALLOWED, KEPT, served, stapel
-from tiers import long
+from tiers import long, slow
 from world import image, werf
 
 COMMITS = 10
@@ -25,6 +25,7 @@ def builds(world, name):
     return found
 
 
+@slow
 def test_ten_commits_run_cold_only_once(world):
     """Each build has an empty store, and two clients take turns. The nodes have more slots than a build has steps."""
     capacity = {'slots': 8, 'memory': '1GiB', 'reserve': '1MiB'}

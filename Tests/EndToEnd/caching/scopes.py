@@ -305,6 +305,7 @@ def test_a_revocation_drops_the_steps_that_its_holder_could_influence(world):
     assert same(ann, with_key(tenants.client('bob'), mounted, None), 'plain', 'mounted') == ['plain']
 
 
+@slow
 def test_a_step_with_an_agent_is_a_hit_in_the_next_job_of_its_scope(world):
     tenants = Tenants(world).start()
     key = Path(world.path('key'))

@@ -10,8 +10,9 @@ from histories.history_shrinking import shrink
 
 SHRINK_SECONDS = 240
 EVENTS_SHOWN_MAX = 12
-# The histories of a run have the seeds from its own seed times this number on.
-HISTORIES_PER_SEED = 1000
+# The histories of a run have the seeds from its own seed times this number on. The number is odd, so that the first history
+# has the other one of ALTERNATING_SETTINGS with the next seed.
+HISTORIES_PER_SEED = 1001
 
 
 def tool(world):

@@ -13,6 +13,7 @@ from support.docker_world import NEVER, STAMP, Builder, WebServer, on_nodes
 from support.doctor_runs import run_doctor
 from support.stapel_world import stapel
 from support.tunnels import certificate
+from tiers import slow
 from world import image, werf
 
 MIRROR, REGISTRY = 'mirror.corp.test', 'registry.example.test'
@@ -185,6 +186,7 @@ def test_one_registry_is_insecure_for_an_output_a_cache_or_the_host(world):
     assert sorted(network.storage.tags('app')) == ['host', 'network', 'output']
 
 
+@slow
 def test_doctor_says_which_part_of_the_path_fails(world):
     network = ClosedNetwork(world)
     mesh, locked = network.mesh, network.mesh.registry(locked=True)
@@ -227,6 +229,7 @@ def test_doctor_says_which_part_of_the_path_fails(world):
     assert '--registry=a b' in run_doctor(world, '--registry=a b').stderr
 
 
+@slow
 def test_steps_ask_each_name_server_in_turn_and_listen_on_low_ports(world):
     network = ClosedNetwork(world)
     mesh, v6 = network.mesh, 'fd12:3456::'

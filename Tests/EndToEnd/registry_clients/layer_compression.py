@@ -9,7 +9,7 @@ from support.platform_projects import OCI_INDEX
 from support.platform_projects import project as platforms_project
 from support.thin_world import ThinClient
 from support.upload_world import Site, assert_not_stored
-from tiers import long
+from tiers import long, slow
 from world import busybox, image, need, werf
 
 TEXT = ''.join(f'line {number * number % 9973}\n' for number in range(20_000))
@@ -51,6 +51,7 @@ def test_each_setting_has_its_blob_whatever_the_store_has(world):
     assert len(digests) == 1
 
 
+@slow
 def test_stages_of_both_formats_make_an_image_that_others_run(world):
     registry = world.registry()
     project, repo = shop(world, registry, staged=True), f'--repo={registry.host}/shop'
