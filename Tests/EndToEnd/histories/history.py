@@ -10,9 +10,8 @@ from histories.history_generator import ALTERNATING_SETTINGS, generate
 from histories.history_jobs import WAYS
 from histories.history_runs import HISTORIES_PER_SEED, check_history, summary, tool
 
-# The number of tests is even, so that all seeds of a test have the same one of ALTERNATING_SETTINGS.
-STANDARD_TESTS = 1
-LONG_TESTS, LONG_HISTORIES = 25, 4
+# The number of tests is even, so that all seeds of a test have the same one of ALTERNATING_SETTINGS. All but the first are long.
+TESTS, LONG_HISTORIES = 26, 4
 # A pass says little unless a test's builds have all these counts. A test that lacks one plays spare histories.
 REQUIRED = ['cached steps', 'reused werf images', 'listed layers', 'mirrors of layers', 'mirrors', 'steps on nodes',
             'files with attributes', 'images with a kept digest', 'warm objects', 'builds with a scope', 'probes of scopes',
@@ -46,15 +45,14 @@ def check_seeds(world, seeds, count, required):
 def history_test(index, count, required):
     """Tests take turns at the seeds, so each has its own."""
     def test(world):
-        first, step = int(os.environ['WEFT_FIRST_SEED']) * HISTORIES_PER_SEED + index, STANDARD_TESTS + LONG_TESTS
-        check_seeds(world, range(first, first + (count + SPARE_HISTORIES) * step, step), count,
+        first = int(os.environ['WEFT_FIRST_SEED']) * HISTORIES_PER_SEED + index
+        check_seeds(world, range(first, first + (count + SPARE_HISTORIES) * TESTS, TESTS), count,
                     [*required, *REQUIRED_BY_SETTING[ALTERNATING_SETTINGS[first % 2]]])
     return test
 
 
-# Many tests and not one, because the runner runs them side by side and limits the time of each.
-for index in range(STANDARD_TESTS):
-    globals()[f'test_images_equal_clean_builds_{index + 1}'] = history_test(index, 1, REQUIRED)
-for index in range(LONG_TESTS):
-    globals()[f'test_images_equal_clean_builds_in_more_histories_{index + 1:02}'] = very_long(
-        history_test(STANDARD_TESTS + index, LONG_HISTORIES, REQUIRED_IN_LONG))
+test_images_equal_clean_builds_1 = history_test(0, 1, REQUIRED)
+# The long histories are many tests and not one, because the runner runs them side by side and limits the time of each.
+for index in range(1, TESTS):
+    globals()[f'test_images_equal_clean_builds_in_more_histories_{index:02}'] = very_long(
+        history_test(index, LONG_HISTORIES, REQUIRED_IN_LONG))
