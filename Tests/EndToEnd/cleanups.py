@@ -69,7 +69,7 @@ def test_what_a_running_build_needs_stays(world):
     ours = project(world, STEPS + 'RUN --mount=type=cache,target=/c echo > /c/started; until [ -e /c/go ]; do sleep 0.1; done; '
                    'cat /one /two > /all\n')
     build = world.start(ours, 'build')
-    started, = wait_until(lambda: glob.glob(world.path('store/caches/*/started')), 'the last step runs')
+    started, = wait_until(lambda: glob.glob(world.path('store/caches/*/*/started')), 'the last step runs')
     age(world.store)
     said = clean(world, '--budget=0B', '--images', '--caches')
     open(os.path.dirname(started) + '/go', 'w').close()
@@ -124,7 +124,7 @@ def test_a_node_keeps_its_store_within_its_size(world):
     waiting = ('RUN --mount=type=cache,target=/c touch /c/started; until [ -e /c/go ]; do sleep 0.2; done; '
                'echo $(stat -c %s /big) bytes are left\n')
     process = mesh.start_build(hollow(world, 'three', waiting), mesh=flags)
-    started = f'{node.store}/caches/*/started'
+    started = f'{node.store}/caches/*/*/started'
     wait_until(lambda: glob.glob(started) or process.poll() is not None, 'the step that waits', 60)
     assert process.poll() is None, finish(process)
     own = big_layers(node) - older

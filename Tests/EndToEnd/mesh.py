@@ -210,7 +210,7 @@ def test_logs_stream_while_a_stage_runs(world):
     ours = world.project({'busybox': busybox(), 'werf.yaml': werf(image('app')), 'Dockerfile': SHELL + step})
     process = mesh.start_build(ours)
     assert any('42 is said' in line for line in process.stdout), finish(process)
-    started, = glob.glob(world.path('nodes/*/caches/*/started'))
+    started, = glob.glob(world.path('nodes/*/caches/*/*/started'))
     open(os.path.dirname(started) + '/go', 'w').close()
     assert any('54 is said' in line for line in process.stdout), finish(process)
     run = finish(process)

@@ -55,7 +55,7 @@ def start_mesh(world: World, names: str) -> meshnodes.Mesh:
 def build(world: World, mesh: meshnodes.Mesh, project: Project, *via: str) -> rounds.Sample:
     words = mesh.command(project.folder, via=via, store=f'client-{time.monotonic_ns()}')
     sample: rounds.Sample = rounds.run(rounds.Command(words, environment=world.environment()), 'weft build')
-    if 'without the lost files' in sample.output + sample.errors:
+    if 'no host has the files' in sample.output + sample.errors:
         sys.exit('cache_mounts: a step lacked its data')
     return sample
 
@@ -127,7 +127,7 @@ def measure_move(program: str, options: argparse.Namespace) -> dict[tuple[str, s
             (sent, took), = re.findall(r'cache mount received .*bytes=(\d+).* took="?([\d.]+)', mesh.nodes['b'].log[before:])
             if int(sent) != directories * count * FILE_BYTES:
                 sys.exit(f'cache_mounts: {sent} bytes were sent {case}')
-            source, = glob.glob(f'{mesh.nodes["a"].store}/caches/*/')
+            source, = glob.glob(f'{mesh.nodes["a"].store}/caches/*/*/')
             found[case, 'weft'] = float(took)
             found[case, 'rsync'] = rsync(world, source, 'plain')
             found[case, 'rsync --checksum'] = rsync(world, source, 'checked', '--checksum')

@@ -98,9 +98,10 @@ package struct CacheMountHistories: Sendable {
     }
 
     package func hasCache(_ directory: BlobDigest) -> Bool {
-        (0..<CacheMountDirectory.copiesMax).contains {
-            Disk.isDirectory(path.appending(CacheMountDirectory.name(of: directory, copy: $0)))
-        }
+        Disk.isDirectory(path.appending(CacheMountDirectory.name(of: directory)))
+            || (0..<CacheMountDirectory.copiesMax).contains {
+                Disk.isDirectory(path.appending(CacheMountDirectory.name(ofCopy: $0, of: directory)))
+            }
     }
 
     /// Removes the histories of caches that are gone.

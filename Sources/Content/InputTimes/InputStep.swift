@@ -11,8 +11,6 @@ package struct InputStep: Sendable {
         package var base: UInt64 = 0
         /// The hash of each variable's value, by the hash of its name.
         var variables: [UInt64: UInt64] = [:]
-
-        package var hash: UInt64 { variables.values.reduce(command ^ base, &+) }
     }
 
     let name: UInt64

@@ -32,7 +32,7 @@ package enum RenewalCause: Equatable, Sendable {
         case .platform: "the mount was last used for another platform"
         case .base: "the base image has changed"
         case .firstRun: "other steps have used the mount, and this one has not"
-        case .overlap: "its last run overlapped with one that had other inputs"
+        case .overlap: "the mount has outputs of runs with other commands or variables"
         case .earlierRun: "they were new to an earlier run"
         }
     }

@@ -5,16 +5,8 @@ import Wire
 
 /// The record has the last content of each input, and the time until which the mount may have outputs of other contents.
 package struct SeenInputs: Sendable {
-    /// This describes the steps that are already writing to the mount.
-    package enum Company: Sendable {
-        case none
-        case sameSources
-        /// They may write outputs of their own versions after any time that is recorded now.
-        case otherSources
-    }
-
     struct File: Sendable {
-        /// Zero after steps with different contents ran at once, and for a file that no step sees any more.
+        /// Zero if the mount has outputs of several contents, and for a file that no step sees any more.
         fileprivate(set) var content: UInt64
         /// The time that the last step was shown.
         fileprivate(set) var time: FileTime
@@ -25,8 +17,6 @@ package struct SeenInputs: Sendable {
         /// The bits of the steps whose last run saw it.
         fileprivate(set) var steps: UInt64 = 0
         fileprivate(set) var isOfContext = false
-        /// It was new to the record, and its step or others have been running ever since.
-        fileprivate var isFresh = true
     }
 
     /// The record keeps files that no step sees any more until they outnumber both the others and this.
@@ -41,47 +31,31 @@ package struct SeenInputs: Sendable {
     /// - Parameter newest: the latest time in the mount, or nil if it is empty.
     package init(newest: FileTime?) { runs = StepRuns(unknownUntil: newest?.seconds ?? StepRuns.never) }
 
-    /// Called before the record is compared with a step's inputs.
-    package mutating func catchUp(newest: FileTime?, beside company: Company) {
-        runs.catchUp(newest: newest?.seconds ?? StepRuns.never, isIdle: company == .none)
-    }
+    /// Called before the record is compared with a step's inputs. It may come from a host whose clock is ahead.
+    package mutating func limit(to newest: FileTime?) { runs.limit(to: newest?.seconds ?? StepRuns.never) }
 
-    /// Whether a running step has another version of a file that the mount has no outputs of. Both would only add theirs, so
-    /// no overwrite would show that one took the other's.
-    package func hasOtherFreshFile(than tree: InputTree, of step: InputStep) -> Bool {
-        let isOtherRecipe = runs.isRunningOtherRecipe(than: step)
-        return tree.entries.contains { entry in
-            files[entry.key].map { $0.isFresh && (isOtherRecipe || $0.content != entry.file.content) } ?? false
-        }
-    }
-
-    /// Called before the step runs: one that is killed may have written outputs too. Returns the run's number for `end`, or
-    /// nil if another run of the step is under way.
+    /// Called before the step runs.
     package mutating func begin(
-        _ step: InputStep, on tree: InputTree, after comparison: InputComparison, shown times: [FileTime],
-        beside company: Company
-    ) -> Int64? {
+        _ step: InputStep, on tree: InputTree, after comparison: InputComparison, shown times: [FileTime]
+    ) {
         forget(runs.bit(of: step) | runs.surplus(for: step), unlessIn: runs.last(of: step) == nil ? InputTree() : tree)
         let earlier = runs
-        let isAlone = runs.begin(step, on: tree.groups.map(\.hash))
+        runs.begin(step, on: tree.groups.map(\.hash))
         let bit = runs.bit(of: step)
         files.reserveCapacity(tree.entries.count)
         for (index, entry) in tree.entries.enumerated() where entry.isOfContext || !entry.file.isDirectory {
-            let known = files[entry.key]
-            var file = known ?? File(content: entry.file.content, time: times[index])
+            var file = files[entry.key] ?? File(content: entry.file.content, time: times[index])
             let isChanged = file.content != entry.file.content
             let until = max(
                 comparison.limits[index].second, isChanged ? earlier.outdatedUntil(entry, file, for: step) : .min)
             if isChanged || until > file.outdatedUntil { file.changedIn = runs.number }
             file.outdatedUntil = max(file.outdatedUntil, until)
-            file.content = isChanged && company == .otherSources ? 0 : entry.file.content
+            file.content = entry.file.content
             file.time = times[index]
             file.steps |= bit
             file.isOfContext = entry.isOfContext && !entry.file.isDirectory
-            file.isFresh = !entry.file.isDirectory && (known == nil || company != .none && file.isFresh)
             files[entry.key] = file
         }
-        return isAlone ? runs.number : nil
     }
 
     /// Takes a step's bit from the files that it no longer sees. Their outputs may still be in the mount.
@@ -101,21 +75,43 @@ package struct SeenInputs: Sendable {
         }
     }
 
-    /// - Parameters:
-    ///   - newest: the latest time in the mount after the run.
-    ///   - succeeded: what `begin` has returned, if the run has succeeded.
-    package mutating func end(_ step: InputStep, newest: FileTime?, succeeded: Int64?) {
-        runs.end(step, newest: newest?.seconds ?? StepRuns.never, succeeded: succeeded)
+    /// - Parameter newest: the latest time in the mount after the run.
+    package mutating func end(_ step: InputStep, newest: FileTime?, hasSucceeded: Bool) {
+        runs.end(step, newest: newest?.seconds ?? StepRuns.never, hasSucceeded: hasSucceeded)
     }
 
-    /// Called when a step may have read the half-written outputs of another.
-    package mutating func distrust() { runs.distrust() }
+    /// Called when the mount has taken files from another snapshot. From then on an input has changed if it differs from
+    /// what either has seen, and it must be later than the outputs of both.
+    ///
+    /// - Parameter ancestor: of both. Only the runs after it can have made those files.
+    package mutating func combine(with other: SeenInputs, since ancestor: SeenInputs?, newest: FileTime?) {
+        let end = newest?.seconds ?? StepRuns.never
+        let match = runs.combine(with: other.runs, after: ancestor?.runs.number ?? 0, newest: end)
+        var hasOtherBuiltFile = false
+        for key in Set(files.keys).union(other.files.keys) {
+            let theirs = other.files[key].flatMap { $0.steps & match.later == 0 ? nil : $0 }
+            let steps = match.own(theirs?.steps ?? 0)
+            let own = files[key]
+            guard var file = own ?? theirs, theirs != nil || file.steps & match.common != 0 else { continue }
+            let differs =
+                (own?.steps ?? 0) & match.common != steps || theirs.map { $0.content != file.content } == true
+            let isPending = theirs.map { $0.changedIn > other.runs.leastSucceeded(among: $0.steps & match.later) } == true
+            file.steps = (own?.steps ?? 0) | steps
+            file.isOfContext = file.isOfContext || theirs?.isOfContext == true
+            file.changedIn = differs || isPending ? runs.number : own?.changedIn ?? 0
+            if differs || isPending || own == nil { file.outdatedUntil = end }
+            if differs { file.content = 0 }
+            if differs || isPending, !file.isOfContext { hasOtherBuiltFile = true }
+            files[key] = file
+        }
+        if hasOtherBuiltFile { runs.forgetBuiltLayers() }
+    }
 }
 
 /// The encoding is `format`, the runs, and the fields of each file after its key.
 extension SeenInputs {
     /// The records of 0.4.0 begin with a count of at most 64. A mount with such a record counts as having none.
-    private static let format: UInt8 = 100
+    private static let format: UInt8 = 101
 
     package var encoded: [UInt8] {
         var bytes = [Self.format]
@@ -127,7 +123,7 @@ extension SeenInputs {
             bytes.append(signed: file.outdatedUntil)
             bytes.append(signed: file.changedIn)
             bytes.append(varint: file.steps)
-            bytes.append((file.isOfContext ? 1 : 0) | (file.isFresh ? 2 : 0))
+            bytes.append(file.isOfContext ? 1 : 0)
         }
         return bytes
     }
@@ -142,9 +138,7 @@ extension SeenInputs {
                 var file = File(
                     content: try reader.varint(), time: try reader.time(), outdatedUntil: try reader.signed(),
                     changedIn: try reader.signed(), steps: try reader.varint())
-                let flags = try reader.byte()
-                file.isOfContext = flags & 1 != 0
-                file.isFresh = flags & 2 != 0
+                file.isOfContext = try reader.byte() == 1
                 files[key] = file
             }
         } catch { return nil }

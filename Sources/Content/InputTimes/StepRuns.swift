@@ -11,16 +11,27 @@ struct StepRuns: Sendable {
         fileprivate(set) var recipe = InputStep.Recipe()
         fileprivate var build: UInt64 = 0
         fileprivate var number: Int64 = 0
-        /// The number of its last run that succeeded beside no other run of the step.
+        /// The number of its last run that succeeded.
         fileprivate(set) var succeeded: Int64 = 0
         /// `InputTree.Group.hash` of its layers.
         fileprivate(set) var layers: [UInt64] = []
         /// Those of `layers` that every run has had since one succeeded.
         fileprivate(set) var builtLayers: [UInt64] = []
-        fileprivate var runningCount: Int64 = 0
         fileprivate var end = never
         /// `end` as it was before the first run of `build`.
         fileprivate var earlierEnd = never
+    }
+
+    /// A match relates the steps of another record to those of this one.
+    struct Match {
+        /// The other record's steps that have run since the common ancestor.
+        fileprivate(set) var later: UInt64 = 0
+        /// Those of them that this record knows, by its own bits.
+        fileprivate(set) var common: UInt64 = 0
+        fileprivate var pairs: [(theirs: UInt64, own: UInt64)] = []
+
+        /// Translates the other record's bits, and leaves out the steps that are not in `common`.
+        func own(_ steps: UInt64) -> UInt64 { pairs.reduce(0) { steps & $1.theirs == 0 ? $0 : $0 | $1.own } }
     }
 
     /// This is earlier than any file, and small enough to be encoded.
@@ -68,24 +79,15 @@ struct StepRuns: Sendable {
         return latest(among: steps) { $0.recipe.platform == step.recipe.platform ? Self.never : $0.number } > succeeded
     }
 
-    /// Whether a running step may write other contents to the paths of this one's outputs.
-    func isRunningOtherRecipe(than step: InputStep) -> Bool {
-        runs.contains { run in
-            let isVersion = run.name == step.name || run.recipe.command == step.recipe.command
-            return run.runningCount > 0
-                && (run.recipe.platform != step.recipe.platform || isVersion && run.recipe != step.recipe)
-        }
-    }
+    /// Returns the earliest of the last successful runs of these steps.
+    func leastSucceeded(among steps: UInt64) -> Int64 { -latest(among: steps) { -$0.succeeded } }
 
     // MARK: Changes
 
-    /// Accounts for the runs that have not reported their end. If no step is running, they were cancelled or killed.
-    mutating func catchUp(newest: Int64, isIdle: Bool) {
+    mutating func limit(to newest: Int64) {
         for index in runs.indices {
-            // Files that were dated in the future have since been given an earlier time.
-            runs[index].end = runs[index].runningCount > 0 ? newest : min(runs[index].end, newest)
+            runs[index].end = min(runs[index].end, newest)
             runs[index].earlierEnd = min(runs[index].earlierEnd, newest)
-            if isIdle { runs[index].runningCount = 0 }
         }
     }
 
@@ -95,8 +97,7 @@ struct StepRuns: Sendable {
         return runs.indices.min { runs[$0].number < runs[$1].number }.map { 1 << $0 } ?? 0
     }
 
-    /// Returns whether no other run of the step is under way.
-    mutating func begin(_ step: InputStep, on layers: [UInt64]) -> Bool {
+    mutating func begin(_ step: InputStep, on layers: [UInt64]) {
         if case let surplus = surplus(for: step), surplus != 0 {
             unknownUntil = max(unknownUntil, end(of: surplus))
             runs[surplus.trailingZeroBitCount] = Run(name: step.name)
@@ -104,40 +105,67 @@ struct StepRuns: Sendable {
         let index = index(of: step) ?? runs.count
         if index == runs.count { runs.append(Run(name: step.name)) }
         var run = runs[index]
-        let isAlone = run.runningCount == 0
         number += 1
         if !run.isOfBuild(of: step) { run.earlierEnd = run.end }
-        run.recipe = isAlone || run.recipe == step.recipe ? step.recipe : InputStep.Recipe()
+        run.recipe = step.recipe
         run.build = step.build
         run.number = number
         run.layers = layers
         run.builtLayers = run.builtLayers.filter(Set(layers).contains)
-        run.runningCount += 1
         runs[index] = run
-        return isAlone
     }
 
-    /// - Parameter succeeded: the number of the run, if it began alone and has succeeded.
-    mutating func end(_ step: InputStep, newest: Int64, succeeded: Int64?) {
-        guard let index = index(of: step) else { return unknownUntil = max(unknownUntil, newest) }
+    mutating func end(_ step: InputStep, newest: Int64, hasSucceeded: Bool) {
+        guard let index = index(of: step) else { return }
         runs[index].end = newest
-        runs[index].runningCount = max(runs[index].runningCount - 1, 0)
-        guard succeeded == runs[index].number else { return }
+        guard hasSucceeded else { return }
         runs[index].succeeded = runs[index].number
         runs[index].builtLayers = runs[index].layers
     }
 
-    /// Makes each step see its contexts as new in its next run, also within the same build.
-    mutating func distrust() {
-        for index in runs.indices {
+    /// Accounts for the outputs of the other record's runs after `ancestor`. Steps that only it knows count as forgotten.
+    /// The numbers of runs grow along every line of snapshots, also through this call.
+    mutating func combine(with other: StepRuns, after ancestor: Int64, newest: Int64) -> Match {
+        number = max(number, other.number) + 1
+        var match = Match()
+        for (position, theirs) in other.runs.enumerated() where theirs.number > ancestor {
+            match.later |= 1 << position
+            guard let index = runs.firstIndex(where: { $0.name == theirs.name }) else {
+                unknownUntil = newest
+                continue
+            }
+            match.common |= 1 << index
+            match.pairs.append((1 << position, 1 << index))
+            runs[index].combine(with: theirs, as: number)
+        }
+        guard other.unknownUntil > Self.never else { return match }
+        unknownUntil = max(unknownUntil, other.unknownUntil)
+        // Any step that the other record does not know may have outputs there.
+        for index in runs.indices where !other.runs.contains(where: { $0.name == runs[index].name }) {
             runs[index].recipe = InputStep.Recipe()
             runs[index].build = 0
-            runs[index].builtLayers = []
         }
+        return match
+    }
+
+    /// Makes each step compare all of its layers again.
+    mutating func forgetBuiltLayers() {
+        for index in runs.indices { runs[index].builtLayers = [] }
     }
 }
 
 extension StepRuns.Run {
+    fileprivate mutating func combine(with other: StepRuns.Run, as number: Int64) {
+        if (self.number, build, recipe, layers) != (other.number, other.build, other.recipe, other.layers) {
+            self.number = number
+        }
+        if recipe != other.recipe { recipe = InputStep.Recipe() }
+        earlierEnd = max(earlierEnd, build == other.build ? other.earlierEnd : other.end)
+        end = max(end, other.end)
+        layers = layers.filter(Set(other.layers).contains)
+        builtLayers = builtLayers.filter(Set(other.builtLayers).contains)
+    }
+
     fileprivate func isOfBuild(of step: InputStep) -> Bool {
         build == step.build && recipe.platform == step.recipe.platform
     }
@@ -158,7 +186,7 @@ extension StepRuns {
                 bytes.append(varint: variable.value)
             }
             for list in [run.layers, run.builtLayers] { bytes.append(list: list) { $0.append(varint: $1) } }
-            for number in [run.number, run.succeeded, run.runningCount, run.end, run.earlierEnd] {
+            for number in [run.number, run.succeeded, run.end, run.earlierEnd] {
                 bytes.append(signed: number)
             }
         }
@@ -183,7 +211,6 @@ extension StepRuns.Run {
         builtLayers = try reader.list { try $0.varint() }
         number = try reader.signed()
         succeeded = try reader.signed()
-        runningCount = try reader.signed()
         end = try reader.signed()
         earlierEnd = try reader.signed()
     }

@@ -1,7 +1,7 @@
 // Makes a directory equal to a listing, with as few bytes from the listing's source as possible.
 import Digests
 package import Layers
-import Linux
+package import Linux
 
 // Safety: bytes are hashed and written within one call.
 
@@ -43,20 +43,6 @@ package final class TreeUpdate {
         try stage { index in
             guard case .regular(_, let content) = listing.entries[index].kind else { return nil }
             return try places[content].flatMap(tree.file)
-        }
-    }
-
-    /// Stages the wanted files that `root` has at the same path with the same content. Others may write to it meanwhile.
-    package func reuseFiles(of root: Directory) throws {
-        let tree = TreeHandles(listing, at: root)
-        var absentParent: Int?
-        try stage { index in
-            let parent = listing.entries[index].parent
-            guard parent != absentParent, (try? tree.directory(parent)) != nil else {
-                absentParent = parent
-                return nil
-            }
-            return try? tree.file(index)
         }
     }
 
@@ -133,6 +119,9 @@ package final class TreeUpdate {
         hasher.restart()
         return Incoming(index: index, file: try staging.makeFile(Self.stagedName(index)))
     }
+
+    /// The time of the listing's root, which a staging directory inside the target disturbs.
+    package var rootTime: FileTime { listing.entries[0].modified }
 
     package var isComplete: Bool { wanted.isEmpty && incoming == nil }
 

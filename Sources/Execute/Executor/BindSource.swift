@@ -59,7 +59,7 @@ struct BindSource {
     }
 
     mutating func replaceLayers(with lower: [String]) throws {
-        root = try place.mountReadOnly(lower, for: place.users)
+        root = try place.mountOverlay(lower, for: place.users)
         self.lower = lower
         isOverlay = true
     }
@@ -86,7 +86,7 @@ struct BindSource {
 
     /// A file has no overlay: the step writes to a copy, with the owner that the file has on disk.
     private func copy() throws -> RootDirectory.OpenedFile {
-        let plain = place.users != nil && isOverlay ? try place.mountReadOnly(lower, for: nil) : root
+        let plain = place.users != nil && isOverlay ? try place.mountOverlay(lower, for: nil) : root
         var source = CopySource(root: plain, origin: .image, patterns: [path])
         source.hasWildcards = false
         let target = try RootDirectory(path: place.makeFolder("bind").string)

@@ -15,7 +15,7 @@ struct MountedStage {
     /// It stays mounted as long as `place` lives.
     init(_ diffIDs: [BlobDigest], of layers: LayerDirectory, in place: StagePlace, for users: StepUsers?) throws {
         lower = try place.lowerPaths(of: diffIDs)
-        root = try place.mountReadOnly(lower, for: users)
+        root = try place.mountOverlay(lower, for: users)
         digests = LayerDigests(of: layers)
     }
 

@@ -99,11 +99,12 @@ struct RunStep {
             throw SandboxError.image(text + hint(text))
         }
         guard !outcome.mayHaveLostSetIDBits || outcome.outOfMemory else { throw NeedsTracing() }
-        try mounts.caches?.finish(duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
         if outcome.exitCode != 0, !hasNetwork.withLock({ $0 }) {
             throw HostFault("the step's network went down, and the command failed: \(order.title.text)")
         }
+        if outcome.exitCode != 0, !outcome.outOfMemory, !outcome.outOfSharedMemory { try mounts.caches?.noteFailure() }
         try outcome.requireSuccess(of: order, hint: hint(lines.lastErrors))
+        try mounts.caches?.commit(duration: start.duration(to: .now))
         for lease in mounts.temporaries { lease.commit() }
     }
 

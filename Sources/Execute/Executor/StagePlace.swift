@@ -81,23 +81,27 @@ final class StagePlace: Sendable {
 
     /// Mounts the stage's root, with the owners that `users` see, while `body` runs. Changes add up in `upper`.
     func withRoot(on lower: [String], for users: StepUsers? = nil, _ body: (String) async throws -> Void) async throws {
-        // An overlay needs a lower directory, so scratch gets an empty one.
-        let overlay = Overlay(
-            lower: lower.isEmpty ? [try makeFolder("scratch").string] : lower,
-            writable: Overlay.Writable(upper: upper.string, work: try makeFolder("work").string),
-            users: users)
+        let overlay = try overlay(lower, upper: upper, for: users)
         try await withOverlay(overlay, at: try users?.path(of: merged.string) ?? merged.string, body)
     }
 
-    /// An overlay with the owners that `users` see, until the stage ends.
-    func mountReadOnly(_ lower: [String], for users: StepUsers?) throws -> RootDirectory {
+    /// An overlay with the owners that `users` see, until the stage ends. It is read-only without `upper`.
+    func mountOverlay(_ lower: [String], upper: FilePath? = nil, for users: StepUsers?) throws -> RootDirectory {
         let folder = try makeFolder("source").string
         let target = try users?.path(of: folder) ?? folder
-        if !lower.isEmpty {
-            try Overlay(lower: lower, users: users).mount(at: target)
+        if !lower.isEmpty || upper != nil {
+            try overlay(lower, upper: upper, for: users).mount(at: target)
             unmountAtEnd(FilePath(target))
         }
         return try RootDirectory(path: target)
+    }
+
+    private func overlay(_ lower: [String], upper: FilePath?, for users: StepUsers?) throws -> Overlay {
+        // An overlay needs a lower directory, so scratch gets an empty one.
+        Overlay(
+            lower: lower.isEmpty ? [try makeFolder("scratch").string] : lower,
+            writable: try upper.map { Overlay.Writable(upper: $0.string, work: try makeFolder("work").string) },
+            users: users)
     }
 
     /// The lower directories of a mount, top first. The layers stay until the stage ends.

@@ -2,7 +2,7 @@
 import Reports
 import Stages
 
-/// `StepAttempts` retries a step traced, alone, or with an empty cache mount. Each reason causes at most one retry.
+/// `StepAttempts` retries a step traced, or with cold cache mounts. Each reason causes at most one retry.
 enum StepAttempts {
     /// Each reason can occur once.
     static func run<Value>(
@@ -15,9 +15,9 @@ enum StepAttempts {
             do { return try await attempt(order, isTraced) } catch is NeedsTracing where !isTraced {
                 report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
                 isTraced = true
-            } catch let retry as MountRetry where retry == .alone ? !order.runsAlone : !order.startsEmpty {
-                report(.stageOutput(order.title, line: retry.notice, isError: false))
-                if retry == .alone { order.runsAlone = true } else { order.startsEmpty = true }
+            } catch is MountRetry where !order.startsCold {
+                report(.stageOutput(order.title, line: MountRetry.notice, isError: false))
+                order.startsCold = true
             }
         }
     }

@@ -30,17 +30,7 @@ struct NeedsTracing: Error {
         "weft: the step may have written to a setuid or setgid file; it runs again, traced, to keep that bit"
 }
 
-/// `MountRetry` says that a step must run once more because of a cache mount.
-enum MountRetry: Error {
-    /// It shared the mount with steps that have other sources, and could have taken their files.
-    case alone
-    /// A writer that had to run again has failed on the files that it left the first time.
-    case empty
-
-    var notice: String {
-        switch self {
-        case .alone: "weft: another build conflicts with this one in a cache mount: running the step again, alone"
-        case .empty: "weft: running the step again with an empty cache mount"
-        }
-    }
+/// `MountRetry` says that a step has failed on a cache mount with files of earlier runs, and must run once without those.
+struct MountRetry: Error {
+    static let notice = "weft: running the step again, without the files of earlier runs in its cache mounts"
 }

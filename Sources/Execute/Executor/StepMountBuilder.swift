@@ -19,8 +19,6 @@ struct StepMountSet {
     /// Values that must not show in the step's output.
     var secrets: [[UInt8]] = []
     var caches: StepCacheMounts?
-    /// The leases of the parts of caches that are mounted.
-    var parts: [CacheMounts.Lease] = []
     var temporaries: [TemporaryDirectories.Lease] = []
     var roots: [RootDirectory] = []
     /// Open while the step runs.
@@ -71,7 +69,7 @@ struct StepMountBuilder {
         }
     }
 
-    /// Gives the step its copies, and its inputs the times that those call for.
+    /// Gives the step its snapshots, and its inputs the times that those call for.
     ///
     /// - Parameter requests: for each mount, nil for one that is no cache.
     private func takeCaches(
@@ -80,16 +78,11 @@ struct StepMountBuilder {
     ) async throws {
         var sources = try StepSources(root: set.lower, order.layerOrigins, in: place, of: runner.store)
         for (index, bind) in binds.sorted(by: { $0.key < $1.key }) { try bind.add(to: &sources, as: index) }
-        let step = InputStep(work, of: order)
-        var facts = CopyUser.Work()
-        facts.command = step.recipe.command
-        facts.recipe = step.recipe.hash
-        facts.sources = sources.tree.hash ^ step.recipe.platform
         var caches = StepCacheMounts(
-            runner.hostCaches, for: order, scope: runner.scope, remote: runner.remoteMounts)
+            runner.hostCaches, for: work, of: order, scope: runner.scope, remote: runner.remoteMounts)
         for case let (mount, request?) in zip(work.mounts, requests) { caches.add(mount, as: request) }
-        try await caches.take(for: facts, report: report)
-        let shown = try caches.times(of: sources.tree, for: step)
+        try await caches.mount(in: place, report: report)
+        let shown = caches.times(of: sources.tree)
         set.caches = caches
         if let cause = shown.cause {
             let count = shown.renewedCount == 1 ? "1 input is" : "\(shown.renewedCount) inputs are"
@@ -107,11 +100,10 @@ struct StepMountBuilder {
     private func addCache(
         _ request: CacheMounts.Request, _ target: String, readOnly: Bool, to set: inout StepMountSet
     ) throws {
-        guard let lease = set.caches?.lease(of: request) else { return }
-        let own = try runner.hostCaches.copies.mounts().take(
-            request.named(in: runner.scope.mountPartition), from: lease)
-        set.mounts.append(.bind(own.descriptor, at: target, readOnly: readOnly))
-        set.parts.append(own)
+        guard let root = set.caches?.root(of: request) else { return }
+        let opened = try CacheMounts.source(of: request, in: root)
+        set.files.append(opened)
+        set.mounts.append(.bind(opened.descriptor, at: target, readOnly: readOnly))
     }
 
     /// Nil for a mount that is no cache.
@@ -119,14 +111,8 @@ struct StepMountBuilder {
         guard case .cache(_, let from, let source, _, let sharing, _, let mode, let uid, let gid) = mount,
             let id = mount.cacheID
         else { return nil }
-        let kind: CacheMounts.Sharing =
-            switch sharing {
-            case .shared: .shared
-            case .private: .private
-            case .locked: .locked
-            }
         var request = CacheMounts.Request(
-            id: id, sharing: kind, owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0), mode: mode ?? 0o755,
+            id: id, sharing: sharing == .locked ? .locked : .shared, owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0), mode: mode ?? 0o755,
             source: source == "/" ? "" : String(source.dropFirst()))
         if let from { try await seed(&request, from, source) }
         return request

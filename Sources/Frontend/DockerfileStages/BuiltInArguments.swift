@@ -11,10 +11,13 @@ package struct BuiltInArguments: Sendable {
     let cachePrefix: String
     /// The declaration for steps that have no variable of that name.
     private let declaration: String
+    /// The same for `keepingKey`.
+    private let keeping: String
     private let epoch: Result<Int64?, StagingError>
 
     private static let hostnameKey = "BUILDKIT_SANDBOX_HOSTNAME"
     private static let namespaceKey = "BUILDKIT_CACHE_MOUNT_NS"
+    private static let keepingKey = "WEFT_KEEP_FAILED_WRITES"
     private static let epochKey = "SOURCE_DATE_EPOCH"
     /// The eleven octal digits of a tar header.
     private static let epochMax: Int64 = 0o777_7777_7777
@@ -26,6 +29,7 @@ package struct BuiltInArguments: Sendable {
         let namespace = given[Self.namespaceKey] ?? ""
         cachePrefix = namespace.isEmpty ? "" : "namespace \(namespace.utf8.count) \(namespace)\n"
         declaration = given[DeclaredInputs.argument] ?? globals.values[DeclaredInputs.argument] ?? ""
+        keeping = given[Self.keepingKey] ?? globals.values[Self.keepingKey] ?? ""
         let text = given[Self.epochKey] ?? globals.values[Self.epochKey] ?? ""
         if text.isEmpty || Int64(text).map((0...Self.epochMax).contains) == true {
             epoch = .success(Int64(text))
@@ -54,6 +58,15 @@ package struct BuiltInArguments: Sendable {
                 reason:
                     "\(DeclaredInputs.argument): \(error): write patterns as in .dockerignore, such as **/*.c,**/*.h")
         }
+    }
+
+    /// - Parameter variables: those of the step.
+    func keepsFailedWrites(_ variables: [String: String], place: String) throws(StagingError) -> Bool {
+        let text = variables[Self.keepingKey] ?? keeping
+        guard let value = text.isEmpty ? false : goBool(text) else {
+            throw StagingError(place: place, reason: "\(Self.keepingKey) is \"\(text)\": write true or false")
+        }
+        return value
     }
 
     private static func hostname(_ text: String, place: String) throws(StagingError) -> String? {

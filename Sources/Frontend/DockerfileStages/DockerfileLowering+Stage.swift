@@ -57,6 +57,7 @@ extension DockerfileLowering {
             }
             run.stableName = name
             run.declaredInputs = try lowering.builtIns.declaredInputs(scope.environment, place: place.description)
+            run.keepsFailedWrites = try lowering.builtIns.keepsFailedWrites(scope.environment, place: place.description)
             work = .run(run)
         }
 

@@ -7,8 +7,7 @@ import Stages
 extension BuildMachine {
     var cacheWriters: CacheMountWriters {
         CacheMountWriters(
-            images: images, makers: makers, nodes: carryover.arrivals, now: carryover.unixMilliseconds(at: now),
-            build: request.id, round: carryover.round)
+            images: images, makers: makers, nodes: carryover.arrivals, now: carryover.unixMilliseconds(at: now))
     }
 
     /// Called before a stage of the image is built. The step caches come first: they name the writes to ask for.
@@ -62,8 +61,7 @@ extension BuildMachine {
             return effects + perform(rerun) + finished(job, .stopped)
         }
         guard canStart || phase != .building else {
-            let again = runWritersAgain(after: job, "cannot start")
-            return effects + (again ?? fail(request.failure(of: title(of: index), message))) + finished(job, .stopped)
+            return effects + fail(request.failure(of: title(of: index), message)) + finished(job, .stopped)
         }
         placeByCaches(index, job.vertex)
         return effects + finished(job, .stopped)
@@ -71,12 +69,6 @@ extension BuildMachine {
 
     /// Steps that fail while the build waits to be planned again share that round.
     private var mayRunWritersAgain: Bool { phase == .building || !lostForGood.isEmpty }
-
-    mutating func runWritersAgain(after job: Job, _ outcome: String) -> [Effect]? {
-        guard mayRunWritersAgain, case .run(let index) = vertices[job.vertex] else { return nil }
-        let writers = cacheWriters
-        return WriterRerun(after: job, index, which: outcome, &carryover, writers).map { perform($0) }
-    }
 
     /// Called while the images are delivered.
     mutating func runWritersAgain(forLinksIn caches: Set<BlobDigest>) -> [Effect] {

@@ -67,9 +67,6 @@ extension BuildMachine {
         if let restart = restartImage(after: job, message, end) {
             return [.report(.stageStopped(title))] + restart + finished(job, .stopped)
         }
-        if end == .failed, let again = runWritersAgain(after: job, "failed") {
-            return [.report(.stageStopped(title))] + again + finished(job, .stopped)
-        }
         switch end {
         case .lacksCache(let reports): return lackedCache(job, message, reports)
         case .stopped: return [.report(.stageStopped(title))] + finished(job, .stopped)

@@ -142,10 +142,6 @@ extension BuildMachine {
 
     mutating func endIfOver() -> [Effect] {
         guard openCount == 0 else { return [] }
-        if let release = carryover.caches.release(cacheWriters) {
-            openCount += 1
-            return [.findCaches(image: nil, release)]
-        }
         // The next build of this commit would choose the replacement, and find nothing above it.
         if request.mode == .build, failure == nil, !repos.replaced.isEmpty,
             let image = images.first(where: { !repos.replaced.isDisjoint(with: $0.states.compactMap(\.id)) })

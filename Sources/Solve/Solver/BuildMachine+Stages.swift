@@ -109,7 +109,7 @@ extension BuildMachine {
     ) -> Scheduler.StageIndex {
         var work = runWork(index)
         if carryover.caches.dependsOnWrites(index, cacheWriters) { work.chainable = false }
-        let partners = cacheWriters.partnerRuns(of: index, isOnMesh: hasOtherNodes).filter { !parents.contains($0) }
+        let partners = cacheWriters.partnerRuns(of: index).filter { !parents.contains($0) }
         let vertex = batch.append(work, parents: parents + partners, held: ground(below: index).held)
         carryover.caches.add(index, vertex: vertex, cacheWriters)
         if let benefit = carryover.caches.benefit(of: index, cacheWriters) { batch.setBenefit(benefit, of: vertex) }

@@ -98,7 +98,9 @@ extension ImageState {
         let choice = ImageChoice(stages, digests: stepDigests, candidates: cachedSteps ?? [])
         for number in stages.indices where stages[number].publicity == .step && !states[number].isSettled {
             let known = choice.choice(of: number)
-            states[number].refreshedAt = stages[number].ignoresCache ? known.nextRefresh(at: now) : known.refreshedAt
+            states[number].refreshedAt =
+                stages[number].ignoresCache
+                ? known.nextRefresh(at: now) : max(known.refreshedAt, stages[number].rerunAt ?? 0)
             states[number].cachedRecord = states[number].bypassesCache ? nil : choice.preferred(number)?.record
         }
         return choice

@@ -26,8 +26,6 @@ struct BuiltStage: Sendable {
     var failedAt: [Scheduler.NodeID] = []
 
     static let failedCopiesMax = 3
-    /// `CacheMountNeed.patience` of the second run, which fetches its cache mounts from the node of the first.
-    static let cachePatience: Int64 = 60_000
 }
 
 extension Coordinator {
@@ -139,13 +137,7 @@ extension BuiltStage {
             var again = order.filled(by: layers).unnamed
             for index in again.cacheNeeds.indices {
                 again.cacheNeeds[index].holders = [nodeName].filter { !$0.isEmpty && $0 != node.name }
-                again.cacheNeeds[index].fallback = .empty
-                again.cacheNeeds[index].keepsSpare = false
-                again.cacheNeeds[index].patience = Self.cachePatience
-                // The first run, and the steps after it, may have overwritten the writers' files.
-                again.cacheNeeds[index].onOverwrite = .ignore
                 again.cacheNeeds[index].saving = 0
-                again.cacheNeeds[index].job.protection = .none
             }
             try await node.worker.perform([again], report: { _ in }) { progress in
                 if case .made(_, let result) = progress { copy.withLock { $0 = result } }

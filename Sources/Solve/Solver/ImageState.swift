@@ -121,7 +121,7 @@ struct ImageState: Sendable {
             // A frontend may give back a title that it got from an earlier stage.
             if target.showsPlatform { stage.title.image = target.label(of: target.name(of: stage.title.image)) }
             var state = StageState(stage)
-            state.bypassesCache = stage.ignoresCache
+            state.bypassesCache = stage.ignoresCache || stage.rerunAt != nil
             for input in stage.inputs {
                 followings[input.number].append(stages.count)
                 if states[input.number].bypassesCache { state.bypassesCache = true }

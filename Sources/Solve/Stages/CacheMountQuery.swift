@@ -1,22 +1,18 @@
 // Defines what a build asks hosts about cache mounts, and what each host answers.
 package import Digests
 
-/// A query asks how warm a host's caches are, and which copies have certain writes. It is not read-only: an item can
-/// also raise a generation, add an alias or end reservations.
+/// A query asks how warm a host's caches are, and which snapshots have certain writes. It is not read-only: an item can
+/// also raise a generation or add an alias.
 package struct CacheMountQuery: Hashable, Sendable {
     package struct Item: Hashable, Sendable {
         /// `MountedCache.id`.
         package let cache: BlobDigest
         /// The IDs to look for.
         package var writes: [BlobDigest]
-        /// The newest that the build knows. The host gives copies of earlier ones to no step from now on.
+        /// The newest that the build knows. The host gives snapshots of earlier ones to no step from now on.
         package var generation: Int64
-        /// Becomes one more write of each copy that has all of `writes`.
+        /// Becomes one more name for all of `writes` together.
         package var alias: BlobDigest?
-        /// Whose alias or reservations these are.
-        package var job = CacheMountJob.unknown
-        /// The job's build has ended.
-        package var endsReservations = false
 
         package init(cache: BlobDigest, writes: [BlobDigest], generation: Int64 = 0, alias: BlobDigest? = nil) {
             self.cache = cache
@@ -41,12 +37,12 @@ package struct CacheMountReport: Hashable, Sendable {
         package let cache: BlobDigest
         package let generation: Int64
         /// With only the writes that were asked for.
-        package let copies: [CacheMountCopy]
+        package let snapshots: [SnapshotSummary]
 
-        package init(cache: BlobDigest, generation: Int64, copies: [CacheMountCopy]) {
+        package init(cache: BlobDigest, generation: Int64, snapshots: [SnapshotSummary]) {
             self.cache = cache
             self.generation = generation
-            self.copies = copies
+            self.snapshots = snapshots
         }
     }
 

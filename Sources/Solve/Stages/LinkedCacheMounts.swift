@@ -3,8 +3,6 @@ package import Digests
 
 /// A finished image passes this to the builds that link to it, so that their steps find its writes to cache mounts.
 package struct LinkedCacheMounts: Sendable {
-    /// `CacheMountJob.build`.
-    package let build: BlobDigest
     /// The caches that its steps, or those of its own links, wrote to. The image's key is a write in each of them.
     package let written: [MountedCache]
     /// By cache, the generation that its steps used.
@@ -12,9 +10,7 @@ package struct LinkedCacheMounts: Sendable {
     /// The caches that it or its links have emptied.
     package let emptied: Set<BlobDigest>
 
-    package init(build: BlobDigest, written: [MountedCache], generations: [BlobDigest: Int64], emptied: Set<BlobDigest>)
-    {
-        self.build = build
+    package init(written: [MountedCache], generations: [BlobDigest: Int64], emptied: Set<BlobDigest>) {
         self.written = written
         self.generations = generations
         self.emptied = emptied

@@ -101,6 +101,9 @@ package struct Stage: Sendable {
     package var selection = Selection()
     /// It is built again whatever repos and step caches hold.
     package var ignoresCache = false
+    /// Set for a writer that runs again because its snapshot of a cache mount is missing. Only a result with at least this
+    /// `StepRecord.refreshedAt` is a cache hit, so jobs that miss the same snapshot share one run.
+    package var rerunAt: Int64?
     /// A cached result counts only if the layers that it read are known to be those of its sources. Otherwise the keys of
     /// the sources are enough, and a source that is built again may get other files.
     package var needsExactSources = false

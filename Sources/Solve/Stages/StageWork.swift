@@ -93,6 +93,8 @@ package struct RunWork: Sendable {
     /// At most one for each resource.
     package var ulimits: [Ulimit] = []
     package var declaredInputs = DeclaredInputs()
+    /// What the command writes to its cache mounts is kept even if it fails. It is in no key.
+    package var keepsFailedWrites = false
     /// Cache mounts know the step by this name, which survives edits of its command. It is in no key. Nil stands for the
     /// step's title.
     package var stableName: String?

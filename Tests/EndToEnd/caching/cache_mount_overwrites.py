@@ -1,4 +1,4 @@
-"""Writers run again before a reader could take a file that another build overwrote in a cache mount, and only then."""
+"""A reader gets the files that its writers left in a cache mount, whoever has overwritten them, and no writer runs again."""
 import concurrent.futures
 import functools
 import json
@@ -8,7 +8,7 @@ from images import push_shell
 from mesh_world import NET, Mesh, within
 from services import wait_until
 from support.buildx_world import Buildx, Server, served
-from support.cache_mount_world import RUN, SERIALS, build, commit_and_build, evict, only, states, werf_project
+from support.cache_mount_world import RERUN, RUN, SERIALS, build, commit_and_build, evict, only, states, werf_project
 from support.docker_world import NEVER, Builder, WebServer, build_at_once, contents, on_nodes
 from support.image_contents import ImageReader
 from support.mesh_cache_world import Team
@@ -18,7 +18,6 @@ from support.stapel_world import served as served_to_nodes
 from tiers import long, quick, slow
 from world import busybox, image, werf
 
-OVERWROTE = 'another build overwrote'
 WRITE = f'COPY source /\n{RUN} echo ran-writer && cp /source /kept/program\n'
 # It succeeds whatever the mount holds.
 READ = f'COPY notes /\n{RUN} cp -r /kept /found\n'
@@ -43,9 +42,8 @@ def check_commit(builder, source, *flags, steps=WRITE + READ):
 
 
 def check_revert(builder):
-    """Once the writer has run again, it is a cache hit with its file."""
     runs = [check_commit(builder, source) for source in [*REVERT, 'good']]
-    assert [OVERWROTE in run.errors for run in runs] == [False, False, True, False] and not ran(runs[-1]), runs
+    assert [ran(run) for run in runs] == ['writer', 'writer', '', ''], runs
 
 
 def in_another_build(builder, command):
@@ -57,25 +55,14 @@ def test_a_revert_gets_its_own_program(world):
     check_revert(Builder(world))
 
 
-def test_any_change_of_a_writers_file_runs_it_again(world):
+def test_no_change_by_another_build_runs_a_writer_again(world):
     builder = Builder(world)
     check_commit(builder, 'ours')
-    for command in ('rm program', 'echo more >> program', 'mv program other',
-                    'cp -p program /old && echo -n same > program && touch -r /old program'):
+    for command in ('echo more >> program', 'cp -p program /old && echo -n same > program && touch -r /old program',
+                    'mv program other', 'mkdir -p program/packages && rm other', 'rm -r program'):
         in_another_build(builder, command)
         run = check_commit(builder, 'ours')
-        assert OVERWROTE in run.errors and ran(run) == 'writer', f'{command}: {run}'
-
-
-@slow
-def test_added_rewritten_and_later_files_run_no_writer_again(world):
-    builder = Builder(world)
-    check_commit(builder, 'ours')
-    for command in ('mkdir packages && echo 1 > packages/new && echo 1 > index', 'echo -n ours > program',
-                    'cp program draft && mv draft program', 'echo 2 > index && rm -r packages'):
-        in_another_build(builder, command)
-        run = check_commit(builder, 'ours')
-        assert OVERWROTE not in run.all and not ran(run) and states(run) == ['warm'], f'{command}: {run}'
+        assert not ran(run) and states(run) == ['warm'], f'{command}: {run}'
 
 
 def test_a_reader_that_edits_in_place_starts_from_the_writers_file(world):
@@ -85,18 +72,27 @@ def test_a_reader_that_edits_in_place_starts_from_the_writers_file(world):
         directory.write({'source': 'patched with ', 'notes': notes})
         run, found = build(builder, directory)
         assert program(found) == f'patched with {notes}', (program(found), run)
-        assert (OVERWROTE in run.errors) == (notes != '1'), run
+        assert (ran(run), 'with 1 file of its writers put back' in run.all) == (('writer', False) if notes == '1' else ('', True)), run
 
 
-def test_a_writer_that_fails_on_its_own_files_gets_an_empty_mount(world):
+def test_a_reader_that_fails_on_a_mix_of_files_gets_its_writers_alone(world):
+    """The reader's journal stays beside the program that is put back."""
+    builder = Builder(world)
+    steps = f'{WRITE}COPY notes /\n{RUN} cd /kept && [ ! -e journal ] && cp -r . /found && echo changed | tee program > journal\n'
+    runs = [check_commit(builder, 'ours', steps=steps) for _ in range(2)]
+    assert states(runs[1]) == ['warm', 'warm'] and 'running the step again' in runs[1].all and not ran(runs[1]), runs
+
+
+def test_a_writer_that_runs_again_and_fails_on_its_own_files_gets_an_empty_mount(world):
     builder = Builder(world)
     steps = WRITE.replace('cp ', 'mkdir /kept/once && cp ') + READ
     check_commit(builder, 'ours', steps=steps)
-    in_another_build(builder, 'echo theirs > program')
+    evict(world.store)
+    in_another_build(builder, 'mkdir once')
     assert states(check_commit(builder, 'ours', steps=steps)) == ['warm', 'empty', 'warm']
 
 
-def test_the_next_build_is_warm_after_writers_ran_again(world):
+def test_the_next_build_is_warm_after_a_revert(world):
     builder = Builder(world)
     check_revert(builder)
     assert states(check_commit(builder, 'new')) == ['warm', 'warm']
@@ -130,12 +126,11 @@ def test_a_write_of_this_build_is_overwritten_before_its_reader(world):
 
     server = WebServer(world, {'page': page})
     run = check_commit(builder, 'ours', '--network=host', steps=f'{WRITE}RUN busybox wget -qO- {server.url}/page\n{READ}')
-    assert OVERWROTE in run.errors, run
+    assert ran(run) == 'writer' and RERUN not in run.errors, run
 
 
 def check_rewrite_during_a_read(builder, serve, *flags):
-    """Both commands have only added files, so builds share the mount. Then one's reader copies the file while the other's
-    writer has truncated it, and the writer restores it before either step ends."""
+    """One build's reader copies the file while another's writer has truncated it."""
     reached = {name: threading.Event() for name in ('reading', 'truncated', 'read', 'restored')}
 
     def meeting(own, awaited):
@@ -162,15 +157,15 @@ def check_rewrite_during_a_read(builder, serve, *flags):
         reader = pool.submit(check, add, f'{get}/reading && {copy} && {get}/read')
         wait_until(lambda: reached['reading'].is_set() or reader.done(), 'the reader runs')
         check(f'{{ {get}/truncated >&2 && echo -n ours; }} > /kept/program && {get}/restored', copy)
-        assert 'running the step again, alone' in reader.result().all, reader.result()
+        assert 'running the step again' not in reader.result().all, reader.result()
 
 
-def test_a_reader_runs_again_if_its_file_was_rewritten_meanwhile(world):
+def test_a_reader_does_not_see_another_build_rewrite_its_file(world):
     check_rewrite_during_a_read(Builder(world), functools.partial(WebServer, world), '--network=host')
 
 
 @slow
-def test_a_reader_runs_again_if_its_file_was_rewritten_meanwhile_on_a_node(world):
+def test_a_reader_does_not_see_another_build_rewrite_its_file_on_a_node(world):
     mesh = Mesh(world, 'a')
     check_rewrite_during_a_read(on_nodes(world, mesh, mesh.registry()),
                                 lambda pages: within(mesh.hub, lambda: WebServer(world, pages, f'{NET}.1')))
@@ -203,7 +198,7 @@ def test_a_revert_gets_its_own_program_on_a_mesh(world):
     builder = on_nodes(world, mesh, mesh.registry())
     only(mesh, 'a')
     check_revert(builder)
-    # The overwritten mount is handed over to b.
+    # Both snapshots are handed over to b.
     check_commit(builder, 'faulty')
     only(mesh, 'b')
     check_commit(builder, 'good')
@@ -218,7 +213,7 @@ def check_werf_revert(world, project, registry, names):
                   for name in names}
         found = {name: each['/program'].data.decode() for name, each in images.items()}
         assert found == dict.fromkeys(names, source), (found, run)
-    assert OVERWROTE in run.errors, run
+    assert RERUN not in run.errors, run
 
 
 def test_werf_images_get_their_own_programs_after_a_revert(world):
@@ -235,7 +230,7 @@ def test_werf_images_get_their_own_programs_on_a_mesh(world):
     only(mesh, 'a')
     for number, lock in enumerate(REVERT):
         run = commit_and_build(world, mesh, project, registry, repo, lock, str(number))
-    assert OVERWROTE in run.errors, run
+    assert RERUN not in run.errors, run
 
 
 @slow
@@ -312,7 +307,7 @@ def test_a_writer_is_known_through_a_chain_of_linked_targets(world):
     _, buildx = served(world)
     directory = buildx.bake_directory(CHAIN)
     runs = [check_chain(buildx, directory, source) for source in REVERT]
-    assert [OVERWROTE in run.all for run in runs] == [False, False, True], runs
+    assert [ran(run) for run in runs] == ['writer', 'writer', ''], runs
 
 
 @long
@@ -337,7 +332,7 @@ def test_the_last_of_linked_targets_gets_no_older_copy_of_another_node(world):
 
 
 def test_steps_above_two_linked_targets_get_the_files_of_their_own_base(world):
-    """The two targets have different sources and start at once, so they write to different copies."""
+    """The two targets have different sources and start at once, so neither has the files of the other."""
     buildx = served(world)[1]
     steps = {name: f'COPY {name}.Dockerfile /\n{RUN} sleep 1 && touch /kept/{name}\n' for name in ('one', 'two')}
     steps['app'] = ('FROM BASE AS one\nRUN false\nFROM BASE AS two\nRUN false\n'
@@ -349,7 +344,7 @@ def test_steps_above_two_linked_targets_get_the_files_of_their_own_base(world):
     assert {'/one', '/two'} <= set(buildx.read('app')) and 'run again' not in run.all, run
 
 
-def test_writers_of_a_private_mount_meet_in_one_copy_for_their_reader(world):
+def test_writers_of_a_private_mount_meet_in_one_snapshot_for_their_reader(world):
     builder, private = Builder(world), f'{RUN},sharing=private'
     run, found = build(builder, builder.directory(
         f'FROM BASE AS side\n{private} sleep 1 && touch /kept/side /side\nFROM BASE\n{private} sleep 1 && touch /kept/main\n'

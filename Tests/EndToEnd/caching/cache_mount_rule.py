@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import tarfile
+import threading
 from io import BytesIO
 
 from images import HandMade, shell_layer
@@ -24,7 +25,7 @@ from support.cache_mount_world import (
     states,
     werf_project,
 )
-from support.docker_world import Builder, build_at_once, contents, on_nodes
+from support.docker_world import Builder, WebServer, build_at_once, contents, on_nodes
 from support.stapel_world import served
 from tiers import long, quick, slow
 from world import Skipped, busybox
@@ -47,31 +48,60 @@ def test_a_reader_runs_again_after_a_writer_that_leaves_no_layer(world):
         assert (found['/program'].data.decode(), states(run)) == (text, wanted), run
 
 
-@slow
-def test_lost_data_is_written_again_once_or_done_without(world):
+def test_writers_whose_files_are_lost_run_again_first(world):
+    """The reader would succeed without the files, and another project has filled the mount anew."""
     builder = Builder(world)
-    directory = builder.directory(RESTORE + COPY_OUT, {'lock': 'ours', 'source': '1'})
+    directory = builder.directory(f'{RESTORE}{RUN} cp -r /kept /found\n', {'lock': 'ours', 'source': '1'})
     build(builder, directory)
     evict(world.store)
     build(builder, builder.directory(RESTORE, {'lock': 'foreign', 'source': ''}))
-    directory.write({'source': '2'})
-    run, found = build(builder, directory)
-    assert found['/program'].data == b'ours' and RERUN in run.errors and states(run) == ['empty', 'warm', 'warm'], run
+    for source, is_lost in ('2', True), ('3', False):
+        directory.write({'source': source})
+        run, found = build(builder, directory)
+        assert contents(found, '/found') == {'program': b'ours'} and (RERUN in run.errors) == is_lost, run
+        assert states(run) == ['warm'] * (2 if is_lost else 1), run
 
-    # A step that fails by itself has one retry, and none when it had its data.
+    # A step that fails by itself runs once.
     for is_lost in True, False:
         if is_lost:
             evict(world.store)
         directory.write({'Dockerfile': builder.dockerfile(f'{RESTORE}{RUN} exit 3\n')})
         run = builder.fails(directory, says=['exit code 3'])
-        assert (run.errors.count(RERUN) > 0, len(states(run))) == (is_lost, 3 if is_lost else 1), run
+        assert (run.errors.count(RERUN) > 0, len(states(run))) == (is_lost, 2 if is_lost else 1), run
 
-    evict(world.store)
-    directory.write({'Dockerfile': builder.dockerfile(f'{RESTORE}{RUN} cat /source >> /kept/seen && cp -r /kept /found\n')})
-    for source, seen, state in ('3', b'3', 'empty'), ('4', b'34', 'warm'):
-        directory.write({'source': source})
-        run, found = build(builder, directory)
-        assert contents(found, '/found') == {'seen': seen} and states(run) == [state] and RERUN not in run.errors, run
+
+def test_jobs_at_once_share_the_run_of_a_writer_whose_files_are_lost(world):
+    mesh = Mesh(world, 'a')
+    builder = on_nodes(world, mesh, mesh.registry())
+    steps = f'{RUN} sleep 2 && cat /proc/sys/kernel/random/uuid > /kept/program\nCOPY source /\n{COPY_OUT}'
+    _, first = build(builder, builder.directory(steps, {'source': ''}))
+    evict(mesh['a'].store)
+    built = build_at_once([(builder.with_empty_store(), builder.directory(steps, {'source': source})) for source in '123'])
+    programs = {found['/program'].data for _, found in built}
+    assert len(programs) == 1 and first['/program'].data not in programs, [run for run, _ in built]
+
+
+def test_a_failed_step_leaves_nothing_unless_the_build_asks(world):
+    builder = Builder(world)
+    directory = builder.directory(f'ARG NAME\n{RUN} touch /kept/$NAME && cp -r /kept /found && [ $NAME = good ]\n')
+    builder.fails(directory, '--build-arg=NAME=dropped', says=['exit code 1'])
+    builder.fails(directory, '--build-arg=NAME=kept', '--build-arg=WEFT_KEEP_FAILED_WRITES=true', says=['exit code 1'])
+    builder.fails(directory, '--build-arg=WEFT_KEEP_FAILED_WRITES=maybe', says=['Dockerfile:3', 'write true or false'])
+    assert set(contents(build(builder, directory, '--build-arg=NAME=good')[1], '/found')) == {'kept', 'good'}
+
+
+def test_the_files_of_steps_that_overlap_are_merged(world):
+    """Each waits until all have mounted the cache, and all rewrite one directory."""
+    builder, barrier = Builder(world), threading.Barrier(3)
+    server = WebServer(world, {'page': lambda: barrier.wait(60) and b'' or b''})
+    steps = (f'COPY name /\n{RUN} --network=host busybox wget -qO- {server.url}/page && cd /kept && n=$(cat /name)'
+             ' && mkdir db && cp /name $n && cp /name db/main && cp /name db/journal-$n\n')
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        list(pool.map(lambda name: builder.build(builder.directory(steps, {'name': name}), '--allow=network.host'), 'abc'))
+    run, found = build(builder, builder.directory(f'{RUN} cp -r /kept /found\n'))
+    files = contents(found, '/found')
+    winner = files['db/main'].decode()
+    assert set(files) == {'a', 'b', 'c', 'db/main', f'db/journal-{winner}'} and 'merged with 2 overlapping runs' in run.all, run
 
 
 def test_clients_at_once_get_their_own_programs(world):
@@ -88,7 +118,7 @@ def test_clients_at_once_get_their_own_programs(world):
             directory.write({'source': source})
         built = build_at_once([(builder.with_empty_store(), directory) for directory in directories])
         assert [found['/program'].data.decode() for _, found in built] == sources
-        assert not [run for run, _ in built if 'without the lost files' in run.all]
+        assert not [run for run, _ in built if RERUN in run.all]
 
 
 def python_layer():
@@ -129,7 +159,7 @@ def test_pip_installs_offline_after_the_writers_node_is_drained(world):
     only(mesh, 'b')
     directory.write({'source': '2'})
     run, second = build(builder, directory)
-    # The handover and the step race for the same copy.
+    # The handover and the step race for the same snapshot.
     assert states(run) in (['moved'], ['warm']) and 'cache mount received' in mesh['b'].log and RERUN not in run.errors, run
     assert b'def setup(' in second['/__init__.py'].data and second['/facts'] == first['/facts']
     assert first['/facts'].data.startswith(b'hard 7:8 644 2 1000\n'), first['/facts']
@@ -156,13 +186,13 @@ def test_werf_images_get_no_older_copy_after_a_node_is_killed(world):
     only(mesh, 'a')
     run = commit('new', '4')
     # The writer of the unstaged image was cached on the killed node only, so it runs again anyway.
-    assert set(re.findall(r'WARNING: (\w+)/\S+ failed without', run.errors)) == {'staged', 'derived', 'stapel'}, run.errors
+    assert set(re.findall(r'WARNING: (\w+)/\S+ cannot start: no host has', run.errors)) == {'staged', 'derived', 'stapel'}, run.errors
     assert states(run := commit('new', '5')) == ['warm'] * 4, run
 
 
 @long
 def test_steps_that_build_on_one_writer_spread(world):
-    """The writer's node has one slot, and its copy is in use from the moment that the writer ends."""
+    """The writer's node has one slot, and is busy from the moment that the writer ends."""
     mesh = Mesh(world, capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
     builder = on_nodes(world, mesh, mesh.registry())
     branches = ''.join(f'FROM common AS s{number}\n{RUN} sleep 10 && cp /kept/program /{number}\n' for number in range(3))
@@ -174,9 +204,9 @@ def test_steps_that_build_on_one_writer_spread(world):
         f'{run}\n{failed_fetches(mesh)}')
 
 
-@long
-def test_a_node_logs_why_it_could_not_fetch_a_copy(world):
-    """One client's step uses the only copy, and its node's only slot, until the other client's fetch has failed."""
+@slow
+def test_a_snapshot_moves_while_a_step_runs_on_it(world):
+    """One client's step has the only slot of the writer's node until the other client's build has ended."""
     mesh = Mesh(world, 'ab', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
     builder = on_nodes(world, mesh, mesh.registry())
     files = {'lock': 'ours', 'source': ''}
@@ -184,20 +214,17 @@ def test_a_node_logs_why_it_could_not_fetch_a_copy(world):
     reading = builder.directory(RESTORE + COPY_OUT, files)
 
     def markers():
-        return [path for node in mesh.nodes.values() for path in glob.glob(f'{node.store}/caches/*/held')]
+        return [path for node in mesh.nodes.values() for path in glob.glob(f'{node.store}/caches/*/*/held')]
 
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         holder = pool.submit(builder.with_empty_store().build, holding)
-        wait_until(markers, 'a step uses the copy')
-        reader = pool.submit(build, builder, reading)
+        wait_until(markers, 'a step uses the mount')
         try:
-            wait_until(lambda: failed_fetches(mesh), 'a fetch has failed')
+            run, found = build(builder, reading)
         finally:
             os.remove(*markers())
         holder.result()
-        run, found = reader.result()
-    assert 'a running step is using it' in failed_fetches(mesh)[0], failed_fetches(mesh)
-    assert found['/program'].data == b'ours', run
+    assert found['/program'].data == b'ours' and states(run) == ['moved'] and not failed_fetches(mesh), run
 
 
 @long

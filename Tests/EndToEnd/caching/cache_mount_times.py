@@ -491,7 +491,7 @@ def test_inputs_have_their_own_times_in_a_layer_of_a_node(world):
 
 @slow
 def test_jobs_that_add_the_same_file_at_once_get_their_own_objects(world):
-    """The first two jobs overwrite nothing, so later ones may share the mount. The program is not kept in it."""
+    """The program is not kept in the mount."""
     builder = Builder(world)
     steps = (f'COPY src /src\n{RUN} cd /src && for f in *.in; do [ /kept/$f -nt $f ] || cp $f /kept; done'
              f' && sleep $(cat pause) && cat /kept/new.in > /program || true\n')

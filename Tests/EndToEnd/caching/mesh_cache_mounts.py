@@ -19,9 +19,11 @@ def note(name):
 def builds(world, name):
     """Node → the commits that ran there with the cache, as the step wrote them into it."""
     found = {}
-    for path in glob.glob(world.path(f'nodes/*/caches/*/{name}')):
+    for path in glob.glob(world.path(f'nodes/*/caches/*/*/{name}')):
         with open(path) as file:
-            found.setdefault(path.split(os.sep)[-4], []).extend(map(int, file.read().split()))
+            # Each layer has the file as one run left it.
+            node = path.split(os.sep)[-5]
+            found[node] = max(found.get(node, []), list(map(int, file.read().split())), key=len)
     return found
 
 
@@ -72,7 +74,6 @@ def test_a_node_that_drains_or_stops_hands_its_caches_over(world):
     second = build(1)
     assert second.stop() == 0
     third = build(2)
-    # The first node's copy is an ancestor of the third's, so it is updated in place.
     assert mesh.weft('mesh', 'drain', first.name, '--undo').code == 0
     assert third.stop() == 0
-    assert build(3) is first and len(glob.glob(f'{first.store}/caches/*/app')) == 1
+    assert build(3) is first

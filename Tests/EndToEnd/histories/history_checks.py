@@ -80,7 +80,9 @@ def count_shortcuts(play, job):
         'warm objects': len(re.findall(r'cache mount /objects: (warm|moved)', job.run.all)),
         'restored objects': job.run.all.count('cache mount /objects: restored'),
         'restored passed files': len(re.findall(r'cache mount /(passed|linked): restored', job.run.all)),
-        'overwritten writes': job.run.all.count('another build overwrote'),
+        'files put back': job.run.all.count('of its writers put back'),
+        'merged mounts': job.run.all.count('overlapping run'),
+        'missing snapshots': job.run.all.count('no host has the files that earlier steps left'),
         'files with attributes': sum(bool(entry.attributes) for entry in entries),
         'hard links': sum(bool(entry.names) for entry in entries)})
     stores = [node.store for node in play.hosts.mesh.nodes.values()] if on_mesh else [job.store]

@@ -57,8 +57,8 @@ def test_layers_contexts_and_cache_mounts_are_evicted(world):
     for kind in ('layer', 'blob', 'cache'):
         wait_until(lambda kind=kind: f'weft_evicted_bytes_total{{kind="{kind}"}}' in fetched(small.mesh, 'a', '/metrics')[1],
                    f'an evicted {kind}')
-    # Each cache has its directory, a lock, a mark, a record, a history, an inventory and a list of inputs.
-    wait_until(lambda: len(small.stored('caches/*')) == 7 * len(small.stored('caches/*/')), 'no file without its cache')
+    # Each cache has its directory, a lock, a record and a history.
+    wait_until(lambda: len(small.stored('caches/*')) == 4 * len(small.stored('caches/*/')), 'no file without its cache')
     assert not small.is_full()
 
 
@@ -71,12 +71,12 @@ def test_a_running_build_keeps_its_layers_and_cache_mount(world):
         'RUN --mount=type=cache,target=/c echo cached > /c/started; until [ -e /c/go ]; do sleep 0.1; done; cp /c/started /\n'
         'COPY --from=0 /early /second\n')
     process = small.mesh.start_build(project, mesh=small.flags)
-    wait_until(lambda: small.stored('caches/*/started'), 'the step that waits', WAIT_SECONDS_MAX)
+    wait_until(lambda: small.stored('caches/*/*/started'), 'the step that waits', WAIT_SECONDS_MAX)
     for number in range(5):
         small.build(f'RUN dd if=/dev/zero of=/big{number} bs=1M count=10\n')
     wait_until(lambda: len(small.stored('layers/*/fs/big?')) < 5, 'an eviction', WAIT_SECONDS_MAX)
     assert small.stored('layers/*/fs/early')
-    open(os.path.dirname(small.stored('caches/*/started')[0]) + '/go', 'w').close()
+    open(os.path.dirname(small.stored('caches/*/*/started')[0]) + '/go', 'w').close()
     run = finish(process)
     assert run.code == 0, run
     assert small.output(project, 'cat /second /started') == 'early\ncached'

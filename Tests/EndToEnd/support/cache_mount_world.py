@@ -13,7 +13,7 @@ from support.stapel_world import ALLOWED, KEPT, stapel
 RUN = 'RUN --mount=type=cache,target=/kept'
 COPY_OUT = f'{RUN} cp /kept/program /program\n'
 RESTORE = f'COPY lock /\n{RUN} cp /lock /kept/program\nCOPY source /\n'
-RERUN = 'will run again before one retry'
+RERUN = 'no host has the files that earlier steps left in its cache mount'
 SERIALS = itertools.count()
 
 

@@ -57,7 +57,7 @@ struct StorePlaces: Sendable {
         return BlobDigest(hex: text.dropFirst(FlatLayers.prefix.utf8.count)) != nil
     }
 
-    /// A cache's name is the digest of its ID, followed by `-NUMBER` for a further copy.
+    /// A cache's name is the digest of its ID, with or without `-NUMBER` (`CacheMountDirectory`).
     private static func isCache(_ text: String) -> Bool {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count <= 2, let first = parts.first, BlobDigest(hex: first) != nil else { return false }

@@ -1,4 +1,5 @@
 // Measures the sizes of directories in the store.
+import Glibc
 import Layers
 import Synchronization
 import SystemPackage
@@ -33,10 +34,14 @@ final class TreeUsages: Sendable {
     static func walk(_ path: FilePath) -> Usage {
         var open = [path]
         var total = Usage()
+        // The layers of a cache mount share files.
+        var linked: Set<UInt64> = []
         while let folder = open.popLast() {
             for name in (try? Directory(folder).names()) ?? [] {
                 let path = folder.appending(String(decoding: name, as: UTF8.self))
                 guard let status = Disk.status(path) else { continue }
+                let isLinked = status.st_nlink > 1 && !Disk.isDirectory(status)
+                guard !isLinked || linked.insert(UInt64(status.st_ino)).inserted else { continue }
                 total.bytes += Disk.storedBytes(status)
                 total.inodes += 1
                 if Disk.isDirectory(status) { open.append(path) }

@@ -1,6 +1,7 @@
-// Creates a copy of a cache mount on this host that equals another node's.
+// Creates a snapshot of a cache mount on this host that equals another host's.
 import BlobStore
 package import Digests
+import Fetching
 import Layers
 import Linux
 package import Mirroring
@@ -8,115 +9,53 @@ import Sandbox
 import Stages
 import SystemPackage
 
-/// `CacheMountReceiver` updates a local copy in place only if that loses nothing. Otherwise it creates a further copy, and
-/// takes the files that a local copy has at the same path from there, so they are not sent.
+/// `CacheMountReceiver` writes one layer over the most similar local snapshot, so the files of that one are not sent. A
+/// transfer that fails adds nothing.
 package final class CacheMountReceiver {
-    /// `Origin` says where the files come from, and for whom the new copy is.
-    enum Origin {
-        case elsewhere
-        /// A copy of this host, for a step of this host.
-        case duplicate
-        /// A copy of this host, for other nodes to fetch.
-        case spare
-    }
-
-    /// `Target` is the idle local copy that is updated in place, with its exclusive lease.
-    private struct Target {
-        let entry: CacheMountCopies.Entry
-        let lease: CacheMounts.Lease
-        let use: CopyUse
-        let listing: TreeListing
-        let index: ContentIndex
-    }
-
-    /// The most local copies that are searched for files.
-    private static let sourcesMax = 2
-
-    private let wanted: CacheMountRequest
-    private let source: CopyHeader
-    private let files: BlobDigest
-    private let copies: CopyStore
-    private let mounts: CacheMounts
-    private let isSpare: Bool
-    private let target: Target?
-    private let staging: Staging
+    private let store: SnapshotStore
+    private var snapshot: OpenSnapshot
+    private let upper: LayerLease
+    private let work: FilePath
+    private let root: Directory
+    /// Files are staged in the overlay, since they can't be renamed into another mount.
+    private let staging = Array(BlobDigest.random().hex.utf8)
+    private var index = ContentIndex()
     package let update: TreeUpdate
 
-    /// - Parameter header: `FrozenCopy.header`.
-    /// - Parameter audience: for a copy from a remote cache, where it may go from here.
-    package convenience init(
-        _ request: CacheMountRequest, header: [UInt8], listing: [UInt8], into caches: HostCacheMounts,
+    /// - Parameter audience: for a snapshot from a remote cache, where it may go from here.
+    package init(
+        _ request: CacheMountRequest, header: SnapshotHeader, listing: [UInt8], into caches: HostCacheMounts,
         audience: BlobDigest? = nil
-    ) throws {
-        var header = try CopyHeader(encoded: header)
-        header.entry.copy.noteAudience(audience, isNew: true, isWritten: false)
-        guard header.entry.copy.covers(request.need.writes), header.entry.copy.generation >= request.need.generation
-        else {
-            throw CacheMountUnavailable("it offered another copy")
-        }
-        try self.init(
-            request, header: header, listing: TreeListing(encoded: listing), caches.copies, origin: .elsewhere)
+    ) async throws {
+        guard request.accepts(header.snapshot) else { throw CacheMountUnavailable("it offered another snapshot") }
+        let listing = try TreeListing(encoded: listing)
+        let store = try await SnapshotStore(for: request, caches.records)
+        var snapshot = try store.arrival(of: header)
+        snapshot.snapshot.audiences.formUnion([audience].compactMap(\.self))
+        let upper = try snapshot.leases.first.map(store.layers.create(above:)) ?? store.layers.create()
+        let work = store.store.work.temporaryPath("work")
+        try HostDirectory.make(work)
+        let writable = Overlay.Writable(upper: upper.path.string, work: work.string)
+        let handle = try snapshot.leases.isEmpty ? store.mount([upper.path], upper: nil) : store.mount(snapshot.paths, upper: writable)
+        let root = try Directory(duplicating: handle.descriptor)
+        withExtendedLifetime(handle) {}
+        let present = snapshot.leases.isEmpty ? nil : try store.scan(root)
+        try root.makeDirectory(staging)
+        update = TreeUpdate(to: listing, from: present?.listing, staging: try root.child(staging))
+        index = present?.index ?? index
+        self.store = store
+        self.snapshot = snapshot
+        self.upper = upper
+        self.work = work
+        self.root = root
+        if present != nil { try update.reuseFiles(ofTarget: root) }
     }
 
-    init(_ request: CacheMountRequest, header: CopyHeader, listing: TreeListing, _ copies: CopyStore, origin: Origin)
-        throws
-    {
-        var header = header
-        if origin == .spare || header.entry.log.isReserved(against: request.need) { header.entry.log.reservation = nil }
-        let entry = header.entry
-        let mounts = try copies.mounts()
-        try CopyCheckpoints(copies, request.key).catchUp(directory: request.directory, in: mounts)
-        let own = try copies.update(request.key, directory: request.directory) { $0.entries }
-            .filter { $0.place.directory == request.directory }.sorted { $0.usedAt > $1.usedAt }
-        let target = try Self.target(among: own, for: entry, request.key, copies, mounts)
-        let staging = try Staging(in: copies.store)
-        let update = TreeUpdate(to: listing, from: target?.listing, staging: try Directory(staging.path))
-        let sources =
-            origin != .elsewhere
-            ? [entry] : own.sorted { $0.sharesHistory(with: entry) && !$1.sharesHistory(with: entry) }
-        if let target { try update.reuseFiles(ofTarget: Directory(duplicating: target.lease.descriptor)) }
-        for other in sources.prefix(Self.sourcesMax) where other.place != target?.entry.place && update.wantedBytes > 0
-        {
-            if let root = try? Directory(copies.path(other.place)) { try update.reuseFiles(of: root) }
-        }
-        wanted = request
-        source = header
-        files = listing.digest
-        self.isSpare = origin == .spare
-        self.copies = copies
-        self.mounts = mounts
-        self.target = target
-        self.staging = staging
-        self.update = update
-    }
-
-    /// Finds an idle copy that `source` descends from, or one that is unchanged since it equalled such a copy.
-    private static func target(
-        among own: [CacheMountCopies.Entry], for source: CacheMountCopies.Entry, _ key: CacheMountKey,
-        _ copies: CopyStore,
-        _ mounts: CacheMounts
-    ) throws -> Target? {
-        for place in own.filter({ $0.sharesHistory(with: source) && $0.log.reservation == nil }).map(\.place) {
-            let taken = try copies.update(key, directory: nil) { record in
-                try copies.lease(place, exclusive: true, of: &record, in: mounts).flatMap { lease in
-                    record[place].map { ($0, lease) }
-                }
-            }
-            guard let (entry, lease) = taken, let (listing, index) = try? CopyScanner(copies).scan(place, lease) else {
-                continue
-            }
-            let isUnchanged = entry.origin.map { source.copy.writes.contains($0.head) && $0.files == listing.digest }
-            if source.copy.writes.contains(entry.head) || isUnchanged == true {
-                let use = try CopyUse(of: place, lease, key: key, writes: true, in: copies, mounts)
-                return Target(entry: entry, lease: lease, use: use, listing: listing, index: index)
-            }
-        }
-        return nil
-    }
+    deinit { HostDirectory.removeTree(work) }
 
     /// Throws unless the store has disk space for the files that must be sent.
     package func requireSpace() async throws {
-        let store = copies.store
+        let store = store.store
         let bytes = wantedBytes
         if (0...store.diskBytes).contains(bytes) {
             await store.evictor?.makeSpace(for: bytes)
@@ -134,45 +73,38 @@ package final class CacheMountReceiver {
 
     package func commit() throws {
         guard update.isComplete else { throw CacheMountUnavailable("the transfer ended early") }
-        let (place, lease) = try copies.update(wanted.key, directory: wanted.directory) { record in
-            let (place, lease) =
-                try target.map { ($0.entry.place, $0.lease) }
-                ?? copies.create(in: wanted.directory, CacheMounts.Request(id: ""), exclusive: true, in: mounts)
-            if target == nil { record[place] = CopyStore.damaged(place) }
-            record[place]?.isUpdating = true
-            return (place, lease)
-        }
-        let use = try target?.use ?? CopyUse(of: place, lease, key: wanted.key, writes: true, in: copies, mounts)
-        var index = target?.index ?? ContentIndex()
-        try update.apply(to: Directory(duplicating: lease.descriptor), index: &index)
-        try? index.write(to: copies.index(place))
-        try source.writeNotes(of: place, at: Directory(duplicating: lease.descriptor), in: copies.store.cacheFolder)
-        try copies.update(wanted.key, directory: nil) { record in
-            let usedAt = isSpare ? 0 : FileTime.present.unixMilliseconds
-            record.noteArrival(
-                of: source.entry, at: place, files: files, replaced: target == nil ? nil : record[place], usedAt: usedAt
-            )
-        }
-        copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(place))])
-        if !isSpare { copies.removeSurplus(of: wanted.key, in: mounts) }
-        use.end()
+        try update.apply(to: root, index: &index)
+        try root.removeTree(staging)
+        try root.file().setModified(update.rootTime)
+        try? index.write(to: store.indexPath)
+        snapshot.add(try store.layers.seal(upper.name), upper)
+        try store.finishArrival(of: snapshot)
     }
 }
 
-/// `Staging` is a directory in the work area that is removed when the object is released.
-private final class Staging {
-    let path: FilePath
-
-    init(in store: Store) throws {
-        path = store.work.temporaryPath("cache")
-        try Kernel.ensureDirectory(path.string)
+extension SnapshotStore {
+    /// Returns the header's snapshot with the layers of the most similar local one, or with none.
+    func arrival(of header: SnapshotHeader) throws -> OpenSnapshot {
+        var snapshot = header.snapshot
+        let similar = try open { snapshots in
+            // The files of an emptied mount must leave the disk.
+            let own = snapshots.all.filter {
+                $0.directory == request.directory && $0.summary.generation >= snapshot.summary.generation
+            }
+            return ([snapshot.id] + snapshot.parents).lazy.compactMap { id in own.first { $0.id == id } }.first ?? own.last
+        }
+        snapshot.directory = request.directory
+        snapshot.layers = similar?.snapshot.layers ?? []
+        snapshot.isForeign = true
+        // The sender's clock may be ahead, and the files that stay are no later than this host's newest.
+        snapshot.newest = similar?.snapshot.newest.map { min($0, snapshot.newest ?? $0) }
+        return OpenSnapshot(snapshot: snapshot, leases: similar?.leases ?? [], inputs: header.inputs)
     }
 
-    deinit { try? Kernel.removeTree(try FileName(path.string)) }
-}
-
-extension CacheMountCopies.Entry {
-    fileprivate func sharesHistory(with other: CacheMountCopies.Entry) -> Bool {
-        other.copy.writes.contains(head) || origin.map { other.copy.writes.contains($0.head) } == true
+    func finishArrival(of snapshot: OpenSnapshot) throws {
+        var snapshot = snapshot
+        _ = try squash(&snapshot)
+        try add(snapshot)
+        removeSurplus()
     }
 }

@@ -1,57 +1,75 @@
-// Gives steps the right copies of their cache mounts, and tells builds which copies this host has.
+// Moves snapshots of cache mounts to and from this host, and tells builds which ones it has.
 package import BlobStore
 package import Digests
 import Linux
-import Sandbox
 package import Stages
-import SystemPackage
 import Tasks
 
-/// `CacheMountPeers` fetches copies of cache mounts from other nodes.
+/// `CacheMountPeers` fetches snapshots of cache mounts from other nodes.
 package protocol CacheMountPeers: Sendable {
-    /// Returns when this host has the copy, with the bytes of file contents that were sent.
+    /// Returns when this host has the snapshot, with the bytes of file contents that were sent.
     func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64
 }
 
-/// `CacheMountRequest` asks for a copy that covers `need`, within one partition.
+/// `CacheMountRequest` asks for a snapshot within one partition.
 package struct CacheMountRequest: Hashable, Sendable {
     package let partition: String
-    /// As `CacheMountCopies.Place.directory`.
+    /// As `MountSnapshot.directory`.
     package let directory: BlobDigest
-    package let need: CacheMountNeed
+    package var need: CacheMountNeed
+    /// As `MountSnapshot.step`. With it, the request is for the snapshot that warms this step most. Without it, it is for
+    /// the one that the need's writes made.
+    package var step: BlobDigest?
 
-    package init(partition: String, directory: BlobDigest, need: CacheMountNeed) {
+    package init(partition: String, directory: BlobDigest, need: CacheMountNeed, step: BlobDigest? = nil) {
         self.partition = partition
         self.directory = directory
         self.need = need
+        self.step = step
+    }
+
+    /// Asks for exactly this snapshot.
+    init(for snapshot: MountSnapshot, of key: CacheMountKey) {
+        let need = CacheMountNeed(
+            cache: key.cache, writes: [CacheMountWrite(id: snapshot.id)], generation: snapshot.summary.generation)
+        self.init(partition: key.partition, directory: snapshot.directory, need: need)
     }
 
     var key: CacheMountKey { CacheMountKey(cache: need.cache, partition: partition) }
+
+    func choose(from snapshots: MountSnapshots) -> MountSnapshot? {
+        guard let step else { return snapshots.base(for: need, in: directory) }
+        return snapshots.tips(for: need, in: directory, step: step).first
+    }
+
+    /// With `step`, the need's write must be the ID of a snapshot.
+    func accepts(_ snapshot: MountSnapshot) -> Bool {
+        snapshot.summary.generation >= need.generation
+            && (step == nil ? snapshot.summary.covers(need.writes) : need.writes.allSatisfy { snapshot.continues($0.id) })
+    }
 }
 
 /// `HostCacheMounts` is the entry point to this host's cache mounts. Each process has one, and all its calls block their
 /// thread.
 package final class HostCacheMounts: Sendable {
-    /// The polling interval for a lock, since flock cannot be awaited.
-    static let lockInterval = Duration.milliseconds(20)
+    /// The most snapshots of one cache that a draining node hands over.
+    private static let handoversMax = 32
 
-    let copies: CopyStore
-    package let sender: CacheMountSender
+    let records: SnapshotRecords
     private let peers: (any CacheMountPeers)?
     /// Steps that need the same cache fetch it one after the other: the second often finds it there.
     private let fetches = SingleFlight<CacheMountKey>()
 
     package init(store: Store, peers: (any CacheMountPeers)? = nil) {
-        copies = CopyStore(store)
+        records = SnapshotRecords(store: store)
         self.peers = peers
-        sender = CacheMountSender(copies)
     }
 
-    private var histories: CacheMountHistories { copies.store.cacheHistories }
+    private var histories: CacheMountHistories { records.store.cacheHistories }
 
     // MARK: Queries
 
-    /// The copies that the scope would start from count as its own.
+    /// The snapshots that the scope would start from count as its own.
     package func answer(_ query: CacheMountQuery, for scope: StepScope) -> CacheMountReport {
         var report = answer(query, for: scope.mountPartition)
         MountSeeds(for: scope, on: self).add(to: &report, for: query)
@@ -65,12 +83,12 @@ package final class HostCacheMounts: Sendable {
             let key = CacheMountKey(cache: item.cache, partition: partition)
             // The user of the host has no class in the directory's name.
             let directory = histories.read(key.digest)?.directory ?? (partition.isEmpty ? item.cache : nil)
-            guard copies.store.cacheFolder.hasRecord(key.digest) || directory.map(histories.hasCache) == true else {
+            guard records.store.cacheFolder.hasRecord(key.digest) || directory.map(histories.hasCache) == true else {
                 continue
             }
-            try? copies.update(key, directory: directory) { copies in
-                report.items.append(copies.answer(item))
-                if !copies.isWarm { superseded.insert(item.cache) }
+            try? records.update(key, directory: directory) { snapshots in
+                report.items.append(snapshots.answer(item))
+                if !snapshots.isWarm { superseded.insert(item.cache) }
             }
         }
         let now = FileTime.present.unixMilliseconds
@@ -87,51 +105,16 @@ package final class HostCacheMounts: Sendable {
         return report
     }
 
-    // MARK: Steps
-
-    /// Fetches a copy unless this host has one. The caller must hold no copy, because a sender may be waiting for it.
-    ///
-    /// - Returns: the sending node and the bytes sent, if a copy was fetched.
-    func obtain(_ request: CacheMountRequest) async throws -> (node: String, bytes: Int64)? {
-        guard let peers, !request.need.writes.isEmpty || request.need.saving > 0 else { return nil }
-        _ = try copies.mounts()
-        // A step whose copy is here does not wait for another step's fetch.
-        guard try request.need.keepsSpare || candidates(request).isEmpty else { return nil }
-        return try await fetches.run(request.key) {
-            let own = try candidates(request)
-            guard own.isEmpty else {
-                // Without a spare the other nodes wait longer, which fails nothing.
-                if request.need.keepsSpare, own.count == 1 { try? await duplicate(request, patience: 0, isSpare: true) }
-                return nil
-            }
-            var reasons: [String] = []
-            for node in request.need.holders {
-                do { return (node, try await peers.fetch(request, from: node, into: self)) } catch {
-                    try Task.checkCancellation()
-                    reasons.append("\(node): \(error)")
-                }
-            }
-            guard !reasons.isEmpty, !request.need.mayStartEmpty else { return nil }
-            throw CacheMountUnavailable("cannot fetch a cache mount from " + reasons.joined(separator: "; "))
-        }
+    private func read<Value>(_ request: CacheMountRequest, _ body: (MountSnapshots) -> Value) throws -> Value {
+        try records.update(request.key, directory: request.directory) { body($0) }
     }
 
-    /// Restores a copy from a remote cache, unless this host has one.
-    func restore(_ request: CacheMountRequest, for step: BlobDigest, from remote: any RemoteCacheMounts) async throws
-        -> (
-            name: String, bytes: Int64
-        )?
-    {
-        _ = try copies.mounts()
-        guard !hasCopy(for: request) else { return nil }
-        return try await fetches.run(request.key) {
-            hasCopy(for: request) ? nil : await remote.restore(request, for: step)
-        }
-    }
+    /// Returns the snapshot that the request would get on this host.
+    func local(_ request: CacheMountRequest) throws -> MountSnapshot? { try read(request, request.choose) }
 
-    func hasCopy(for request: CacheMountRequest) -> Bool { (try? candidates(request))?.isEmpty == false }
+    package func has(_ request: CacheMountRequest) -> Bool { (try? local(request)) != nil }
 
-    /// Whether a secret has touched a copy of a cache that the step of a protected ref mounts.
+    /// Whether a secret has touched a snapshot of a cache that the step of a protected ref mounts.
     func hasSecrets(for order: ExecRequest, in scope: StepScope) -> Bool {
         guard CachePartition(name: scope.partition).isProtected else { return false }
         return MountedCache.all(in: order.work.mounts, of: order.title).contains { cache in
@@ -142,59 +125,39 @@ package final class HostCacheMounts: Sendable {
         }
     }
 
-    /// Whether a secret has touched a copy since the cache was last emptied. Nil for a cache that this host does not have.
+    /// Whether a secret has touched a snapshot since the cache was last emptied. Nil for a cache that this host does not have.
     func hasSecrets(_ key: CacheMountKey) throws -> Bool? {
-        guard copies.store.cacheFolder.hasRecord(key.digest) else { return nil }
-        return try copies.update(key, directory: nil) { record in
-            record.entries.contains { $0.copy.hasSecrets && $0.copy.generation >= record.generation }
+        guard records.store.cacheFolder.hasRecord(key.digest) else { return nil }
+        return try records.update(key) { snapshots in
+            snapshots.all.contains { $0.hasSecrets && $0.summary.generation >= snapshots.generation }
         }
     }
 
-    /// The answer may change until the copy is frozen.
+    /// False also if the mount was emptied after the snapshot was made.
     package func mayExport(_ request: CacheMountRequest, to audience: BlobDigest) -> Bool {
-        (try? candidates(request))?.contains { $0.copy.mayBeExported(to: audience) } == true
-    }
-
-    private func candidates(_ request: CacheMountRequest) throws -> [CacheMountCopies.Entry] {
-        try copies.update(request.key, directory: request.directory) {
-            $0.candidates(for: request.need, in: request.directory, step: nil)
-        }
-    }
-
-    private func duplicate(_ request: CacheMountRequest, patience: Int64, isSpare: Bool) async throws {
-        var need = request.need
-        need.patience = patience
-        let frozen = try await sender.freeze(
-            CacheMountRequest(partition: request.partition, directory: request.directory, need: need))
-        let header = CopyHeader(of: frozen.entry, in: copies.store.cacheFolder)
-        try CacheMountReceiver(
-            request, header: header, listing: frozen.listing, copies, origin: isSpare ? .spare : .duplicate
-        ).commit()
-        withExtendedLifetime(frozen) {}
-    }
-
-    func mount(_ request: CacheMountRequest, _ wish: CopyChooser.Wish) async throws -> MountedCopy {
-        let steps = histories.read(request.key.digest)?.steps ?? []
-        let runs = steps.last { $0.name == wish.step } ?? steps.last
-        let saving = runs?.firstRun.map { cold in max(cold - (runs?.laterRuns ?? cold / 2), 0) } ?? 0
-        while true {
-            do {
-                return try await CopyChooser(request, wish, saving: saving, in: copies).mount()
-            } catch is CopyChooser.Reserved {
-                try await duplicate(request, patience: .max, isSpare: false)
+        let mayExport = try? read(request) { snapshots in
+            request.choose(from: snapshots).map {
+                $0.audiences.contains(audience) && $0.summary.generation >= snapshots.generation
             }
         }
+        return mayExport == true
+    }
+
+    /// Returns the longest time that moving a snapshot of the request's write would take, or 0 if nothing can move.
+    func moveTime(after order: ExecRequest, for partition: String) -> Int64 {
+        guard peers != nil, let write = order.cacheWrite else { return 0 }
+        let keys = order.cacheNeeds.map { CacheMountKey(cache: $0.cache, partition: partition) }
+        return keys.compactMap { key in try? records.update(key) { $0[write]?.moveTime } }.max() ?? 0
     }
 
     /// A history that cannot be written costs a cold run at most, so it fails no step.
     ///
     /// - Parameter duration: nil for a command that failed.
-    func noteRun(of use: CacheMountUse, _ request: CacheMountRequest, on mounted: MountedCopy, duration: Duration?) {
-        // Later steps of the build may count on what this one left there.
-        copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(mounted.place))])
+    func noteRun(of use: CacheMountUse, _ request: CacheMountRequest, duration: Duration?) {
         let key = CacheMountKey(cache: use.cache, partition: request.partition).digest
         var history = CacheMountHistory(directory: request.directory)
-        if !mounted.isNew || mounted.place.number > 0, let known = histories.read(key),
+        // The times of an evicted cache say nothing about the one that this run has begun.
+        if (try? read(request) { $0.all.count > 1 }) == true, let known = histories.read(key),
             known.directory == request.directory
         {
             history = known
@@ -204,45 +167,87 @@ package final class HostCacheMounts: Sendable {
         try? histories.write(key, history)
     }
 
-    /// Returns the longest time that moving a copy with the request's write would take, or 0 if nothing can move.
-    func moveTime(after order: ExecRequest, for partition: String) -> Int64 {
-        guard peers != nil, let write = order.cacheWrite else { return 0 }
-        let keys = order.cacheNeeds.map { CacheMountKey(cache: $0.cache, partition: partition) }
-        return keys.compactMap { try? moveTime(of: write, in: $0) }.max() ?? 0
+    // MARK: Transfers
+
+    /// Fetches a snapshot from the need's holders unless this host has one for the request.
+    ///
+    /// - Returns: the sending node and the bytes sent, if a snapshot was fetched.
+    func obtain(_ request: CacheMountRequest) async throws -> (node: String, bytes: Int64)? {
+        // A step whose snapshot is here does not wait for another step's fetch.
+        guard let peers, !request.need.holders.isEmpty, !request.need.writes.isEmpty || request.need.saving > 0,
+            try local(request) == nil
+        else { return nil }
+        return try await fetches.run(request.key) {
+            guard try local(request) == nil else { return nil }
+            var reasons: [String] = []
+            for node in request.need.holders {
+                do { return (node, try await peers.fetch(request, from: node, into: self)) } catch {
+                    try Task.checkCancellation()
+                    reasons.append("\(node): \(error)")
+                }
+            }
+            throw CacheMountUnavailable("cannot fetch a cache mount from " + reasons.joined(separator: "; "))
+        }
     }
 
-    private func moveTime(of write: BlobDigest, in key: CacheMountKey) throws -> Int64 {
-        let written = try copies.update(key, directory: nil) { $0.entries.first { $0.copy.writes.contains(write) } }
-        return try written.map { try CopyScanner(copies).moveTime(of: $0, in: key) } ?? 0
+    /// Restores a snapshot from a remote cache. A snapshot of other steps does not spare a step the restore of its own.
+    ///
+    /// - Parameter use: `CacheMountUse.step`.
+    func restore(_ request: CacheMountRequest, for use: BlobDigest, from remote: any RemoteCacheMounts) async throws
+        -> (name: String, bytes: Int64)?
+    {
+        func isWanted() throws -> Bool {
+            try read(request) { snapshots in
+                guard request.step != nil else { return request.choose(from: snapshots) == nil }
+                return !snapshots.line(for: request.need, in: request.directory).contains { $0.step == request.step }
+            }
+        }
+        guard try isWanted() else { return nil }
+        return try await fetches.run(request.key) { try isWanted() ? await remote.restore(request, for: use) : nil }
+    }
+
+    /// Whether the header describes the snapshot that the request asks for, with all its names.
+    package func isSnapshot(of request: CacheMountRequest, _ header: SnapshotHeader) -> Bool {
+        (try? local(request))?.summary.writes == header.writes
+    }
+
+    package func hasSnapshot(_ header: SnapshotHeader, for request: CacheMountRequest) -> Bool {
+        let names = try? read(request) { $0[header.snapshot.id]?.summary.writes }
+        return names.map { Set($0).isSuperset(of: header.writes) } ?? false
+    }
+
+    /// Lists the snapshot that a request asks for. One that a step only wants in order to start warm must move in less time
+    /// than it saves.
+    package func send(_ request: CacheMountRequest) async throws -> SentSnapshot {
+        guard let found = try local(request) else { throw CacheMountUnavailable("it has no such snapshot") }
+        guard !request.need.writes.isEmpty || found.moveTime < request.need.saving else {
+            throw CacheMountUnavailable("moving it would take longer than it saves")
+        }
+        let store = try await SnapshotStore(for: request, records)
+        guard let open = try store.open(request.choose) else { throw CacheMountUnavailable("its snapshot is damaged") }
+        return try SentSnapshot(open, of: store)
     }
 
     // MARK: Handover
 
-    /// One request for each copy that is worth keeping, the most recently used first.
+    /// One request for each snapshot that is worth keeping. The most recently used caches come first, and the snapshots of
+    /// each in the order in which they were made.
     package var handovers: [CacheMountRequest] {
-        copies.records.flatMap { record in
-            record.copies.entries.filter { $0.usedAt > 0 && $0.copy.generation >= record.copies.generation }
-                .map { (key: record.key, entry: $0) }
-        }
-        .filter { copies.store.cacheFolder.contains(CopyStore.name($0.entry.place)) }
-        .sorted { $0.entry.usedAt > $1.entry.usedAt }
-        .map { key, entry in
-            var need = CacheMountNeed(
-                cache: key.cache, writes: [CacheMountWrite(id: entry.head)], generation: entry.copy.generation)
-            need.fallback = .standIn
-            need.onOverwrite = .ignore
-            return CacheMountRequest(partition: key.partition, directory: entry.place.directory, need: need)
-        }
+        let caches = records.keys.compactMap { key in (try? records.update(key) { $0 }).map { (key: key, snapshots: $0) } }
+        return caches.sorted { $0.snapshots.all.map(\.usedAt).max() ?? 0 > $1.snapshots.all.map(\.usedAt).max() ?? 0 }
+            .flatMap { key, snapshots in
+                let current = snapshots.all.filter { $0.summary.generation >= snapshots.generation }
+                let recent = Set(current.sorted { $0.usedAt < $1.usedAt }.suffix(Self.handoversMax).map(\.id))
+                return current.filter { recent.contains($0.id) }.map { CacheMountRequest(for: $0, of: key) }
+            }
     }
 
-    /// Fetches the copy from a node that hands it over. It also merges that node's history, which attracts the cache's
+    /// Fetches the snapshot from a node that hands it over. It also merges that node's history, which attracts the cache's
     /// steps to this node.
     package func takeOver(_ request: CacheMountRequest, history: [UInt8], from node: String) async throws {
-        var need = request.need
-        need.holders = [node]
-        need.fallback = .standIn
-        need.onOverwrite = .ignore
-        _ = try await obtain(CacheMountRequest(partition: request.partition, directory: request.directory, need: need))
+        var request = request
+        request.need.holders = [node]
+        _ = try await obtain(request)
         try add(history: history, of: request)
     }
 

@@ -15,7 +15,7 @@ extension InputStep {
         var command = work.arguments + [String(decoding: work.script ?? [], as: UTF8.self)]
         if case .stapel(let stapel) = order.work { command = stapel.commands?.items ?? [] }
         recipe.command = ShortHash.of(words: command + [work.workingDirectory, work.user, declared.text])
-        recipe.platform = ShortHash.of(words: [order.cacheNeeds.first?.job.platform ?? ""])
+        recipe.platform = ShortHash.of(words: [order.cacheNeeds.first?.platform ?? ""])
         recipe.base = ShortHash.of(
             words: order.layerOrigins.base.sorted().map(\.hex) + [order.programPlatform?.description ?? ""])
         self.declared = declared.files

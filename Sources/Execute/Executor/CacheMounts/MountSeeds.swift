@@ -1,15 +1,13 @@
 // Starts a review's cache mounts from those of its repository's protected refs (Scopes.md#cache-mounts).
 import BlobStore
 import Digests
+import Mirroring
 import Sandbox
 import Stages
 
-/// `MountSeeds` duplicates protected copies for a review. A review never mounts a protected copy, and nothing that it
-/// sends changes the state of one.
+/// `MountSeeds` links the files of protected snapshots into a review's own. Nothing that a review sends changes a protected
+/// snapshot.
 struct MountSeeds {
-    /// Milliseconds for which a review may hold back the protected refs' steps while it waits for their copy.
-    private static let patienceMax: Int64 = 5_000
-
     private let scope: StepScope
     private let host: HostCacheMounts
 
@@ -27,7 +25,7 @@ struct MountSeeds {
         !hasSecrets || scope.trusted.contains(partition)
     }
 
-    /// Adds the protected copies to this host's answer. Their partitions hear only which writes are asked for.
+    /// Adds the protected snapshots to this host's answer. Their partitions hear only which writes are asked for.
     func add(to report: inout CacheMountReport, for query: CacheMountQuery) {
         for partition in partitions {
             let items = query.items.filter { isOpen($0.cache, of: partition) }
@@ -39,7 +37,7 @@ struct MountSeeds {
                 report.items.append(
                     CacheMountReport.Item(
                         cache: seed.cache, generation: max(own?.generation ?? 0, seed.generation),
-                        copies: (own?.copies ?? []) + seed.copies))
+                        snapshots: (own?.snapshots ?? []) + seed.snapshots))
             }
         }
     }
@@ -51,44 +49,38 @@ struct MountSeeds {
         return permits(hasSecrets: hasSecrets, of: partition)
     }
 
-    /// Gives the scope a copy for `request`, unless it has one. False if it has one, or no protected copy fits.
+    /// Gives the scope a snapshot for `request`, unless it has one. False if it has one, or no protected snapshot fits.
     ///
     /// - Parameters:
     ///   - mount: with the ID that all partitions share.
-    ///   - remote: asked for a protected copy that no node has.
+    ///   - remote: asked for a protected snapshot that no node has.
     func seed(
         _ request: CacheMountRequest, of mount: CacheMounts.Request, for step: BlobDigest,
         remote: (any RemoteCacheMounts)?
     ) async throws -> Bool {
-        for partition in partitions where !host.hasCopy(for: request) {
-            var need = request.need
-            need.keepsSpare = false
-            need.patience = min(need.patience, Self.patienceMax)
+        for partition in partitions where !host.has(request) {
             let source = CacheMountRequest(
-                partition: partition, directory: mount.named(in: partition).directory, need: need)
-            do {
-                _ = try? await host.obtain(source)
-                if let remote { _ = try await host.restore(source, for: step, from: remote) }
-                if try await copy(source, to: request) { return true }
-            } catch is CacheMountUnavailable {}
+                partition: partition, directory: mount.named(in: partition).directory, need: request.need,
+                step: request.step)
+            _ = try? await host.obtain(source)
+            if let remote, !host.has(source) { _ = try await host.restore(source, for: step, from: remote) }
+            if try await link(source, to: request) { return true }
             try Task.checkCancellation()
         }
         return false
     }
 
-    private func copy(_ source: CacheMountRequest, to request: CacheMountRequest) async throws -> Bool {
-        var need = source.need
-        // The copy is local, so any warm one is worth duplicating.
-        need.saving = .max
-        let frozen = try await host.sender.freeze(
-            CacheMountRequest(partition: source.partition, directory: source.directory, need: need))
-        defer { withExtendedLifetime(frozen) {} }
-        guard permits(hasSecrets: frozen.state.hasSecrets, of: source.partition) else { return false }
-        var header = CopyHeader(of: frozen.entry, in: host.copies.store.cacheFolder)
-        header.entry.log.reservation = nil
-        let receiver = try CacheMountReceiver(
-            request, header: header, listing: frozen.listing, host.copies, origin: .duplicate)
-        try receiver.commit()
+    private func link(_ source: CacheMountRequest, to request: CacheMountRequest) async throws -> Bool {
+        guard host.has(source) else { return false }
+        let protected = try await SnapshotStore(for: source, host.records)
+        defer { withExtendedLifetime(protected) {} }
+        guard let seed = try protected.open(source.choose),
+            permits(hasSecrets: seed.snapshot.hasSecrets, of: source.partition)
+        else { return false }
+        let store = try await SnapshotStore(for: request, host.records)
+        var snapshot = try store.arrival(of: SnapshotHeader(seed.snapshot, inputs: seed.inputs))
+        _ = try store.apply(.all, of: seed, to: &snapshot)
+        try store.finishArrival(of: snapshot)
         return true
     }
 }

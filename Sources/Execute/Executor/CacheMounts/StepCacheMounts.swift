@@ -1,162 +1,156 @@
-// Handles the cache mounts of one step, from fetching them to recording its run.
+// Handles the cache mounts of one step, from fetching them to keeping what it wrote.
 import Digests
 import InputTimes
+import Linux
 import Reports
 import Sandbox
 import Stages
 
-/// `StepCacheMounts` holds the copies that one step mounts. It fetches all before it locks any, and locks them in a
+/// `StepCacheMounts` holds the snapshots that one step mounts. It fetches all before it locks any, and locks them in a
 /// fixed order, so steps do not deadlock.
 struct StepCacheMounts {
     /// `Cache` is one cache of the step, however many mounts name it.
     private struct Cache {
-        let mounted: MountedCache
+        let use: CacheMountUse
         let target: String
         /// The mount, with the ID that all partitions share.
         let mount: CacheMounts.Request
         let request: CacheMountRequest
-        var isWritable: Bool
-        var copy: MountedCopy?
-        var inputs: CopyInputs?
-        /// From where the copy came for this step, in words.
-        var arrival: String?
-        var isRestored = false
+        var isWritable = false
+        var arrival: SnapshotFetcher.Arrival?
+        var mounted: MountedSnapshot?
     }
 
     private let host: HostCacheMounts
     private let order: ExecRequest
+    private let work: RunWork
+    private let step: InputStep
     private let scope: StepScope
     private let remote: (any RemoteCacheMounts)?
     /// By `CacheMounts.Request.id`.
     private var caches: [String: Cache] = [:]
 
-    init(_ host: HostCacheMounts, for order: ExecRequest, scope: StepScope, remote: (any RemoteCacheMounts)? = nil) {
+    init(
+        _ host: HostCacheMounts, for work: RunWork, of order: ExecRequest, scope: StepScope,
+        remote: (any RemoteCacheMounts)?
+    ) {
         self.remote = remote
         self.host = host
         self.order = order
+        self.work = work
         self.scope = scope
+        step = InputStep(work, of: order)
     }
 
-    private var partition: String { scope.mountPartition }
+    private var sorted: [(key: String, value: Cache)] { caches.sorted { $0.key < $1.key } }
 
     mutating func add(_ mount: RunMount, as request: CacheMounts.Request) {
         guard case .cache(_, _, _, let target, _, _, _, _, _) = mount, let cache = MountedCache(mount, of: order.title)
         else { return }
-        let need = order.cacheNeeds.first { $0.cache == cache.id } ?? CacheMountNeed(cache: cache.id)
-        let new = Cache(
-            mounted: cache, target: target, mount: request,
-            request: CacheMountRequest(
-                partition: partition, directory: request.named(in: partition).directory, need: need),
-            isWritable: false)
-        if caches[request.id] == nil { caches[request.id] = new }
-        if cache.isWritable { caches[request.id]?.isWritable = true }
+        let partition = scope.mountPartition
+        let wanted = CacheMountRequest(
+            partition: partition, directory: request.named(in: partition).directory,
+            need: order.cacheNeeds.first { $0.cache == cache.id } ?? CacheMountNeed(cache: cache.id),
+            step: BlobDigest(of: Array((work.stableName ?? order.title.description).utf8)))
+        var entry = caches[request.id] ?? Cache(use: cache.use, target: target, mount: request, request: wanted)
+        if cache.isWritable { entry.isWritable = true }
+        caches[request.id] = entry
     }
 
-    /// Fetches all, then locks them in the order of their ids: two steps that lock the same ones never wait for each other.
-    mutating func take(for work: CopyUser.Work, report: (BuildEvent) -> Void) async throws {
-        let sorted = caches.sorted { $0.key < $1.key }
-        for (id, cache) in sorted { caches[id] = try await fetched(cache) }
-        // The step may copy from one of its mounts to another.
-        let hasSecrets =
-            CachePartition(name: partition).isProtected && order.taint.audience == .scope
-            || host.hasSecrets(for: order, in: scope)
-        for (id, cache) in sorted {
-            var wish = CopyChooser.Wish(
-                mount: cache.mount.named(in: partition), write: cache.isWritable ? order.cacheWrite ?? .random() : nil,
-                step: order.cacheNeeds.isEmpty ? nil : cache.mounted.use.step)
-            wish.audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
-            wish.hasSecrets = hasSecrets
-            wish.work = work
-            wish.runsAlone = order.runsAlone
-            wish.startsEmpty = order.startsEmpty && isRepeated(cache)
-            let copy = try await host.mount(cache.request, wish)
-            caches[id]?.copy = copy
-            let state = copy.isNew ? "empty" : caches[id]?.arrival ?? "warm"
-            let loss = copy.isComplete ? "" : ", without the lost files of earlier steps"
-            report(
-                .stageOutput(order.title, line: "weft: cache mount \(cache.target): \(state)\(loss)", isError: false))
-        }
-    }
-
-    private func fetched(_ cache: Cache) async throws -> Cache {
-        var cache = cache
+    mutating func mount(in place: StagePlace, report: (BuildEvent) -> Void) async throws {
         let remote = order.ignoresCache || order.skipsRemoteCache ? nil : remote
-        var failure: CacheMountUnavailable?
-        do {
-            if let (node, bytes) = try await host.obtain(cache.request) {
-                cache.arrival = "moved from \(node) (\(ReadableNumber.bytes(bytes)) sent)"
-            } else if let remote,
-                let (name, bytes) = try await host.restore(cache.request, for: cache.mounted.use.step, from: remote)
-            {
-                cache.arrival = "restored from \(name) (\(ReadableNumber.bytes(bytes)))"
-                cache.isRestored = true
-            }
-        } catch let error as CacheMountUnavailable { failure = error }
-        // The request's holders may have only a protected copy.
-        if try await MountSeeds(for: scope, on: host).seed(
-            cache.request, of: cache.mount, for: cache.mounted.use.step, remote: remote)
-        {
-            cache.arrival = "copied from the protected refs"
-        } else if let failure {
-            throw failure
+        for (id, cache) in sorted {
+            let fetcher = SnapshotFetcher(host: host, scope: scope, remote: remote, mount: cache.mount, use: cache.use)
+            caches[id]?.arrival = try await fetcher.fetch(cache.request, isWritable: cache.isWritable)
         }
-        return cache
+        for (id, cache) in sorted {
+            let mounted = try await MountedSnapshot(
+                cache.mount, of: SnapshotStore(for: cache.request, host.records), isWritable: cache.isWritable,
+                isCold: order.startsCold, in: place)
+            caches[id]?.mounted = mounted
+            let line = "weft: cache mount \(cache.target): \(mounted.start.text(after: cache.arrival))"
+            report(.stageOutput(order.title, line: line, isError: false))
+        }
     }
 
-    func lease(of request: CacheMounts.Request) -> CacheMounts.Lease? { caches[request.id]?.copy?.lease }
+    func root(of request: CacheMounts.Request) -> RootDirectory? { caches[request.id]?.mounted?.root }
 
-    /// Decides the times that the step sees, and records them in the copies that it may write to.
-    mutating func times(of tree: InputTree, for step: InputStep) throws -> ShownTimes {
-        for (id, cache) in caches {
-            let inputs = cache.copy.map {
-                CopyInputs(of: $0, cache.request, for: step, isWritable: cache.isWritable, in: host.copies)
-            }
-            caches[id]?.inputs = inputs
+    /// Decides the times that the step sees, and notes them for the snapshots that it may leave.
+    func times(of tree: InputTree) -> ShownTimes {
+        let mounts = sorted.compactMap(\.value.mounted)
+        let comparisons = mounts.map { $0.compare(tree, for: step) }
+        let shown = ShownTimes(tree, of: step, for: comparisons, now: .present)
+        for (mount, comparison) in zip(mounts, comparisons) {
+            mount.begin(step, on: tree, after: comparison, shown: shown.times)
         }
-        let mounts = caches.sorted { $0.key < $1.key }.compactMap(\.value.inputs)
-        return try CopyInputs.times(of: tree, for: step, in: mounts[...])
+        return shown
     }
 
-    /// Throws a `MountRetry` when the step must run again.
+    /// Called when the command has failed. Throws `MountRetry` if that may be due to files that BuildKit would not have
+    /// given it: a mix of its writers' and its own, or those of the run that it repeats.
+    func noteFailure() throws {
+        let isDoubtful = caches.values.contains { cache in
+            guard let start = cache.mounted?.start else { return false }
+            return start.restoredCount > 0 || cache.request.need.isRerun && start.files?.snapshot.id != start.base?.id
+        }
+        if isDoubtful { throw MountRetry() }
+        // A shell would go on writing to the layers.
+        if work.keepsFailedWrites, order.introspection == nil { try commit(duration: nil) }
+    }
+
+    /// Makes a snapshot of each writable mount.
     ///
     /// - Parameter duration: nil for a command that failed.
-    func finish(duration: Duration?) throws {
-        let valid = try caches.values.map { cache -> Bool in
-            guard let copy = cache.copy else { return true }
-            let isValid = try CopyCheckpoints(host.copies, cache.request.key).end(
-                copy.user, on: copy.place, hasSucceeded: duration != nil)
-            try cache.inputs?.end(hasSucceeded: duration != nil, isValid: isValid)
-            return isValid
-        }
-        guard !valid.contains(false) else { throw MountRetry.alone }
-        if duration == nil, order.ignoresCache,
-            caches.values.contains(where: { isRepeated($0) && $0.copy?.isNew == false })
-        {
-            throw MountRetry.empty
-        }
-        for cache in caches.values {
-            guard let copy = cache.copy else { continue }
-            if cache.isWritable { host.noteRun(of: cache.mounted.use, cache.request, on: copy, duration: duration) }
-            if duration != nil, copy.isComplete { remote?.note(use(of: cache, copy)) }
+    func commit(duration: Duration?) throws {
+        // The step may have copied from one of its mounts to another.
+        let hasSecrets =
+            CachePartition(name: scope.mountPartition).isProtected && order.taint.audience == .scope
+            || host.hasSecrets(for: order, in: scope)
+        let audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
+        for (_, cache) in sorted {
+            let outcome = MountedSnapshot.Outcome(
+                write: (duration == nil ? nil : order.cacheWrite) ?? .random(), use: cache.use,
+                hasSucceeded: duration != nil, hasSecrets: hasSecrets, audience: audience)
+            let result = try cache.mounted?.commit(step, outcome)
+            if result != nil { host.noteRun(of: cache.use, cache.request, duration: duration) }
+            if duration != nil { for use in uses(of: cache, result) { remote?.note(use) } }
         }
     }
 
-    /// The step is the first writer of the cache, in a build that has found its files overwritten.
-    private func isRepeated(_ cache: Cache) -> Bool {
-        cache.isWritable && cache.request.need.writes.isEmpty && cache.request.need.job.protection != .none
-    }
-
-    private func use(of cache: Cache, _ copy: MountedCopy) -> MountUse {
+    /// A later job needs the writers' snapshot to run the step, and is warm with the step's own.
+    private func uses(of cache: Cache, _ result: MountSnapshot?) -> [MountUse] {
+        guard let start = cache.mounted?.start else { return [] }
         let need = cache.request.need
-        let write = cache.isWritable ? order.cacheWrite : nil
-        var left = CacheMountNeed(cache: need.cache, writes: write.map { [CacheMountWrite(id: $0)] } ?? need.writes)
-        left.onOverwrite = .ignore
-        return MountUse(
-            copy: copy.place,
-            request: CacheMountRequest(partition: partition, directory: cache.request.directory, need: left),
-            steps: [cache.mounted.use.step],
-            wasEmptied: copy.isNew && order.ignoresCache && need.generation > 0 && !isRepeated(cache),
-            wasRestored: cache.isRestored, hasDependents: !need.writes.isEmpty)
+        var uses: [MountUse] = []
+        if let base = start.base {
+            var use = MountUse(CacheMountRequest(for: base, of: cache.request.key), step: MountUse.writers(of: cache.use.step))
+            use.otherSteps = [MountUse.writers(of: nil)]
+            use.hasDependents = true
+            uses.append(use)
+        }
+        if let result {
+            var use = MountUse(CacheMountRequest(for: result, of: cache.request.key), step: cache.use.step)
+            // The first writer's next run would start from this snapshot here, too.
+            use.otherSteps = [result.firstWriter].compactMap(\.self).filter { $0 != cache.use.step }
+            use.wasEmptied = start.files == nil && order.ignoresCache && need.generation > 0 && !need.isRerun
+            use.wasRestored = cache.arrival?.isRestored == true
+            uses.append(use)
+        }
+        return uses
+    }
+}
+
+extension WarmStart {
+    /// Says for the log which snapshot the step got.
+    fileprivate func text(after arrival: SnapshotFetcher.Arrival?) -> String {
+        guard let files else { return "empty" }
+        var parts = [arrival?.text ?? "warm"]
+        if let base { parts.append(files.snapshot.id == base.id ? "as its writers left it" : "continuing an earlier run") }
+        if mergedCount > 0 { parts.append("merged with \(mergedCount) overlapping \(mergedCount == 1 ? "run" : "runs")") }
+        if restoredCount > 0 {
+            parts.append("with \(restoredCount) \(restoredCount == 1 ? "file" : "files") of its writers put back")
+        }
+        return parts.joined(separator: ", ")
     }
 }
 

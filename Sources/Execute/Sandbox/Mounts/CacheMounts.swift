@@ -2,18 +2,16 @@
 package import Digests
 import Glibc
 package import Linux
-package import SystemPackage
+import SystemPackage
 
 // Safety: names are passed to system calls for the length of the call only.
 
 /// The cache directories below one folder of this host.
 package struct CacheMounts: Sendable {
     package enum Sharing: Sendable {
-        /// Used by many steps at once.
+        /// Steps may run at once, each on its own layer.
         case shared
-        /// Whoever comes while it is in use gets another directory.
-        case `private`
-        /// Whoever comes while it is in use waits.
+        /// A step waits while another one with a locked mount runs.
         case locked
     }
 
@@ -39,29 +37,22 @@ package struct CacheMounts: Sendable {
             self.source = source
         }
 
-        /// Names the directories of its copies: an id is never a path (CVE-2024-9675).
+        /// Names its directory: an id is never a path (CVE-2024-9675).
         package var directory: BlobDigest { BlobDigest(of: Array(id.utf8)) }
     }
 
     /// A directory in use: free again when the last reference goes.
     package final class Lease: Sendable {
         fileprivate let lock: Flock
-        /// The cache's own directory.
-        fileprivate let whole: Handle
-        /// What is mounted of it.
         let directory: Handle
 
-        fileprivate init(lock: Flock, whole: Handle, directory: Handle) {
+        fileprivate init(lock: Flock, directory: Handle) {
             self.lock = lock
-            self.whole = whole
             self.directory = directory
         }
 
         // Tells eviction that the cache was in use until now, and must be measured again.
         deinit { _ = futimens(lock.file.rawValue, nil) }
-
-        /// For `StepMount.bind`; hold the lease until the step has ended.
-        package var descriptor: FileDescriptor { directory.descriptor }
 
         /// Lets the next user in before the last reference goes; the directory itself can still be used.
         package func end() { lock.release() }
@@ -72,14 +63,7 @@ package struct CacheMounts: Sendable {
     /// `path` is an existing directory that only weft uses.
     package init(path: String) throws { root = try RootDirectory(path: path) }
 
-    /// What `request` wants of the cache that `lease` is on: a user never waits for itself, however it shares.
-    package func take(_ request: Request, from lease: Lease) throws -> Lease {
-        Lease(lock: lease.lock, whole: lease.whole, directory: try subdirectory(request.source, of: lease.whole))
-    }
-
-    /// Never waits. Nil while the copy is locked against this use, and when it neither exists nor is to be created.
-    ///
-    /// - Parameter name: of the copy's directory.
+    /// Never waits. Nil while the directory is locked against this use, and when it neither exists nor is to be created.
     package func lease(_ name: String, exclusive: Bool, creating request: Request? = nil) throws -> Lease? {
         guard let lock = try lock(name, exclusive: exclusive) else { return nil }
         let file = try FileName(name)
@@ -88,7 +72,7 @@ package struct CacheMounts: Sendable {
         // Its last use, for those who clean.
         _ = futimens(lock.file.rawValue, nil)
         let directory = try Kernel.openDirectory(file, at: root.handle)
-        return Lease(lock: lock, whole: directory, directory: directory)
+        return Lease(lock: lock, directory: directory)
     }
 
     /// Nil while another kind of use holds it: a shared user waits for an exclusive one, too.
@@ -148,13 +132,11 @@ package struct CacheMounts: Sendable {
         try Kernel.changeMode(of: made, mode, request.id)
     }
 
-    /// Resolved anew at every use, inside the cache: a step may have put a link there (CVE-2024-23651).
-    private func subdirectory(_ source: String, of directory: Handle) throws -> Handle {
-        let name = try FileName(source)
-        if name.components.isEmpty { return directory }
-        let cache = RootDirectory(handle: directory)
-        guard let opened = try cache.openIfPresent(name, flags: O_RDONLY | O_DIRECTORY) else {
-            throw SandboxError.missing("the cache mount's source=\(source) is not a directory in the cache")
+    /// Opens what `request` mounts of a cache. The path is resolved inside the cache, since a step may have put a link
+    /// there (CVE-2024-23651).
+    package static func source(of request: Request, in cache: RootDirectory) throws -> Handle {
+        guard let opened = try cache.openIfPresent(try FileName("/" + request.source), flags: O_RDONLY | O_DIRECTORY) else {
+            throw SandboxError.missing("the cache mount's source=\(request.source) is not a directory in the cache")
         }
         return opened
     }

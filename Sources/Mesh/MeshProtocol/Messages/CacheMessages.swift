@@ -58,7 +58,7 @@ private struct WarmCacheMount: Message {
     }
 }
 
-// MARK: Copies
+// MARK: Snapshots
 
 extension CacheMountWrite: Message {
     package func write(to fields: inout FieldWriter) {
@@ -76,48 +76,20 @@ extension CacheMountNeed: Message {
         fields.digest(1, cache)
         fields.messages(2, writes)
         fields.count(3, generation)
-        fields.count(4, fallback.rawValue)
-        fields.texts(5, holders)
-        fields.count(6, patience)
-        fields.flag(7, keepsSpare)
-        fields.message(8, job == .unknown ? nil : job)
-        fields.count(9, onOverwrite.rawValue)
-        fields.count(10, saving)
-        fields.flag(11, hasPartners)
+        fields.texts(4, holders)
+        fields.count(5, saving)
+        fields.text(6, platform)
+        fields.flag(7, isRerun)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             cache: try fields.blobDigest(1, "cache"), writes: try fields.messages(2, "writes", max: Self.countMax),
             generation: try fields.count(3, "generation"))
-        fallback = Fallback(rawValue: try fields.count(4, "fallback")) ?? .none
-        holders = Array(try fields.texts(5, "holders").prefix(Self.holdersMax))
-        patience = try fields.count(6, "patience")
-        keepsSpare = try fields.flag(7, "keepsSpare")
-        job = try fields.optionalMessage(8, "job") ?? .unknown
-        onOverwrite = OnOverwrite(rawValue: try fields.count(9, "onOverwrite")) ?? .fallBack
-        saving = try fields.count(10, "saving")
-        hasPartners = try fields.flag(11, "hasPartners")
-    }
-}
-
-extension CacheMountJob: Message {
-    package func write(to fields: inout FieldWriter) {
-        fields.digest(1, build)
-        fields.digest(2, image)
-        fields.text(3, platform)
-        fields.flag(4, hasReaders)
-        fields.count(5, protection.rawValue)
-        fields.digest(6, owner)
-    }
-
-    package init(from fields: inout FieldReader) throws(MessageError) {
-        self.init(
-            build: try fields.blobDigest(1, "build"), image: try fields.blobDigest(2, "image"),
-            platform: try fields.text(3, "platform", max: 256))
-        hasReaders = try fields.flag(4, "hasReaders")
-        protection = Protection(rawValue: try fields.count(5, "protection")) ?? .image
-        owner = try fields.blobDigest(6, "owner")
+        holders = Array(try fields.texts(4, "holders").prefix(Self.holdersMax))
+        saving = try fields.count(5, "saving")
+        platform = try fields.text(6, "platform", max: 256)
+        isRerun = try fields.flag(7, "isRerun")
     }
 }
 
@@ -127,64 +99,57 @@ extension CacheMountQuery.Item: Message {
         fields.digests(2, writes)
         fields.count(3, generation)
         fields.digest(4, alias)
-        fields.message(5, job == .unknown ? nil : job)
-        fields.flag(6, endsReservations)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             cache: try fields.blobDigest(1, "cache"), writes: try fields.blobDigests(2, "writes"),
             generation: try fields.count(3, "generation"), alias: try fields.optionalBlobDigest(4, "alias"))
-        job = try fields.optionalMessage(5, "job") ?? .unknown
-        endsReservations = try fields.flag(6, "endsReservations")
     }
 }
 
 extension CacheMountReport.Item: Message {
-    /// A cache with `from=` has copies for each content of that source.
-    private static let copiesMax = 1_024
+    /// A review also hears of the snapshots of protected refs.
+    private static let snapshotsMax = 8_192
 
     package func write(to fields: inout FieldWriter) {
         fields.digest(1, cache)
         fields.count(2, generation)
-        fields.messages(3, copies)
+        fields.messages(3, snapshots)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             cache: try fields.blobDigest(1, "cache"), generation: try fields.count(2, "generation"),
-            copies: try fields.messages(3, "copies", max: Self.copiesMax))
+            snapshots: try fields.messages(3, "snapshots", max: Self.snapshotsMax))
     }
 }
 
-extension CacheMountCopy: Message {
+extension SnapshotSummary: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digests(1, writes)
-        fields.digests(2, missing)
+        fields.digests(2, needed)
         fields.count(3, generation)
         fields.count(4, present: untrackedUntil)
         fields.count(5, moveTime)
-        fields.digests(6, (writes + missing).filter { overwritten[$0] != nil })
-        fields.digests(7, (writes + missing).compactMap { overwritten[$0] })
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
-            writes: try fields.blobDigests(1, "writes"), missing: try fields.blobDigests(2, "missing"),
+            writes: try fields.blobDigests(1, "writes"), needed: try fields.blobDigests(2, "needed"),
             generation: try fields.count(3, "generation"))
         untrackedUntil = try fields.optionalCount(4, "untrackedUntil")
         moveTime = try fields.count(5, "moveTime")
-        let lost = try fields.blobDigests(6, "overwritten")
-        let jobs = try fields.blobDigests(7, "overwrittenBy")
-        for (write, job) in zip(lost, jobs) { noteOverwritten(write, by: job) }
     }
 }
 
-/// The first frame of a node's request for a copy, and of its offer of one (MeshInternals.md#moving-cache-mounts).
+/// The first frame of a node's request for a snapshot, and of its offer of one (MeshInternals.md#moving-cache-mounts).
 package struct CacheMountTransfer: Message, Hashable, Sendable {
     package let partition: String
     package let directory: BlobDigest
     package let need: CacheMountNeed
+    /// Set to ask for the snapshot that warms this step most, and not for the one that the need's writes made.
+    package var step: BlobDigest?
     /// In an offer: when steps used the cache and how long they took, as the store has it.
     package let history: [UInt8]
 
@@ -202,6 +167,7 @@ package struct CacheMountTransfer: Message, Hashable, Sendable {
         fields.digest(2, directory)
         fields.message(3, need)
         fields.data(4, history)
+        fields.digest(5, step)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -209,5 +175,6 @@ package struct CacheMountTransfer: Message, Hashable, Sendable {
             partition: try fields.text(1, "partition", max: CachePartition.bytesMax),
             directory: try fields.blobDigest(2, "directory"), need: try fields.message(3, "need"),
             history: try fields.data(4, "history", max: Self.bytesMax))
+        step = try fields.optionalBlobDigest(5, "step")
     }
 }

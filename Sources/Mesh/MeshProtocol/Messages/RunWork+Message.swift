@@ -19,6 +19,7 @@ extension RunWork: Message {
         fields.texts(13, ulimits.map(\.description))
         fields.text(14, declaredInputs.text)
         fields.text(15, present: stableName)
+        fields.flag(16, keepsFailedWrites)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -48,6 +49,7 @@ extension RunWork: Message {
         }
         declaredInputs = declared
         stableName = try fields.optionalText(15, "stableName")
+        keepsFailedWrites = try fields.flag(16, "keepsFailedWrites")
     }
 }
 

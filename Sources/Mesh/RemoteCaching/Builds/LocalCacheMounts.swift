@@ -1,16 +1,15 @@
 // Restores the cache mounts of a build without a mesh, and records their use for the export.
 package import Digests
 package import Executor
-import Stages
 import Synchronization
 
-/// A mount is restored from the first `--cache-from` that has a usable entry. Uses are collected by copy, and exported
+/// A mount is restored from the first `--cache-from` that has a usable entry. Uses are collected in order, and exported
 /// only when the build has finished.
 package final class LocalCacheMounts: RemoteCacheMounts {
     private let imports: RemoteCacheImports
     package let mountAudience: BlobDigest?
     let caches: HostCacheMounts
-    private let uses = Mutex<[CacheMountCopies.Place: MountUse]>([:])
+    private let uses = Mutex<[MountUse]>([])
 
     package init(_ imports: RemoteCacheImports, exports: [NamedRemoteCache], caches: HostCacheMounts) {
         let targets = exports.filter(\.hasMounts).map(\.endpoint)
@@ -19,7 +18,7 @@ package final class LocalCacheMounts: RemoteCacheMounts {
         self.caches = caches
     }
 
-    var mounts: [MountUse] { uses.withLock { Array($0.values) } }
+    var mounts: [MountUse] { uses.withLock { $0 } }
 
     package func restore(_ request: CacheMountRequest, for step: BlobDigest) async -> (name: String, bytes: Int64)? {
         for source in imports.sources where source.hasMounts {
@@ -29,5 +28,10 @@ package final class LocalCacheMounts: RemoteCacheMounts {
         return nil
     }
 
-    package func note(_ use: MountUse) { uses.withLock { $0[use.copy, default: use].add(use) } }
+    package func note(_ use: MountUse) {
+        uses.withLock { uses in
+            guard let index = uses.firstIndex(where: { $0.slot == use.slot }) else { return uses.append(use) }
+            uses[index].add(use)
+        }
+    }
 }

@@ -13,8 +13,6 @@ import Tasks
 /// never fails the build.
 package final class RemoteCacheExport: Sendable {
     private static let writesAtOnce = 8
-    /// Milliseconds that other builds of the host may keep a mount busy.
-    private static let mountPatience: Int64 = 2_000
     /// The export reuses the listing of the build's import unless it is older than this.
     private static let listingAgeMax = Duration.seconds(10)
 
@@ -128,27 +126,31 @@ package final class RemoteCacheExport: Sendable {
                 $0.request.need.cache == id && ($0.wasEmptied || local.caches.mayExport($0.request, to: audience))
             }
             do {
-                for use in own {
-                    try await export.export(use, patience: Self.mountPatience, since: since)
+                let steps = mounts.flatMap { [MountUse.writers(of: $0.use.step), $0.use.step] }
+                let exported = Set(own.flatMap { [$0.step] + $0.otherSteps })
+                // An emptied mount must not get its old files back.
+                for step in steps where !exported.contains(step) && !own.contains(where: \.wasEmptied) {
+                    try await carryOver(id, for: step)
                 }
-                if own.isEmpty { for mount in mounts { try await carryOver(mount) } }
+                for use in own { try await export.export(use, since: since) }
             } catch { problems.append("a cache mount is left out: \(error)") }
         }
         return problems
     }
 
     /// Keeps the mount of a step that did not run from being pruned, or from being left behind in another cache.
-    private func carryOver(_ mount: MountedCache) async throws {
-        let own = MountSummary.key(of: mount.id, step: mount.use.step)
-        let latest = MountSummary.key(of: mount.id, step: nil)
+    private func carryOver(_ mount: BlobDigest, for step: BlobDigest) async throws {
+        let own = MountSummary.key(of: mount, step: step)
+        let latest = MountSummary.key(of: mount, step: nil)
         for source in [target] + imports.sources where source.hasMounts && source.partition == target.partition {
             let entries = await MountImport(cache: source.endpoint, partition: source.partition).entries(
-                of: mount.id, for: mount.use.step)
+                of: mount, for: [step])
             guard var entry = entries.first else { continue }
             if source.endpoint === cache, host.isFresh(entry) { return }
-            for blob in entry.blobs { try await cache.transfers.upload(blob, from: source.endpoint) }
             entry.keys = (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains)
-            if !entry.keys.isEmpty { try await cache.append([entry], of: target.partition) }
+            guard !entry.keys.isEmpty else { return }
+            for blob in entry.blobs { try await cache.transfers.upload(blob, from: source.endpoint) }
+            try await cache.append([entry], of: target.partition)
             return
         }
     }

@@ -10,8 +10,8 @@ import Stages
 
 // Safety: buffers are passed on for the length of a call only.
 
-/// An export reuses the packs of the mount's last entry, and uploads the remaining contents as one new pack. It never
-/// exports the files of a copy that is not cleared for the cache's audience.
+/// An export reuses the packs of the mount's last entries, and uploads the remaining contents as one new pack. It never
+/// exports the files of a snapshot that is not cleared for the cache's audience.
 struct MountExport: Sendable {
     /// Once there are this many packs, all but the first are merged.
     private static let packsMax = 16
@@ -27,15 +27,13 @@ struct MountExport: Sendable {
 
     private var host: RemoteCacheHost { cache.host }
 
-    /// Throws `CacheMountUnavailable` if steps use the copy for longer than `patience`, in milliseconds.
-    ///
     /// - Parameter since: as in `RemoteCacheLister.listing`.
-    func export(_ use: MountUse, patience: Int64, since: ContinuousClock.Instant) async throws {
+    func export(_ use: MountUse, since: ContinuousClock.Instant) async throws {
         let partition = use.request.partition
         let mount = use.request.need.cache
         let isAllowed = caches.mayExport(use.request, to: audience)
         guard isAllowed || use.wasEmptied else { return }
-        let steps: [BlobDigest?] = use.steps.sorted().prefix(StepRecord.keysMax - 1).map(Optional.some) + [nil]
+        let steps: [BlobDigest?] = [use.step] + use.otherSteps + [nil]
         let keys = steps.map { MountSummary.key(of: mount, step: $0) }
         let known = try await cache.existing([keys[0], keys[keys.count - 1]], of: partition, since: since)
         let own = known.current(keys[0])
@@ -51,12 +49,19 @@ struct MountExport: Sendable {
             if own ?? latest != nil { try await append(summary, []) }
             return
         }
-        // An emptied mount must leave none of the old files in the cache.
-        let packs = await packs(of: use.wasEmptied ? nil : own ?? latest)
-        guard let (measured, blobs, added) = try await snapshot(use, patience, summary, earlier: own?.mount, packs)
-        else {
+        let index = await index(of: own)
+        // The snapshot of a step's writers stays the same for many jobs.
+        if let own, let index, host.isFresh(own), own.mount?.epoch == summary.epoch, !own.blobs.contains(where: host.isDamaged),
+            let header = try? SnapshotHeader(encoded: index.header), caches.isSnapshot(of: use.request, header)
+        {
             return
         }
+        // An emptied mount must leave none of the old files in the cache.
+        var packs = use.wasEmptied ? [] : packs(of: own, index)
+        if !use.wasEmptied, latest != own {
+            packs += self.packs(of: latest, await self.index(of: latest)).filter { new in !packs.contains { $0.1 == new.1 } }
+        }
+        guard let (measured, blobs, added) = try await snapshot(use, summary, earlier: own?.mount, packs) else { return }
         for blob in added { try await cache.transfers.upload(blob) }
         do { try await append(measured, blobs) } catch {
             // An earlier pack may be gone.
@@ -66,38 +71,38 @@ struct MountExport: Sendable {
         for blob in added { host.note(blob, isDamaged: false) }
     }
 
-    private func packs(of entry: RemoteCacheEntry?) async -> [(ContentPack, RemoteCacheBlob)] {
-        guard let entry, let index = try? await MountIndex.fetch(entry, from: cache) else { return [] }
-        return zip(index.packs, entry.blobs.dropFirst()).filter { !host.isDamaged($1) }
+    private func index(of entry: RemoteCacheEntry?) async -> MountIndex? {
+        guard let entry else { return nil }
+        return try? await MountIndex.fetch(entry, from: cache)
     }
 
-    /// Steps wait for the copy only while this runs. Nil for a mount that is not to be exported.
+    private func packs(of entry: RemoteCacheEntry?, _ index: MountIndex?) -> [(ContentPack, RemoteCacheBlob)] {
+        zip(index?.packs ?? [], entry?.blobs.dropFirst() ?? []).filter { !host.isDamaged($1) }
+    }
+
+    /// Nil for a mount that is not to be exported.
     @concurrent private func snapshot(
-        _ use: MountUse, _ patience: Int64, _ summary: MountSummary, earlier: MountSummary?,
-        _ packs: [(ContentPack, RemoteCacheBlob)]
+        _ use: MountUse, _ summary: MountSummary, earlier: MountSummary?, _ packs: [(ContentPack, RemoteCacheBlob)]
     ) async throws -> (summary: MountSummary, blobs: [RemoteCacheBlob], added: [RemoteCacheBlob])? {
-        var need = use.request.need
         var summary = summary
-        need.patience = patience
-        let copy = try await caches.sender.freeze(
-            CacheMountRequest(partition: use.request.partition, directory: use.request.directory, need: need))
-        defer { withExtendedLifetime(copy) {} }
+        let sent = try await caches.send(use.request)
+        defer { withExtendedLifetime(sent) {} }
         let history = caches.history(of: use.request)
-        let runs = CacheMountHistory(encoded: history)?.steps.filter { use.steps.contains($0.name) } ?? []
-        summary.measure(copy.listing.usage, runs, earlier: earlier, now: host.now())
+        let runs = CacheMountHistory(encoded: history)?.steps.filter { $0.name == use.step } ?? []
+        summary.measure(sent.listing.usage, runs, earlier: earlier, now: host.now())
         // After a restore the entry must record what that saved, however little.
-        guard copy.state.mayBeExported(to: audience),
+        guard sent.mayBeExported(to: audience),
             summary.paysOff || use.wasRestored || use.wasEmptied || use.hasDependents
         else {
             return nil
         }
-        var kept = zip(packs, ContentPack.areMostlyUsed(packs.map(\.0), by: copy.listing)).filter(\.1).map(\.0)
+        var kept = zip(packs, ContentPack.areMostlyUsed(packs.map(\.0), by: sent.listing)).filter(\.1).map(\.0)
         if kept.count >= Self.packsMax { kept = [kept[0]] }
-        let (pack, request) = ContentPack.rest(of: copy.listing, beside: kept.map(\.0))
+        let (pack, request) = ContentPack.rest(of: sent.listing, beside: kept.map(\.0))
         await host.store.evictor?.makeSpace(for: pack.byteCount)
-        let new = pack.isEmpty ? [] : [(pack, try compress(copy.contents(request).next))]
+        let new = pack.isEmpty ? [] : [(pack, try compress(sent.contents(request).next))]
         var bytes: [UInt8]? = MountIndex(
-            header: copy.header, history: history, listing: copy.listing.encoded, packs: (kept + new).map(\.0)
+            header: sent.header.encoded, history: history, listing: sent.listing.encoded, packs: (kept + new).map(\.0)
         ).encoded
         let index = try compress { bytes.take() }
         return (summary, [index] + (kept + new).map(\.1), [index] + new.map(\.1))

@@ -17,24 +17,25 @@ struct MountImport {
     /// As in `RemoteCacheLister.listing`.
     var since: ContinuousClock.Instant?
 
-    /// Returns the entry that the step exported last, and then the latest of any step. Unrelated projects often share a
-    /// mount's ID.
-    func entries(of mount: BlobDigest, for step: BlobDigest) async -> [RemoteCacheEntry] {
-        let keys = [MountSummary.key(of: mount, step: step), MountSummary.key(of: mount, step: nil)]
+    /// Returns the entries that were last exported for the steps, and then the latest of any step. Unrelated projects often
+    /// share a mount's ID.
+    func entries(of mount: BlobDigest, for steps: [BlobDigest], withLatest: Bool = true) async -> [RemoteCacheEntry] {
+        let keys = (steps + [nil]).map { MountSummary.key(of: mount, step: $0) }
         let lookup = await cache.lookUp(keys, of: partition, since: since)
-        let own = lookup.current(keys[0])
-        let latest = lookup.current(keys[1])
-        let all = own == latest ? [latest] : [own, latest]
-        return all.compactMap(\.self).filter { $0.mount?.epoch ?? -1 >= latest?.mount?.epoch ?? 0 }
+        let epoch = keys.last.flatMap(lookup.current)?.mount?.epoch ?? 0
+        return keys.dropLast(withLatest ? 0 : 1).compactMap(lookup.current).reduce(into: []) { entries, entry in
+            if entry.mount?.epoch ?? -1 >= epoch, !entries.contains(entry) { entries.append(entry) }
+        }
     }
 
     /// As `RemoteCacheMounts.restore`. It blocks its thread.
     func restore(_ request: CacheMountRequest, for step: BlobDigest, into caches: HostCacheMounts) async -> (
         name: String, bytes: Int64
     )? {
-        for entry in await entries(of: request.need.cache, for: step) {
+        let steps = request.step == nil ? [MountUse.writers(of: step), step, MountUse.writers(of: nil)] : [step]
+        for entry in await entries(of: request.need.cache, for: steps, withLatest: !caches.has(request)) {
             guard let mount = entry.mount, !entry.blobs.isEmpty, mount.directory == request.directory,
-                mount.paysOff || !request.need.writes.isEmpty
+                mount.paysOff || request.step == nil
             else { continue }
             do {
                 if let bytes = try await restore(entry, request, caches) { return (cache.name, bytes) }
@@ -48,16 +49,18 @@ struct MountImport {
         return nil
     }
 
-    /// Nil when the entry lacks writes that the step needs.
+    /// Nil when the entry is not the snapshot that the step needs, or this host has it.
     private func restore(_ entry: RemoteCacheEntry, _ request: CacheMountRequest, _ caches: HostCacheMounts)
         async throws -> Int64?
     {
         let index = try await MountIndex.fetch(entry, from: cache)
         let store = cache.host.store
+        let header = try SnapshotHeader(encoded: index.header)
+        guard !caches.hasSnapshot(header, for: request) else { return nil }
         let receiver: CacheMountReceiver
         do {
-            receiver = try CacheMountReceiver(
-                request, header: index.header, listing: index.listing, into: caches, audience: audience)
+            receiver = try await CacheMountReceiver(
+                request, header: header, listing: index.listing, into: caches, audience: audience)
         } catch is CacheMountUnavailable { return nil }
         try await receiver.requireSpace()
         let packs = zip(index.packs, entry.blobs.dropFirst()).filter { receiver.update.wants(anyOf: $0.0) }

@@ -53,7 +53,7 @@ package final class RemoteCacheWriter: Sendable {
         add(.step(step), as: .step(key, scope))
     }
 
-    func add(_ use: MountUse) { add(.mount(use), as: .mount(use.copy)) }
+    func add(_ use: MountUse) { add(.mount(use), as: .mount(use.slot)) }
 
     private func add(_ work: WriteQueue.Work, as key: WriteQueue.Key) {
         queue.withLock { $0.add(work, as: key, now: now) }
@@ -95,9 +95,9 @@ package final class RemoteCacheWriter: Sendable {
 
     private func export(_ use: MountUse) async -> WriteQueue.Outcome {
         do {
-            try await mounts.export(use, patience: 0, since: .now)
+            try await mounts.export(use, since: .now)
             return .done
-        } catch is CacheMountUnavailable { return .busy } catch { return fail(error) }
+        } catch is CacheMountUnavailable { return .touched } catch { return fail(error) }
     }
 
     private func fail(_ error: any Error) -> WriteQueue.Outcome {

@@ -9,7 +9,9 @@ import Stages
 struct WriteQueue: Sendable {
     enum Key: Hashable, Sendable {
         case step(StageDigest, StepScope)
-        case mount(CacheMountCopies.Place)
+        case mount(MountUse.Slot)
+
+        fileprivate var directory: BlobDigest? { if case .mount(let slot) = self { slot.directory } else { nil } }
     }
 
     enum Work: Sendable {
@@ -21,6 +23,8 @@ struct WriteQueue: Sendable {
         let key: Key
         var work: Work
         fileprivate var dueAt: Duration
+        /// Counts the jobs in the order of their first addition.
+        fileprivate let number: Int
         fileprivate var failures = 0
 
         fileprivate var isStep: Bool { if case .step = work { true } else { false } }
@@ -28,10 +32,8 @@ struct WriteQueue: Sendable {
 
     enum Outcome: Sendable {
         case done
-        /// The store did not have the step, so only its entry's time of use was updated.
+        /// The store did not have the step or the snapshot. At most its entry's time of use was updated.
         case touched
-        /// A step is using the mount.
-        case busy
         case failed
     }
 
@@ -48,7 +50,7 @@ struct WriteQueue: Sendable {
     private static let delayPerSegment = Duration.milliseconds(10)
     /// The next step of the build often uses the mount, too.
     static let mountDelay = Duration.seconds(2)
-    /// The pause after a mount's export is this many times its duration, because each export holds steps back.
+    /// The pause after a mount's export is this many times its duration, because each export lists all its files.
     static let mountPauses = 10
 
     private var waiting: [Key: Job] = [:]
@@ -58,6 +60,7 @@ struct WriteQueue: Sendable {
     private var stepDelay = stepDelays.lowerBound
     private var restsUntil = Duration.zero
     private var isFlushing = false
+    private var addedCount = 0
     /// Whether a write has failed since `flush`.
     private(set) var hasFlushFailed = false
     private(set) var hasDropped = false
@@ -66,7 +69,8 @@ struct WriteQueue: Sendable {
 
     mutating func add(_ work: Work, as key: Key, now: Duration) {
         guard waiting.count < Self.jobsMax else { return hasDropped = true }
-        var job = waiting[key] ?? Job(key: key, work: work, dueAt: now)
+        addedCount += 1
+        var job = waiting[key] ?? Job(key: key, work: work, dueAt: now, number: addedCount)
         switch (job.work, work) {
         case (.mount(var use), .mount(let later)):
             use.add(later)
@@ -87,8 +91,12 @@ struct WriteQueue: Sendable {
 
     /// One mount, or the steps of one segment; none if nothing is due. A step that is due takes along those that still wait.
     mutating func next(now: Duration) -> [Job] {
-        guard now >= restsUntil, let due = waiting.values.first(where: { $0.dueAt <= now && running[$0.key] == nil })
-        else { return [] }
+        // The snapshots of one mount go in order and one at a time, so that each reuses the packs of the one before.
+        let busy = Set(running.keys.compactMap(\.directory))
+        let ready = waiting.values.lazy.filter { [running] job in
+            job.dueAt <= now && running[job.key] == nil && job.key.directory.map(busy.contains) != true
+        }
+        guard now >= restsUntil, let due = ready.min(by: { $0.number < $1.number }) else { return [] }
         var jobs = [due]
         for job in waiting.values where job.isStep && job.key != due.key && running[job.key] == nil {
             guard due.isStep, jobs.count < RemoteCacheSegment.stepsMax else { break }
@@ -108,7 +116,6 @@ struct WriteQueue: Sendable {
         case (.done, .step(let step)): return written[job.key] = (now + Self.checkInterval, step)
         case (.done, .mount): return written[job.key] = (now + time * Self.mountPauses, nil)
         case (.touched, _): return
-        case (.busy, _): job.dueAt = now + Self.mountDelay
         case (.failed, _):
             restsUntil = now + Self.retryTime
             hasFlushFailed = isFlushing

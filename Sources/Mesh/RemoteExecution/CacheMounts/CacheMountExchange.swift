@@ -19,14 +19,13 @@ import Transport
 package final class CacheMountExchange: Sendable {
     /// The interval at which the node checks whether it drains, and what its last steps have written.
     private static let drainInterval = Duration.seconds(1)
-    /// The time after which a drained node offers again the copies that no peer took.
+    /// The time after which a drained node offers again the snapshots that no peer took.
     private static let retryInterval = Duration.seconds(60)
 
     private let host: NodeHost
     private let links: PeerLinks
     private let nodes: @Sendable () -> [NodePlace]
-    /// The offers that a peer has taken during this drain. Each names its copy's last write, so a new write leads to a
-    /// new offer.
+    /// The offers that a peer has taken during this drain.
     private let handed = Mutex<Set<CacheMountRequest>>([])
     private let rounds = SingleFlight<Bool>()
 
@@ -57,26 +56,26 @@ package final class CacheMountExchange: Sendable {
     }
 
     private func send(_ transfer: CacheMountTransfer, _ incoming: FrameReader) async throws -> ServedResponse {
-        // The response outlives the transfer, and must not keep steps from the copy.
-        let held = Handoff(try await caches.sender.freeze(transfer.request))
+        // The response outlives the transfer, and must not keep the cache from being evicted.
+        let held = Handoff(try await caches.send(transfer.request))
         return ServedResponse(
             HTTPResponse(status: .ok),
             body: .stream(length: nil) { [threads = host.threads] body in
                 try await withTaskExecutorPreference(threads) {
                     try await Deadline.within(CacheMountFetcher.transferTimeMax, otherwise: CacheMountFetcher.timeout) {
-                        guard let copy = held.take() else { return }
-                        try await body.write(frame: copy.header)
-                        try await Self.send(copy, incoming, into: body)
+                        guard let snapshot = held.take() else { return }
+                        try await body.write(frame: snapshot.header.encoded)
+                        try await Self.send(snapshot, incoming, into: body)
                     }
                 }
             })
     }
 
-    private static func send(_ copy: FrozenCopy, _ incoming: FrameReader, into body: Body) async throws {
-        defer { withExtendedLifetime(copy) {} }
+    private static func send(_ snapshot: SentSnapshot, _ incoming: FrameReader, into body: Body) async throws {
+        defer { withExtendedLifetime(snapshot) {} }
         var incoming = incoming
-        try await body.write(frame: copy.listing.encoded)
-        let contents = try copy.contents(try await incoming.frame(atMost: TreeListing.entriesMax * 4))
+        try await body.write(frame: snapshot.listing.encoded)
+        let contents = try snapshot.contents(try await incoming.frame(atMost: TreeListing.entriesMax * 4))
         while let piece = try contents.next() { try await body.write(piece) }
     }
 
@@ -91,7 +90,7 @@ package final class CacheMountExchange: Sendable {
 
     // MARK: Handover
 
-    /// Hands the copies over while an administrator has the node drained. Runs until it is cancelled.
+    /// Hands the snapshots over while an administrator has the node drained. Runs until it is cancelled.
     package func run() async {
         var running = Int?.none
         var retryAt = ContinuousClock.now
@@ -109,7 +108,7 @@ package final class CacheMountExchange: Sendable {
         }
     }
 
-    /// Offers the copies to peers, the most recently used first. A copy that a step is using stays.
+    /// Offers the snapshots to peers, those of the most recently used caches first.
     package func handOver(within time: Duration) async {
         let timeout = CacheMountUnavailable("the time for it is over")
         do {
@@ -124,16 +123,16 @@ package final class CacheMountExchange: Sendable {
 
     private func offerAll() async throws {
         var peers = nodes()
-        var counts: [String: Int] = [:]
+        var taken: [String: Set<BlobDigest>] = [:]
         for request in caches.handovers where !handed.withLock({ $0.contains(request) }) {
-            // All copies of one cache go to one peer, and the caches spread over the nearest ones.
+            // All snapshots of one cache go to one peer, and the caches spread over the nearest ones.
             let ranked = RendezvousHash(peers.map { ($0.name, 1) })
                 .indices(for: request.need.cache.rawBytes, count: peers.count).map { peers[$0] }
             for peer in ranked.filter({ !$0.isFar }) + ranked.filter(\.isFar) {
                 do {
                     guard try await offer(request, to: peer) else { continue }
                     handed.withLock { _ = $0.insert(request) }
-                    counts[peer.name, default: 0] += 1
+                    taken[peer.name, default: []].insert(request.directory)
                     break
                 } catch {
                     try Task.checkCancellation()
@@ -141,8 +140,8 @@ package final class CacheMountExchange: Sendable {
                 }
             }
         }
-        for (peer, count) in counts.sorted(by: { $0.key < $1.key }) {
-            host.logger.notice("cache mounts were handed over", metadata: ["peer": "\(peer)", "count": "\(count)"])
+        for (peer, caches) in taken.sorted(by: { $0.key < $1.key }) {
+            host.logger.notice("cache mounts were handed over", metadata: ["peer": "\(peer)", "count": "\(caches.count)"])
         }
     }
 
@@ -161,11 +160,11 @@ package final class CacheMountExchange: Sendable {
     }
 }
 
-/// `Handoff` passes a frozen copy to exactly one taker, and does not retain it afterwards.
+/// `Handoff` passes a snapshot to exactly one taker, and does not retain it afterwards.
 private final class Handoff: Sendable {
-    private let copy: Mutex<FrozenCopy?>
+    private let snapshot: Mutex<SentSnapshot?>
 
-    init(_ copy: FrozenCopy) { self.copy = Mutex(copy) }
+    init(_ snapshot: SentSnapshot) { self.snapshot = Mutex(snapshot) }
 
-    func take() -> FrozenCopy? { copy.withLock { $0.take() } }
+    func take() -> SentSnapshot? { snapshot.withLock { $0.take() } }
 }

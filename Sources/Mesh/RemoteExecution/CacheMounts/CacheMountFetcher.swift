@@ -1,4 +1,4 @@
-// Fetches a copy of a cache mount from another node (MeshInternals.md#moving-cache-mounts).
+// Fetches a snapshot of a cache mount from another node (MeshInternals.md#moving-cache-mounts).
 package import Executor
 import HTTPMessages
 import HTTPTypes
@@ -13,8 +13,8 @@ import Tasks
 import Transport
 
 package struct CacheMountFetcher: CacheMountPeers {
-    /// The timeout for one copy, on both sides. There is no minimum rate, because the sender may have to hash the whole
-    /// copy before its first byte.
+    /// The timeout for one snapshot, on both sides. There is no minimum rate, because the sender may have to hash the whole
+    /// snapshot before its first byte.
     static let transferTimeMax = Duration.seconds(30 * 60)
     static let timeout = CacheMountUnavailable("the transfer took more than 30 minutes")
 
@@ -60,9 +60,9 @@ package struct CacheMountFetcher: CacheMountPeers {
         defer { body.abandon() }
         guard head.status == .ok else { throw CacheMountUnavailable(await PeerLinks.text(of: body, head)) }
         var incoming = FrameReader(body)
-        let header = try await incoming.frame(atMost: TreeListing.bytesMax)
+        let header = try SnapshotHeader(encoded: await incoming.frame(atMost: TreeListing.bytesMax))
         let listing = try await incoming.frame(atMost: TreeListing.bytesMax)
-        let receiver = try CacheMountReceiver(request, header: header, listing: listing, into: caches)
+        let receiver = try await CacheMountReceiver(request, header: header, listing: listing, into: caches)
         let bytes = receiver.wantedBytes
         try await receiver.requireSpace()
         try await outgoing.write(frame: receiver.request)
@@ -76,7 +76,10 @@ package struct CacheMountFetcher: CacheMountPeers {
 extension CacheMountTransfer {
     init(_ request: CacheMountRequest, history: [UInt8] = []) {
         self.init(partition: request.partition, directory: request.directory, need: request.need, history: history)
+        step = request.step
     }
 
-    var request: CacheMountRequest { CacheMountRequest(partition: partition, directory: directory, need: need) }
+    var request: CacheMountRequest {
+        CacheMountRequest(partition: partition, directory: directory, need: need, step: step)
+    }
 }

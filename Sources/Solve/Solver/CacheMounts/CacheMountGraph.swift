@@ -9,19 +9,14 @@ struct CacheMountGraph: Sendable {
     private(set) var caches: [[MountedCache]] = []
     /// By stage and cache, the writers among its ancestors.
     private var ancestors: [[BlobDigest: Set<Int>]] = []
-    /// By cache, sets of writers that do not all depend on each other, and that a later stage needs in one copy.
+    /// By cache, sets of writers that do not all depend on each other, and that a later stage needs in one snapshot.
     private var groups: [BlobDigest: [Set<Int>]] = [:]
-    /// `CacheMountJob.build` of the first linked image that has writers.
-    private(set) var linkedBuild: BlobDigest?
 
     init(_ stages: [Stage] = []) {
         let caches = stages.map { $0.linkedImage?.cacheMounts?.written ?? $0.caches }
         let links = Set(stages.indices.filter { stages[$0].linkedImage != nil })
         guard caches.contains(where: { !$0.isEmpty }) else { return }
         self.caches = caches
-        linkedBuild = links.sorted().first { !caches[$0].isEmpty }.flatMap {
-            stages[$0].linkedImage?.cacheMounts?.build
-        }
         for (number, stage) in stages.enumerated() {
             var below: [BlobDigest: Set<Int>] = [:]
             for input in stage.inputs.map(\.number) {
@@ -37,7 +32,7 @@ struct CacheMountGraph: Sendable {
         }
     }
 
-    /// Two linked images have run apart, so no copy need have the writes of both, nor of the steps that continue them. The first
+    /// Two linked images have run apart, so no snapshot need have the writes of both, nor of the steps that continue them. The first
     /// input's link stays, which is the parent's if that has one.
     private func joinable(_ added: Set<Int>, to known: Set<Int>, _ cache: BlobDigest, links: Set<Int>) -> Set<Int> {
         guard !known.isDisjoint(with: links) else { return added }
@@ -64,14 +59,14 @@ struct CacheMountGraph: Sendable {
 
     func writers(below stage: Int, _ cache: BlobDigest) -> Set<Int> { isEmpty ? [] : ancestors[stage][cache] ?? [] }
 
-    /// The writers whose copy the stage must share, although neither depends on the other.
+    /// The writers that the stage must run before or after, although neither depends on the other.
     func partners(of stage: Int, _ cache: BlobDigest) -> [Int] {
         let group = groups[cache]?.first { $0.contains(stage) } ?? []
         return group.subtracting(writers(below: stage, cache))
             .filter { $0 != stage && !writers(below: $0, cache).contains(stage) }.sorted()
     }
 
-    /// Those of `writers` that no other depends on, ascending. Each ran on a copy with the writes of its ancestors.
+    /// Those of `writers` that no other depends on, ascending. Each ran on a snapshot with the writes of its ancestors.
     func latest(of writers: Set<Int>, _ cache: BlobDigest) -> [Int] {
         var open = writers
         var latest = [Int]()

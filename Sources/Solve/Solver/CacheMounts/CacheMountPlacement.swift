@@ -3,16 +3,13 @@ import Reports
 import Scheduling
 import Stages
 
-/// The placement prefers nodes that have the step's data. Each setback lengthens the wait for a holder, and after
-/// several the step must run on a holder, if one takes work.
+/// The placement prefers nodes that have the step's data. After several setbacks the step must run on a holder,
+/// if one takes work.
 struct CacheMountPlacement {
     /// From so many setbacks on a step waits for a node that has its data.
     private static let setbacksBeforeWaiting = 6
-    /// Milliseconds: what a move costs beside its files, and how long a holder first and at most waits for its steps.
+    /// Milliseconds: what a move costs beside its files.
     private static let moveTimeMin: Int64 = 200
-    private static let patienceMin: Int64 = 1_000
-    private static let patienceMax: Int64 = 60_000
-    /// Each may keep a step that only wants a warm start waiting for an eighth of its saving.
     private static let warmHoldersMax = 2
     private static let hour: Int64 = 3_600_000
 
@@ -29,8 +26,6 @@ struct CacheMountPlacement {
         self.writers = writers
     }
 
-    private var patience: Int64 { min(Self.patienceMin << min(setbacks, 16), Self.patienceMax) }
-
     func benefit(of all: [MountNeed]) -> Scheduler.CacheBenefit? {
         guard writers.nodes.count > 1, !all.isEmpty else { return nil }
         let warm = warmCaches.benefit(of: all.filter(\.writes.isEmpty).map(\.cache.use))
@@ -41,8 +36,8 @@ struct CacheMountPlacement {
             guard let holders = need.holders, !holders.nodes.isEmpty else { continue }
             let own = workers.intersection(holders.nodes)
             let mustWait = !own.isEmpty && (holders.senders.isEmpty || setbacks >= Self.setbacksBeforeWaiting)
-            let able = mustWait ? own : own.union(workers.filter(writers.movesCopies))
-            let time = Self.moveTimeMin + holders.moveTime + (setbacks > 1 ? patience : 0)
+            let able = mustWait ? own : own.union(workers.filter(writers.movesSnapshots))
+            let time = Self.moveTimeMin + holders.moveTime
             let warmth = warmCaches.benefit(of: [need.cache.use])?.savings ?? [:]
             let least = own.map { warmth[$0] ?? 0 }.min() ?? 0
             for node in own {
@@ -62,22 +57,19 @@ struct CacheMountPlacement {
     func offerWrites(to stated: inout CacheMountNeed, of need: MountNeed, on node: Scheduler.NodeID) -> Bool {
         let holders = need.holders ?? CacheMountLocations.Holders()
         let senders = holders.senders.filter { $0 != node }.prefix(CacheMountNeed.holdersMax)
-        stated.fallback = holders.isComplete ? .none : holders.nodes.isEmpty ? .empty : .standIn
         stated.holders = senders.compactMap { writers.nodes[$0]?.name }
-        stated.patience = senders.contains(where: writers.hasSlots) ? patience : Self.patienceMax
-        let canStart = holders.nodes.isEmpty || writers.movesCopies(node) && !senders.isEmpty
+        let canStart = writers.movesSnapshots(node) && !senders.isEmpty
         return need.holders != nil && (canStart || holders.nodes.contains(node))
     }
 
     /// A node without the cache fetches it if the holder finds that faster than what it saves.
-    func offerWarmCopies(to stated: inout CacheMountNeed, of need: MountNeed, on node: Scheduler.NodeID) {
-        guard writers.movesCopies(node), !renewals.isEmptied(need.cache.id) else { return }
+    func offerWarmSnapshots(to stated: inout CacheMountNeed, of need: MountNeed, on node: Scheduler.NodeID) {
+        guard writers.movesSnapshots(node), !renewals.isEmptied(need.cache.id) else { return }
         let savings = warmCaches.benefit(of: [need.cache.use])?.savings ?? [:]
-        let warm = savings.filter { $0.key != node && writers.movesCopies($0.key) }.sorted {
+        let warm = savings.filter { $0.key != node && writers.movesSnapshots($0.key) }.sorted {
             ($0.value, $1.key.raw) > ($1.value, $0.key.raw)
         }
         stated.holders = warm.prefix(Self.warmHoldersMax).compactMap { writers.nodes[$0.key]?.name }
         stated.saving = (warm.first?.value ?? 0) / 1_000_000
-        stated.patience = min(stated.saving / 8, Self.patienceMax)
     }
 }

@@ -1,5 +1,6 @@
 // Gives a step's cache mounts what the steps that it depends on wrote there (Dockerfiles.md#cache-mounts).
 import Digests
+import Images
 import Reports
 import Scheduling
 import Stages
@@ -7,9 +8,6 @@ import Stages
 /// The plan decides which writes each step needs, where it should run to get them, and when they count as lost. It
 /// lasts for one round of a build, and only `renewals` is carried over to the next.
 struct CacheMountPlan: Sendable {
-    /// Milliseconds. A spare copy delays the holder's own steps by about this at most.
-    private static let spareTimeMax: Int64 = 30_000
-
     private var table = CacheMountWriteTable()
     private var locations = CacheMountLocations()
     private var readers = CacheMountReaders()
@@ -17,7 +15,6 @@ struct CacheMountPlan: Sendable {
     private var sent: [BuildMachine.Job: [CacheMountNeed]] = [:]
     /// Jobs that must not reach their node.
     private var misplaced: Set<BuildMachine.Job> = []
-    private var isReleased = false
     var renewals: CacheMountRenewals
 
     init(renewals: CacheMountRenewals) { self.renewals = renewals }
@@ -44,26 +41,9 @@ struct CacheMountPlan: Sendable {
         return next
     }
 
-    /// Ends the reservations of the build and of its links, once.
-    mutating func release(_ writers: CacheMountWriters) -> CacheMountQuery? {
-        let caches = renewals.reserved.sorted()
-        guard !isReleased, !caches.isEmpty else { return nil }
-        isReleased = true
-        let linked = writers.images.flatMap(\.stages).compactMap { $0.linkedImage?.cacheMounts?.build }
-        let items = Set(linked + [writers.build]).sorted().flatMap { build in
-            caches.map { cache in
-                var item = CacheMountQuery.Item(cache: cache, writes: [])
-                item.job = CacheMountJob(build: build, image: build, platform: "")
-                item.endsReservations = true
-                return item
-            }
-        }
-        return CacheMountQuery(items: Array(items.prefix(CacheMountNeed.countMax)))
-    }
-
     /// For the builds that link to the image whose last stage this is.
     func linked(to index: StageIndex, _ writers: CacheMountWriters) -> LinkedCacheMounts {
-        renewals.linked(as: writers.job(of: index.image).build, written: writers.written(upTo: index))
+        renewals.linked(written: writers.written(upTo: index))
     }
 
     // MARK: Needs
@@ -101,55 +81,27 @@ struct CacheMountPlan: Sendable {
 
     // MARK: Jobs
 
-    /// Adds to the request what the step needs on the job's node. One whose writers must run again gets no fallback, so it ends
-    /// there unless it is a cache hit.
+    /// Adds to the request what the step needs on the job's node. If its writers' snapshot is missing, it ends there unless it
+    /// is a cache hit or a remote cache has that snapshot. Writers that can't run again are not needed: a clean build lacks
+    /// their files too.
     mutating func complete(_ order: inout ExecRequest, for job: BuildMachine.Job, _ writers: CacheMountWriters) {
         let placement = placement(of: order.stage, writers)
         for need in needs(of: order.stage, writers) {
+            let writes = need.isMissing && !need.canRerun ? [] : need.writes.prefix(CacheMountNeed.countMax)
             var stated = CacheMountNeed(
-                cache: need.cache.id,
-                writes: need.writes.prefix(CacheMountNeed.countMax).map { $0.write(for: job.node) },
+                cache: need.cache.id, writes: writes.map { $0.write(for: job.node) },
                 generation: renewals.generation(of: need.cache.id))
-            stated.job = self.job(of: order.stage, in: need.cache.id, writers)
-            stated.onOverwrite = need.canRerun ? .stop : .fallBack
-            stated.hasPartners = need.hasPartners
-            if need.writes.isEmpty {
-                placement.offerWarmCopies(to: &stated, of: need, on: job.node)
-            } else if !need.mustRerun {
-                if !placement.offerWrites(to: &stated, of: need, on: job.node) { misplaced.insert(job) }
-                stated.keepsSpare = need.holders?.senders == [job.node] && wantsSpare(need, on: job.node, writers)
+            stated.platform = writers.images[order.stage.image].target.platform.description
+            stated.isRerun = writers[order.stage].stage.rerunAt != nil
+            if writes.isEmpty {
+                placement.offerWarmSnapshots(to: &stated, of: need, on: job.node)
+            } else if !need.isMissing, !placement.offerWrites(to: &stated, of: need, on: job.node) {
+                misplaced.insert(job)
             }
             order.cacheNeeds.append(stated)
         }
         if let salt = resolver(writers).salt(of: order.stage) { order.cacheSalt = salt }
         if !order.cacheNeeds.isEmpty { sent[job] = order.cacheNeeds }
-    }
-
-    private func job(of index: StageIndex, in cache: BlobDigest, _ writers: CacheMountWriters) -> CacheMountJob {
-        var job = writers.job(of: index.image)
-        let image = writers.images[index.image]
-        job.protection = renewals.protections[cache] ?? .none
-        job.hasReaders =
-            writers.digests(of: [index]).contains(where: readers.hasDependents)
-            || image.cacheGraph.caches.indices.contains { number in
-                number != index.number && image.states[number].result == nil
-                    && image.cacheGraph.caches(of: number).contains { $0.id == cache }
-                    && image.cacheGraph.writers(below: number, cache).contains(index.number)
-            }
-        // Readers that are not planned yet.
-        if job.protection != .none,
-            !image.dependents.isEmpty || image.last == nil || renewals.awaitedByLinks.contains(cache)
-        {
-            job.hasReaders = true
-        }
-        return job
-    }
-
-    /// More steps wait for the write than its only holder has slots.
-    private func wantsSpare(_ need: MountNeed, on node: Scheduler.NodeID, _ writers: CacheMountWriters) -> Bool {
-        readers.waitingCount(for: writers.digests(of: need.lineage.latest)) > writers.nodes[node]?.capacity.run ?? 0
-            && need.holders?.moveTime ?? 0 <= Self.spareTimeMax
-            && writers.workers.contains { $0 != node && writers.movesCopies($0) }
     }
 
     /// Whether the job's node can't get the data, or the nodes must first be asked where it is.
@@ -163,13 +115,12 @@ struct CacheMountPlan: Sendable {
     {
         guard let needs = sent.removeValue(forKey: job), let digest = writers[index].state.digest else { return [] }
         readers.noteRun(of: index)
-        if writers[index].stage.ignoresCache { renewals.noteRun(of: index, writers) }
+        if writers[index].stage.rerunAt != nil { renewals.noteRun(of: index, writers) }
         var affected = readers.dependents(of: [digest])
         for need in needs where !result.isCached {
             let lineage = writers.lineage(below: index, need.cache)
             let before = locations.holders(
-                of: need.writes.map { NeededWrite(id: $0.id) }, in: need.cache, generation: need.generation,
-                for: need.job, writers)
+                of: need.writes.map { NeededWrite(id: $0.id) }, in: need.cache, generation: need.generation, writers)
             if before?.nodes.contains(job.node) != true {
                 affected.formUnion(readers.dependents(of: writers.digests(of: lineage.latest)))
             }
@@ -180,8 +131,7 @@ struct CacheMountPlan: Sendable {
         return readers.waiting(among: affected)
     }
 
-    /// The job's node could not get the data, and all nodes were asked again. False when the step can never start:
-    /// the data is lost, and only nodes that would give it another copy can run it.
+    /// The job's node could not get the data, and all nodes were asked again. False when the step can never start.
     mutating func noteSetback(
         of job: BuildMachine.Job, _ index: StageIndex, _ reports: [Scheduler.NodeID: CacheMountReport],
         _ writers: CacheMountWriters
@@ -196,32 +146,21 @@ struct CacheMountPlan: Sendable {
         return readers.noteSetback(of: index, isHard: isHard)
     }
 
-    /// The writers whose data the job lacked.
-    func lost(for job: BuildMachine.Job, _ index: StageIndex, _ writers: CacheMountWriters) -> CacheMountWriters.Rerun {
+    /// Returns the writers that must run again before the stage can start.
+    func missing(for index: StageIndex, _ writers: CacheMountWriters) -> CacheMountWriters.Rerun {
         var rerun = CacheMountWriters.Rerun()
-        for need in sent[job] ?? [] where need.fallback != .none {
-            rerun.add(resolver(writers).lineage(below: index, need.cache), of: need.cache)
+        for need in needs(of: index, writers) where need.mustRerun {
+            rerun.add(resolver(writers).missingWriters(of: need), of: need.cache.id)
         }
         return rerun
     }
 
-    /// Nil unless the stage's writers must run again before it can start.
-    func conflict(for index: StageIndex, _ writers: CacheMountWriters) -> (
-        CacheMountLocations.Conflict, CacheMountWriters.Rerun
-    )? {
-        let affected = needs(of: index, writers).filter(\.mustRerun)
-        var rerun = CacheMountWriters.Rerun()
-        for need in affected { rerun.add(need.lineage, of: need.cache.id) }
-        return affected.first?.holders?.conflict.map { ($0, rerun) }
-    }
-
-    /// All writers of the caches, whose copies are then kept for the build that asked.
-    mutating func lostForLinks(in caches: Set<BlobDigest>, _ writers: CacheMountWriters) -> CacheMountWriters.Rerun {
+    /// Returns all writers of the caches.
+    func lostForLinks(in caches: Set<BlobDigest>, _ writers: CacheMountWriters) -> CacheMountWriters.Rerun {
         var rerun = CacheMountWriters.Rerun()
         for last in writers.images.compactMap(\.last) {
             for cache in caches { rerun.add(writers.lineage(upTo: last, cache), of: cache) }
         }
-        renewals.protect(forLinks: caches)
         return rerun
     }
 }

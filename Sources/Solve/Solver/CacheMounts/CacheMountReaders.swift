@@ -43,13 +43,6 @@ struct CacheMountReaders: Sendable {
     /// Returns the planned steps that need a write of one of `writers`, whether or not they have run.
     func dependents(of writers: [StageDigest]) -> Set<StageIndex> { Set(writers.flatMap { dependents[$0] ?? [] }) }
 
-    func hasDependents(_ writer: StageDigest) -> Bool { dependents[writer]?.isEmpty == false }
-
-    /// Counts the dependents of `writers` that have not run.
-    func waitingCount(for writers: [StageDigest]) -> Int {
-        dependents(of: writers).count { readers[$0]?.hasRun == false }
-    }
-
     /// Returns the stages that have not run, sorted, each with its vertex in the scheduler.
     func waiting(among stages: Set<StageIndex>) -> [(stage: StageIndex, vertex: Scheduler.StageIndex)] {
         stages.sorted().compactMap { stage in readers[stage].flatMap { $0.hasRun ? nil : $0.vertex }.map { (stage, $0) }

@@ -47,10 +47,10 @@ struct CacheMountWriteTable: Sendable {
 
     /// Nil while the writer has yet to run or to be looked up.
     ///
-    /// - Parameter sighting: of several runs of one step, the one with the best is chosen.
+    /// - Parameter isReported: of several runs of one step, one whose snapshot a node has is chosen.
     func write(
         of index: StageIndex, in cache: BlobDigest, _ writers: CacheMountWriters,
-        sighting: (BlobDigest) -> CacheMountLocations.Sighting
+        isReported: (BlobDigest) -> Bool
     ) -> NeededWrite? {
         let (stage, state) = writers[index]
         if let linked = stage.linkedImage { return NeededWrite(id: linked.key) }
@@ -65,14 +65,13 @@ struct CacheMountWriteTable: Sendable {
             guard let published = state.published else { return nil }
             let id = published.facts.imageID
             let time = published.id.timestamp
-            guard sighting(id) == .none else { return NeededWrite(id: id) }
+            guard !isReported(id) else { return NeededWrite(id: id) }
             return untracked(id, use, at: time, writers) { _, usedAt in usedAt >= time - Self.publishTimeMax }
         }
         var found = hits[digest] ?? []
         if case .remembered(let layer) = state.fate { found.removeAll { $0.record.layer != layer } }
         let ids = StepChoice(found).ranked.compactMap(\.record.cacheWrite)
-        let best = ids.map(sighting).max()
-        if let id = ids.first(where: { sighting($0) == best }) { return NeededWrite(id: id) }
+        if let id = ids.first(where: isReported) ?? ids.first { return NeededWrite(id: id) }
         return untracked(Self.placeholder(digest), use, at: 0, writers) { node, _ in found.contains { $0.node == node }
         }
     }

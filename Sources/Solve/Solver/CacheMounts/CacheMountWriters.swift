@@ -12,9 +12,6 @@ struct CacheMountWriters {
     let nodes: [Scheduler.NodeID: NodeArrival]
     /// Unix milliseconds.
     let now: Int64
-    /// `BuildRequest.id`.
-    let build: BlobDigest
-    let round: Int
 
     /// A lineage has the writers of one cache below one stage.
     struct Lineage {
@@ -22,7 +19,7 @@ struct CacheMountWriters {
         var latest: [StageIndex] = []
         var all: [StageIndex] = []
         /// Images between the stage and those writers whose steps are not known, the nearest first. The first that is known to be
-        /// a writer, or whose ID a copy has, stands for all of them.
+        /// a writer, or whose ID a snapshot has, stands for all of them.
         var bases: [Base] = []
     }
 
@@ -58,18 +55,6 @@ struct CacheMountWriters {
             self[$0].stage.linkedImage == nil ? self[$0].stage.title.description : "a linked target"
         }
         return (rerun.images.sorted().map { images[$0].target.subject } + stages).joined(separator: ", ")
-    }
-
-    /// Without `hasReaders` and `protection`.
-    func job(of image: Int) -> CacheMountJob {
-        let target = images[image].target
-        let owner = BlobDigest(of: Array("\(build.hex) \(target.platform) \(target.name)".utf8))
-        var job = CacheMountJob(
-            build: images[image].cacheGraph.linkedBuild ?? build,
-            image: BlobDigest(of: owner.rawBytes + Array(String(round).utf8)),
-            platform: target.platform.description)
-        job.owner = owner
-        return job
     }
 
     subscript(index: StageIndex) -> (stage: Stage, state: StageState) {
@@ -160,10 +145,8 @@ struct CacheMountWriters {
         }
     }
 
-    /// The vertices of the partners that the stage waits for, so that it can continue their copy. On one host, steps that run
-    /// at once meet in one copy anyway, unless the mount is private.
-    func partnerRuns(of index: StageIndex, isOnMesh: Bool) -> [Scheduler.StageIndex] {
-        guard isOnMesh || self[index].stage.work.mounts.contains(where: \.isPrivateCache) else { return [] }
+    /// The vertices of the partners that the stage waits for, so that it can start from their snapshot.
+    func partnerRuns(of index: StageIndex) -> [Scheduler.StageIndex] {
         let partners = caches(of: index).flatMap { images[index.image].cacheGraph.partners(of: index.number, $0.id) }
         let runs = partners.compactMap { number -> Scheduler.StageIndex? in
             guard let maker = maker(of: StageIndex(image: index.image, number: number)),
@@ -192,16 +175,10 @@ struct CacheMountWriters {
 
     // MARK: Nodes
 
-    /// The client neither sends nor fetches copies.
-    func movesCopies(_ node: Scheduler.NodeID) -> Bool { node != BuildMachine.ownNode && nodes[node] != nil }
+    /// The client neither sends nor fetches snapshots.
+    func movesSnapshots(_ node: Scheduler.NodeID) -> Bool { node != BuildMachine.ownNode && nodes[node] != nil }
 
     func hasSlots(_ node: Scheduler.NodeID) -> Bool { nodes[node]?.capacity.run ?? 0 > 0 }
 
     var workers: Set<Scheduler.NodeID> { Set(nodes.keys.filter(hasSlots)) }
-}
-
-extension RunMount {
-    fileprivate var isPrivateCache: Bool {
-        if case .cache(_, _, _, _, .private, _, _, _, _) = self { true } else { false }
-    }
 }

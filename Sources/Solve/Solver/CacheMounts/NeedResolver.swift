@@ -11,12 +11,12 @@ struct MountNeed {
     let writes: [NeededWrite]
     /// Nil while a writer has yet to run, and when the nodes must be asked.
     let holders: CacheMountLocations.Holders?
-    /// As in `CacheMountNeed`.
-    let hasPartners: Bool
 
     /// False where the writers are those of an image that this build does not make.
     var canRerun: Bool { !lineage.all.isEmpty || lineage.bases.contains { $0.image != nil } }
-    var mustRerun: Bool { canRerun && holders?.conflict != nil }
+    /// No node has the snapshot of its writers. A remote cache may.
+    var isMissing: Bool { !writes.isEmpty && holders?.nodes.isEmpty == true }
+    var mustRerun: Bool { canRerun && isMissing }
 }
 
 /// The resolver is a read-only snapshot of what the build knows about cache mounts. It must be created anew after that
@@ -47,22 +47,26 @@ struct NeedResolver {
             var writes = lineage.latest.compactMap { write(of: $0, in: cache.id) }
             let isKnown = writes.count == lineage.latest.count
             writes += lineage.bases.map { NeededWrite(id: $0.id) }
-            var holders =
+            let holders =
                 isLost
                 ? CacheMountLocations.Holders()
-                : locations.holders(
-                    of: writes, in: cache.id, generation: renewals.generation(of: cache.id),
-                    for: writers.job(of: index.image), writers)
-            // Writers that are apart after running again would stay so. Their files count as lost, which need not fail the build.
-            if holders?.conflict == .split, renewals.hadConflict(index, writers) { holders?.conflict = nil }
-            return MountNeed(
-                cache: cache, lineage: lineage, writes: writes, holders: isKnown ? holders : nil,
-                hasPartners: !partners.isEmpty)
+                : locations.holders(of: writes, in: cache.id, generation: renewals.generation(of: cache.id), writers)
+            return MountNeed(cache: cache, lineage: lineage, writes: writes, holders: isKnown ? holders : nil)
         }
     }
 
+    /// Leaves out the earlier writers whose own snapshots are still there.
+    func missingWriters(of need: MountNeed) -> CacheMountWriters.Lineage {
+        var lineage = need.lineage
+        lineage.all.removeAll { writer in
+            !need.lineage.latest.contains(writer)
+                && write(of: writer, in: need.cache.id).map { isReported($0.id, in: need.cache.id) } == true
+        }
+        return lineage
+    }
+
     /// With either writers or one base.
-    func lineage(below index: StageIndex, _ cache: BlobDigest) -> CacheMountWriters.Lineage {
+    private func lineage(below index: StageIndex, _ cache: BlobDigest) -> CacheMountWriters.Lineage {
         resolved(writers.lineage(below: index, cache), cache)
     }
 
@@ -92,40 +96,38 @@ struct NeedResolver {
         }
         let items = ids.sorted { $0.key < $1.key }.prefix(CacheMountNeed.countMax).map { cache, ids in
             CacheMountQuery.Item(
-                cache: cache, writes: Array(ids.sorted().prefix(CacheMountCopy.writesMax)),
+                cache: cache, writes: Array(ids.sorted().prefix(SnapshotSummary.writesMax)),
                 generation: renewals.generation(of: cache))
         }
         let sorted = uses.sorted { ($0.cache, $0.step) < ($1.cache, $1.step) }
         return CacheMountQuery(uses: Array(sorted.prefix(CacheMountUse.countMax)), items: items)
     }
 
-    /// Tells the nodes which of their copies have the writes of a published stage: later builds know only its image ID.
+    /// Tells the nodes which of their snapshots have the writes of a published stage: later builds know only its image ID.
     func alias(_ index: StageIndex, as id: BlobDigest) -> CacheMountQuery? {
         let graph = writers.images[index.image].cacheGraph
         let mounted = writers[index].stage.collectsSteps ? Array(graph.caches.joined()) : graph.caches(of: index.number)
         let items = Set(mounted.filter(\.isWritable).map(\.id)).sorted().compactMap { cache -> CacheMountQuery.Item? in
             let lineage = resolved(writers.lineage(upTo: index, cache), cache)
             let writes = lineage.latest.compactMap { write(of: $0, in: cache)?.id }
-            var item = CacheMountQuery.Item(cache: cache, writes: writes, alias: id)
-            item.job = writers.job(of: index.image)
-            return writes.isEmpty ? nil : item
+            return writes.isEmpty ? nil : CacheMountQuery.Item(cache: cache, writes: writes, alias: id)
         }
         return items.isEmpty ? nil : CacheMountQuery(items: Array(items.prefix(CacheMountNeed.countMax)))
     }
 
     private func resolved(_ lineage: CacheMountWriters.Lineage, _ cache: BlobDigest) -> CacheMountWriters.Lineage {
-        guard let base = lineage.bases.first(where: { $0.isWriter || sighting(of: $0.id, in: cache) != .none }) else {
+        guard let base = lineage.bases.first(where: { $0.isWriter || isReported($0.id, in: cache) }) else {
             return CacheMountWriters.Lineage(latest: lineage.latest, all: lineage.all)
         }
         return CacheMountWriters.Lineage(bases: [base])
     }
 
     private func write(of index: StageIndex, in cache: BlobDigest) -> NeededWrite? {
-        table.write(of: index, in: cache, writers) { sighting(of: $0, in: cache) }
+        table.write(of: index, in: cache, writers) { isReported($0, in: cache) }
     }
 
-    private func sighting(of id: BlobDigest, in cache: BlobDigest) -> CacheMountLocations.Sighting {
-        locations.sighting(of: id, in: cache, generation: renewals.generation(of: cache))
+    private func isReported(_ id: BlobDigest, in cache: BlobDigest) -> Bool {
+        locations.isReported(id, in: cache, generation: renewals.generation(of: cache))
     }
 
     /// A published writer by what all builds know of it, whether they ran it or reuse it: equal steps above it run once.

@@ -13,32 +13,15 @@ struct WriterRerun {
     /// No writer was marked: the reason is the build's failure.
     private(set) var isHopeless = false
 
-    /// Nil unless the job lacked what earlier steps wrote, for the first time.
-    init?(
-        after job: BuildMachine.Job, _ index: StageIndex, which outcome: String, _ carryover: inout Carryover,
-        _ writers: CacheMountWriters
-    ) {
-        let lost = carryover.caches.lost(for: job, index, writers)
-        guard carryover.request.retries > 0, !lost.isEmpty, carryover.caches.renewals.takeRetry(of: index, writers)
-        else { return nil }
-        reason =
-            "\(writers[index].stage.title) \(outcome) without the lost files of its cache mount, so \(writers.names(of: lost)) "
-            + "will run again before one retry"
-        mark(lost, &carryover, writers)
-    }
-
-    /// Nil unless other builds have left no copy with all that the stage needs.
+    /// Nil unless no node has the snapshot that the stage's writers left.
     init?(before index: StageIndex, _ carryover: inout Carryover, _ writers: CacheMountWriters) {
-        guard let (conflict, lost) = carryover.caches.conflict(for: index, writers) else { return nil }
+        let lost = carryover.caches.missing(for: index, writers)
+        guard !lost.isEmpty else { return nil }
         let title = writers[index].stage.title
-        let cause =
-            switch conflict {
-            case .overwritten: "another build overwrote files that it needs in a cache mount"
-            case .split: "the files that it needs are in different copies of a cache mount"
-            }
-        guard carryover.request.retries > 0, carryover.caches.renewals.protect(lost.caches, for: index, writers) else {
+        let cause = "no host has the files that earlier steps left in its cache mount"
+        guard carryover.request.retries > 0, carryover.caches.renewals.takeRerun(for: index, writers) else {
             reason = carryover.request.failure(
-                of: title, "\(cause), again and again: give the mount an `id` of its own")
+                of: title, "\(cause), and running them again has not helped: pass those files in a layer")
             isHopeless = true
             return
         }

@@ -14,18 +14,17 @@ struct CacheRuleStory {
     private let caches: SimulatedCaches
     private let nodeCount: Int
     private let capacity: Scheduler.NodeCapacity
-    /// Nothing is lost in it, so no step may miss a file.
+    /// Its nodes only drain.
     private let isLossless: Bool
     private let hasWorkingClient: Bool
     private var random: SeededGenerator
     private var projects: [MountProject]
     private var before: [BuildRun] = []
 
-    /// - Parameter ignoresNeeds: nodes give each step their only copy, and the client does not know that.
+    /// - Parameter ignoresNeeds: nodes give each step their latest snapshot, and the client does not know that.
     static func told(_ seed: UInt64, _ clock: SimulatedClock, ignoresNeeds: Bool = false) async -> SimulatedWorld {
         var story = CacheRuleStory(seed, clock, ignoresNeeds: ignoresNeeds)
         for _ in 0..<commitCount { await story.commit() }
-        story.world.require(!story.isLossless || story.caches.misses == 0, "a file was missed although none was lost")
         return story.world
     }
 
@@ -43,7 +42,7 @@ struct CacheRuleStory {
         self.random = random
     }
 
-    /// A build may fail when files are lost during its one retry. The next one, on a calm mesh, must not.
+    /// A build may fail when its nodes are killed or evict again and again. The next one, on a calm mesh, must not.
     private mutating func commit() async {
         for index in projects.indices { projects[index].edit(&random) }
         // The first node stays.

@@ -24,7 +24,7 @@ struct RecordedMount {
         }
     }
 
-    enum Outcome { case success, failure, killed }
+    enum Outcome { case success, failure }
 
     var seen = SeenInputs(newest: nil)
     var newest: FileTime?
@@ -44,24 +44,30 @@ struct RecordedMount {
         return step
     }
 
+    /// Takes files from another snapshot, as a merge or a step that gets its writer's files back.
+    mutating func take(from other: RecordedMount, since ancestor: RecordedMount? = nil) {
+        newest = [newest, other.newest].compactMap(\.self).max()
+        now = max(now, other.now)
+        seen.combine(with: other.seen, since: ancestor?.seen, newest: newest)
+    }
+
     /// Returns the files that are shown with another time than their own.
     ///
     /// - Parameter layers: bottom first.
     @discardableResult
     mutating func run(
-        _ layers: Layer..., as step: InputStep? = nil, beside company: SeenInputs.Company = .none,
-        outcome: Outcome = .success
+        _ layers: Layer..., as step: InputStep? = nil, outcome: Outcome = .success
     ) throws -> String {
         let step = try step ?? self.step()
         var tree = InputTree()
         tree.add(layers.reversed().enumerated().map { .init($1.inputs, isContext: $1.isContext, position: $0) })
-        seen.catchUp(newest: newest, beside: company)
+        seen.limit(to: newest)
         let comparison = InputComparison(tree, of: step, with: seen, newest: newest)
         let times = ShownTimes(tree, of: step, for: [comparison], now: now)
-        let number = seen.begin(step, on: tree, after: comparison, shown: times.times, beside: company)
+        seen.begin(step, on: tree, after: comparison, shown: times.times)
         newest = FileTime(seconds: now.seconds + 5)
         now.seconds += 10
-        if outcome != .killed { seen.end(step, newest: newest, succeeded: outcome == .success ? number : nil) }
+        seen.end(step, newest: newest, hasSucceeded: outcome == .success)
         seen = SeenInputs(encoded: seen.encoded) ?? SeenInputs(newest: nil)
         let paths = tree.entries.map { String(decoding: $0.file.path, as: UTF8.self) }
         shown = Dictionary(uniqueKeysWithValues: zip(paths, times.times))

@@ -24,13 +24,13 @@ import Testing
         let all = files.split(separator: " ").map { $0.prefix(1) }.joined(separator: " ")
         try mount.run(old("vendor=1"), old("a=1 b=1"))
         #expect(try mount.run(old("vendor=1"), old(files), outcome: .failure) == all)
-        #expect(try mount.run(old("vendor=1"), old(files), outcome: .killed) == all)
+        #expect(try mount.run(old("vendor=1"), old(files), outcome: .failure) == all)
         #expect(try mount.run(old("vendor=1"), old(files)) == all && mount.shown["a"]?.seconds == 1_006)
         #expect(try mount.run(old("vendor=1"), old(files)) == "")
     }
 
-    @Test mutating func `are later than what a killed step may have written`() throws {
-        try mount.run(old("a=1"), outcome: .killed)
+    @Test mutating func `are later than what a failed step has left`() throws {
+        try mount.run(old("a=1"), outcome: .failure)
         #expect(try mount.run(old("a=2")) == "a" && mount.shown["a"]?.seconds == 1_006)
     }
 
@@ -116,10 +116,45 @@ import Testing
         #expect(try run("d/a.c=1 rules=2") == ["d", "d/a.c", "rules"] && run("d/a.c=1 rules=2") == [])
     }
 
-    @Test mutating func `are new again after steps with different contents ran at once`() throws {
-        try mount.run(old("a=1"), outcome: .killed)
-        try mount.run(old("a=2"), beside: .otherSources)
-        #expect(try mount.run(old("a=2")) == "a" && mount.shown["a"]?.seconds == 1_016)
+    @Test(arguments: [("a=2 b=1", "a b"), ("a=1 b=1 c=1", "a b"), ("a=1", "a b"), ("a=1 b=1", "")])
+    mutating func `are new after a merge with a run that had other ones`(theirs: String, renewed: String) throws {
+        try mount.run(old("a=1 b=1"))
+        let ancestor = mount
+        var other = mount
+        try other.run(old(theirs))
+        try mount.run(old("a=1 b=1"))
+        mount.take(from: other, since: ancestor)
+        #expect(try mount.run(old("a=1 b=1")) == renewed)
+        #expect(try mount.run(old("a=1 b=1")) == "")
+    }
+
+    @Test mutating func `keep their times after a merge with a run that did not see them`() throws {
+        try mount.run(old("a=1"))
+        try mount.run(old("b=1"), as: mount.step("other"))
+        let ancestor = mount
+        var other = mount
+        try other.run(old("b=2"), as: other.step("other"))
+        try mount.run(old("a=2"))
+        let shown = mount.shown["a"]
+        mount.take(from: other, since: ancestor)
+        try mount.run(old("a=2"))
+        #expect(mount.shown["a"] == shown)
+    }
+
+    @Test mutating func `are later than the last run when the outputs of a placeholder are put back`() throws {
+        try mount.run(old("main=dummy"), as: mount.step("writer"))
+        let writer = mount
+        try mount.run(old("main=real"))
+        mount.take(from: writer)
+        #expect(try mount.run(old("main=real")) == "main" && mount.shown["main"]?.seconds == 1_016)
+    }
+
+    @Test mutating func `are new when the outputs of another recipe are put back`() throws {
+        try mount.run(old("a=1"), as: mount.step(variables: ["FLAGS=old"]))
+        let writer = mount
+        try mount.run(old("a=1"))
+        mount.take(from: writer)
+        #expect(try mount.run(old("a=1")) == "a" && mount.shown["a"]?.seconds == 1_016)
     }
 
     @Test mutating func `keep their order when they are new`() throws {

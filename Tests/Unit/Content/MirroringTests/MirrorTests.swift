@@ -43,12 +43,11 @@ import Wire
             in: place)
     }
 
-    private func update(reusing other: String? = nil) throws -> (update: TreeUpdate, contents: [UInt8]) {
+    private func update() throws -> (update: TreeUpdate, contents: [UInt8]) {
         try shell("rm -rf ../staging; mkdir ../staging")
         let listing = try TreeListing(encoded: scan("source").encoded)
         let update = TreeUpdate(to: listing, from: try scan("target"), staging: try directory("staging"))
         try update.reuseFiles(ofTarget: directory("target"))
-        if let other { try update.reuseFiles(of: directory(other)) }
         let reader = try ContentReader(listing, at: directory("source"), request: update.request)
         var contents: [UInt8] = []
         while let piece = try reader.next() { contents += piece }
@@ -57,8 +56,8 @@ import Wire
 
     /// Gives the number of bytes of content that were sent.
     @discardableResult
-    private func mirror(reusing other: String? = nil) throws -> Int {
-        let (update, contents) = try update(reusing: other)
+    private func mirror() throws -> Int {
+        let (update, contents) = try update()
         for start in stride(from: 0, to: contents.count, by: 4_099) {
             try update.take(contents[start...].prefix(4_099))
         }
@@ -98,12 +97,6 @@ import Wire
         try mirror()
         try shell(edit)
         #expect(try mirror() == bytes)
-    }
-
-    @Test func `copies the equal files of another tree, and follows none of its links`() throws {
-        try shell("mkdir a b; echo same > a/same; echo new > a/changed; echo far > b/file")
-        try shell("mkdir a; echo same > a/same; echo old > a/changed; ln -s ../source/b b", in: "other")
-        #expect(try mirror(reusing: "other") == 8)
     }
 
     @Test func `is untouched by content that is wrong, short or long`() throws {

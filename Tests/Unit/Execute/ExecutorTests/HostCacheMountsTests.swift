@@ -1,7 +1,8 @@
-// Which copy of a cache mount a step gets on a host, and how copies move between two stores.
+// Which files of a cache mount a step gets on a host, and how snapshots move between two stores.
 import BlobStore
 import Digests
-import Glibc
+import Foundation
+import InputTimes
 import Linux
 import Mirroring
 import Sandbox
@@ -12,24 +13,71 @@ import Testing
 
 @testable import Executor
 
-@Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root"), .timeLimit(.minutes(5))) struct `Copies of a cache` {
+@Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root"), .timeLimit(.minutes(5))) struct `Mounted snapshots` {
     /// The sender's side of the exchange, without a network.
     private struct Peer: CacheMountPeers {
         let source: HostCacheMounts
 
         func fetch(_ request: CacheMountRequest, from node: String, into caches: HostCacheMounts) async throws -> Int64
         {
-            let copy = try await source.sender.freeze(request)
-            let receiver = try CacheMountReceiver(
-                request, header: copy.header, listing: copy.listing.encoded, into: caches)
-            let (bytes, contents) = (receiver.wantedBytes, try copy.contents(receiver.request))
+            let sent = try await source.send(request)
+            let receiver = try await CacheMountReceiver(
+                request, header: SnapshotHeader(encoded: sent.header.encoded), listing: sent.listing.encoded, into: caches)
+            let (bytes, contents) = (receiver.wantedBytes, try sent.contents(receiver.request))
             while let piece = try contents.next() { try receiver.take(piece[...]) }
             try receiver.commit()
             return bytes
         }
     }
 
-    private static let cache = BlobDigest(of: Array("x".utf8))
+    /// A step that has mounted the cache.
+    private final class Step {
+        let name: String
+        let place: StagePlace
+        let mounted: MountedSnapshot
+
+        init(_ name: String, _ place: StagePlace, _ mounted: MountedSnapshot) {
+            self.name = name
+            self.place = place
+            self.mounted = mounted
+        }
+
+        deinit { place.remove() }
+
+        private var root: String { get throws { try mounted.root.hostPath(of: "/") } }
+
+        /// Each word is `PATH=CONTENT`, or `PATH!` to remove it.
+        func write(_ words: String) throws {
+            for word in words.split(separator: " ") {
+                let parts = word.split { $0 == "=" || $0 == "!" }
+                let file = URL(filePath: try root).appending(path: parts[0])
+                guard parts.count == 2 else {
+                    try FileManager.default.removeItem(at: file)
+                    continue
+                }
+                try FileManager.default.createDirectory(at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
+                try Data(parts[1].utf8).write(to: file)
+            }
+        }
+
+        var files: String {
+            get throws {
+                try FileManager.default.subpathsOfDirectory(atPath: root).sorted().compactMap { path in
+                    (try? String(contentsOfFile: root + "/" + path, encoding: .utf8)).map { "\(path)=\($0)" }
+                }.joined(separator: " ")
+            }
+        }
+
+        @discardableResult
+        func commit(audience: BlobDigest? = nil, hasSecrets: Bool = false) throws -> MountSnapshot? {
+            let outcome = MountedSnapshot.Outcome(
+                write: id(name), use: CacheMountUse(cache: cache, step: id(name.prefix(1))), hasSucceeded: true,
+                hasSecrets: hasSecrets, audience: audience)
+            return try mounted.commit(InputStep(name: name, build: name, variables: []), outcome)
+        }
+    }
+
+    private static let cache = id("x")
 
     private let scratch: Scratch
     private let (a, b): (HostCacheMounts, HostCacheMounts)
@@ -40,229 +88,189 @@ import Testing
         b = HostCacheMounts(store: try Store(root: FilePath(scratch.path).appending("b")), peers: Peer(source: a))
     }
 
-    private static func id(_ name: String) -> BlobDigest { BlobDigest(of: Array(name.utf8)) }
+    private static func id(_ name: some StringProtocol) -> BlobDigest { BlobDigest(of: Array(name.utf8)) }
 
-    private static func request(
-        _ writes: [String] = [], _ fallback: CacheMountNeed.Fallback = .none, generation: Int64 = 0,
-        change: (inout CacheMountNeed) -> Void = { _ in }
-    ) -> CacheMountRequest {
+    private static func request(_ writes: [String] = [], generation: Int64 = 0) -> CacheMountRequest {
         var need = CacheMountNeed(
             cache: cache, writes: writes.map { CacheMountWrite(id: id($0)) }, generation: generation)
-        need.fallback = fallback
         need.holders = ["a"]
-        change(&need)
         return CacheMountRequest(partition: "", directory: cache, need: need)
     }
 
-    /// Starts a step that is known by `name`, and makes a file of that name unless `isIdle`.
-    @discardableResult
+    /// Starts a run. The first letter of its name is its step.
     private func start(
-        _ name: String, on host: HostCacheMounts, _ request: CacheMountRequest = request(),
-        sharing: CacheMounts.Sharing = .shared,
-        isIdle: Bool = false
-    ) async throws -> MountedCopy {
-        let mount = CacheMounts.Request(id: "x", sharing: sharing)
-        let copy = try await host.mount(
-            request, CopyChooser.Wish(mount: mount, write: Self.id(name), step: Self.id("step")))
-        if !isIdle {
-            try Kernel.writeFile(
-                FileName(name), at: .duplicate(of: copy.lease.descriptor), Array(name.utf8), mode: 0o644)
+        _ name: String, _ request: CacheMountRequest = request(), on host: HostCacheMounts? = nil,
+        sharing: CacheMounts.Sharing = .shared
+    ) async throws -> Step {
+        let records = (host ?? a).records
+        var request = request
+        request.step = Self.id(name.prefix(1))
+        let place = try StagePlace(in: records.store, mountPoints: MountPoints())
+        let mounted = try await MountedSnapshot(
+            CacheMounts.Request(id: "x", sharing: sharing), of: SnapshotStore(for: request, records), isWritable: true,
+            isCold: false, in: place)
+        return Step(name, place, mounted)
+    }
+
+    /// Returns the files that the run has found.
+    @discardableResult
+    private func run(_ name: String, _ words: String, needing writes: String..., on host: HostCacheMounts? = nil)
+        async throws -> String
+    {
+        let step = try await start(name, Self.request(writes), on: host)
+        let found = try step.files
+        try step.write(words)
+        try step.commit()
+        return found
+    }
+
+    /// Both start from the same snapshot. Returns what the first one's step finds afterwards.
+    private func overlap(_ own: String, _ other: String) async throws -> String {
+        let steps = [try await start("a1"), try await start("b1")]
+        for (step, words) in zip(steps, [own, other]) {
+            try step.write(words)
+            try step.commit()
         }
-        return copy
+        return try await run("a2", "")
     }
 
-    private func names(_ copy: MountedCopy) throws -> [String] {
-        try Kernel.names(in: Kernel.openDirectory(.itself, at: .duplicate(of: copy.lease.descriptor))).map(\.text)
-            .sorted()
+    private var layers: [URL] {
+        let folder = a.records.store.cacheFolder
+        let root = URL(filePath: folder.path.appending(CacheMountDirectory.name(of: Self.cache)).string)
+        return folder.layers(of: Self.cache).map { root.appending(path: $0.hex) }
     }
 
-    private func count(on host: HostCacheMounts) -> Int { host.copies.records.flatMap(\.copies.entries).count }
+    @Test func `keep nothing of a step that did not succeed`() async throws {
+        try await run("a1", "kept=1")
+        try await start("a2").write("kept=2 partial=1")
+        #expect(try await run("a3", "") == "kept=1" && layers.count == 1)
+    }
 
-    @Test func `a locked one is awaited, until the wait is cancelled`() async throws {
-        let first = try await start("first", on: a, sharing: .locked)
-        await withThrowingTaskGroup(of: [String].self) { group in
-            // It runs up to its first suspension, so it has found the copy locked before the test goes on.
-            group.addImmediateTask { try await names(start("cancelled", on: a, sharing: .locked)) }
+    @Test func `give a reader its writer's files and its own additions`() async throws {
+        try await run("w1", "changed=w removed=w dir/removed=w replaced/file=w")
+        try await run("r1", "changed=r removed! dir! replaced! replaced=r added=r", needing: "w1")
+        try await run("w2", "changed=2 other=2")
+        #expect(try await run("r2", "", needing: "w1") == "added=r changed=w dir/removed=w removed=w replaced/file=w")
+    }
+
+    @Test func `give a step nothing else in place of its writer's`() async throws {
+        try await run("w1", "file=1")
+        await #expect(throws: CacheMountUnavailable.self) { try await run("r1", "", needing: "lost") }
+    }
+
+    @Test(arguments: [
+        ("one=a", "two=b", "db/file=0 old=0 one=a two=b"),
+        ("new/one=a new/same=x", "new/two=b new/same=x old!", "db/file=0 new/one=a new/same=x new/two=b"),
+        ("db/file=a", "db/file=b db/journal=b db/sub/file=b two=b", "db/file=a old=0 two=b"),
+        ("db/journal=a", "db! two=b", "db/file=0 db/journal=a old=0"),
+        ("old=a", "old=b db/two=b", "db/file=0 old=a"),
+    ])
+    func `merge runs that overlapped, but no directory with a conflict`(own: String, other: String, merged: String)
+        async throws
+    {
+        try await run("c1", "db/file=0 old=0")
+        #expect(try await overlap(own, other) == merged)
+    }
+
+    @Test func `leave each step its own files after a conflict at the root`() async throws {
+        #expect(try await overlap("file=a", "file=b") == "file=a")
+        #expect(try await run("b2", "") == "file=b")
+    }
+
+    @Test func `stay few layers deep, with the same files`() async throws {
+        try await run("a0", (0..<200).map { "base/\($0)=0" }.joined(separator: " "))
+        for number in 1...30 { try await run("a\(number)", "base/\(number)! last=\(number) new/\(number)=1") }
+        let step = try await start("a31")
+        let expected = ([0] + (31..<200)).map { "base/\($0)=0" } + ["last=30"] + (1...30).map { "new/\($0)=1" }
+        #expect(Set(try step.files.split(separator: " ").map(String.init)) == Set(expected))
+        #expect(try #require(step.mounted.start.files).leases.count <= 8)
+    }
+
+    @Test func `that are locked are awaited, until the wait is cancelled`() async throws {
+        var first: Step? = try await start("a1", sharing: .locked)
+        await withThrowingTaskGroup(of: String.self) { group in
+            // It runs up to its first suspension, so it has found the mount locked before the test goes on.
+            group.addImmediateTask { try await start("b1", sharing: .locked).files }
             group.cancelAll()
             await #expect(throws: CancellationError.self) { try await group.next() }
         }
-        try await withThrowingTaskGroup(of: [String].self) { group in
-            group.addImmediateTask { try await names(start("second", on: a, sharing: .locked)) }
-            #expect(try names(first) == ["first"])
-            first.lease.end()
+        try await withThrowingTaskGroup(of: String.self) { group in
+            group.addImmediateTask { try await start("c1", sharing: .locked).files }
+            try first?.write("file=1")
+            try first?.commit()
+            first = nil
             let second = try await group.next()
-            #expect(second == ["first", "second"])
+            #expect(second == "file=1")
         }
     }
 
-    @Test func `private steps get one each, and a later step that of its writer`() async throws {
-        let (first, second) = (
-            try await start("one", on: a, sharing: .private), try await start("two", on: a, sharing: .private)
-        )
-        #expect(try names(first) == ["one"] && names(second) == ["two"])
-        first.lease.end()
-        second.lease.end()
-        #expect(try await names(start("next", on: a, Self.request(["two"]), sharing: .private)) == ["next", "two"])
+    @Test func `that another program has changed are given to no step`() async throws {
+        try await run("w1", "file=1")
+        try Data("22".utf8).write(to: layers[0].appending(path: "file"))
+        await #expect(throws: CacheMountUnavailable.self) { try await run("r1", "", needing: "w1") }
+        #expect(try await run("w2", "") == "")
     }
 
-    @Test func `a step whose data is lost gets no other copy, and is warm the next time`() async throws {
-        try await start("older", on: a)
-        await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, Self.request(["lost"])) }
-        #expect(try await names(start("read", on: a, Self.request(["lost"], .empty))) == ["read"])
-        #expect(try await names(start("unrelated", on: a)) == ["older", "unrelated"])
-        #expect(try await names(start("again", on: a, Self.request(["lost"], .standIn))) == ["again", "read"])
+    @Test func `begin empty in a new generation, and leave a running build its own`() async throws {
+        try await run("w1", "broken=1")
+        _ = a.answer(CacheMountQuery(items: [.init(cache: Self.cache, writes: [], generation: 1)]), for: "")
+        #expect(try await run("w2", "") == "")
+        #expect(try await run("r1", "", needing: "w1") == "broken=1")
+        await #expect(throws: CacheMountUnavailable.self) { _ = try await start("r2", Self.request(["w1"], generation: 1)) }
     }
 
-    @Test func `an evicted copy has no writes when its directory is made again`() async throws {
-        let place = try await start("written", on: a).place
-        try Kernel.removeTree(FileName(a.copies.path(place).string))
-        #expect(try await start("other", on: a).place == place)
-        await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, Self.request(["written"])) }
+    @Test func `may be exported only if all their steps had one audience, and keep the mark of a secret`() async throws {
+        let (ours, theirs) = (Self.id("ours"), Self.id("theirs"))
+        #expect(try await start("a1").commit(audience: ours)?.audiences == [ours])
+        #expect(try await start("a2").commit(audience: ours)?.audiences == [ours])
+        let (open, secret) = (try await start("a3"), try await start("b1"))
+        try open.commit(audience: ours)
+        try secret.write("key=1")
+        try secret.commit(audience: theirs, hasSecrets: true)
+        let merged = try #require(try await start("a4").commit(audience: ours))
+        #expect(merged.audiences.isEmpty && merged.hasSecrets)
+        _ = try await b.obtain(Self.request(["a4"]))
+        #expect(try b.local(Self.request(["a4"]))?.hasSecrets == true && !b.mayExport(Self.request(["a4"]), to: ours))
     }
 
-    @Test func `a new generation starts empty, and leaves a running build its copy`() async throws {
-        try await start("broken", on: a)
-        _ = a.answer(
-            CacheMountQuery(items: [CacheMountQuery.Item(cache: Self.cache, writes: [], generation: 1)]), for: "")
-        #expect(try await names(start("fresh", on: a)) == ["fresh"])
-        #expect(try await names(start("running", on: a, Self.request(["broken"]))) == ["broken", "running"])
-        await #expect(throws: CacheMountUnavailable.self) {
-            try await start("new", on: a, Self.request(["broken"], generation: 1))
-        }
+    @Test func `move as a difference, also while a step runs, and replace no other`() async throws {
+        try await run("w1", "one=111 gone=1")
+        try await run("o1", "own=1", on: b)
+        #expect(try await b.obtain(Self.request(["w1"]))?.bytes == 3)
+        try await run("w2", "two=22 gone!")
+        let running = try await start("w3")
+        try running.write("half=1")
+        #expect(try await b.obtain(Self.request(["w2"]))?.bytes == 2)
+        #expect(try await run("r1", "", needing: "w1", on: b) == "gone=1 one=111")
+        #expect(try await run("r2", "", needing: "w2", on: b) == "one=111 two=22")
+        #expect(try await run("r3", "", needing: "o1", on: b) == "own=1")
+        withExtendedLifetime(running) {}
     }
 
-    @Test func `a directory that was never tracked has only the writes from before its adoption`() async throws {
-        try Kernel.ensureDirectory(a.copies.store.prepareCaches().appending(Self.cache.hex).string)
-        func request(at time: Int64) -> CacheMountRequest { Self.request(["old"]) { $0.writes[0].untrackedAt = time } }
-        await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, request(at: 1 << 60)) }
-        #expect(try await !start("read", on: a, request(at: 0)).isNew)
+    @Test func `adopt a directory that was never tracked, with only the writes from before`() async throws {
+        let folder = URL(filePath: try a.records.store.prepareCaches().appending(Self.cache.hex).string)
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        try Data("1".utf8).write(to: folder.appending(path: "old"))
+        var request = Self.request(["old"])
+        request.need.writes[0].untrackedAt = 1 << 60
+        await #expect(throws: CacheMountUnavailable.self) { [request] in _ = try await start("r1", request) }
+        request.need.writes[0].untrackedAt = 0
+        #expect(try await start("r1", request).files == "old=1")
     }
 
-    @Test func `a copy is updated in place while that loses nothing, and never mixed`() async throws {
-        try await start("one", on: a)
-        try await start("own", on: b)
-        #expect(try await b.obtain(Self.request(["one"]))?.bytes == 3)
-        #expect(try await names(start("idle", on: b, Self.request(["one"]), isIdle: true)) == ["one"])
-        try await start("second", on: a)
-        #expect(try await b.obtain(Self.request(["second"]))?.bytes == 6 && count(on: b) == 2)
-        #expect(
-            try await names(start("local", on: b, Self.request(["second", "idle"]))) == ["local", "one", "second"])
-        try await start("3", on: a)
-        #expect(try await b.obtain(Self.request(["3"]))?.bytes == 1 && count(on: b) == 3)
-        #expect(try await names(start("", on: b, Self.request(["3"]), isIdle: true)) == ["3", "one", "second"])
-        #expect(try await names(start("", on: b, Self.request(["local"]), isIdle: true)) == ["local", "one", "second"])
-        #expect(try await names(start("", on: b, Self.request(["own"]), isIdle: true)) == ["own"])
-    }
-
-    @Test func `a copy that a step uses does not move until the step ends`() async throws {
-        try await start("one", on: a)
-        let running = try await start("half", on: a)
-        await #expect(throws: CacheMountUnavailable.self) { try await b.obtain(Self.request(["one"])) }
-        async let moved = b.obtain(Self.request(["one"]) { $0.patience = 120_000 })
-        while !a.copies.isGated(running.place) { try await Task.sleep(for: .milliseconds(5)) }
-        running.lease.end()
-        #expect(try await moved?.bytes == 7)
-    }
-
-    @Test func `a spare can be fetched while steps use the original`() async throws {
-        let source = HostCacheMounts(store: a.copies.store, peers: Peer(source: b))
-        try await start("one", on: source)
-        let request = Self.request(["one"]) { $0.keepsSpare = true }
-        for _ in 0..<2 { #expect(try await source.obtain(request) == nil && count(on: a) == 2) }
-        let running = try await start("running", on: source, request)
-        #expect(try await b.obtain(Self.request(["one"]))?.bytes == 3)
-        #expect(try names(running) == ["one", "running"])
-    }
-
-    @Test func `a copy whose update was cut short is given to no step`() async throws {
-        let place = try await start("one", on: a).place
-        try a.copies.update(Self.request().key, directory: nil) { $0[place]?.isUpdating = true }
-        await #expect(throws: CacheMountUnavailable.self) { try await start("read", on: a, Self.request(["one"])) }
-        #expect(try await names(start("next", on: a)) == ["next"] && count(on: a) == 1)
-    }
-
-    /// A step of its own build that must not take overwritten files.
-    private static func request(of build: String, _ writes: [String] = []) -> CacheMountRequest {
-        request(writes) { need in
-            need.job = CacheMountJob(build: id(build), image: id(build), platform: "")
-            need.onOverwrite = .stop
-        }
-    }
-
-    @Test func `a step that was cancelled has overwritten files too, and that moves with the copy`() async throws {
-        try await start("program", on: a, Self.request(of: "1"))
-        let other = try await start("other", on: a, Self.request(of: "2"), isIdle: true)
-        try Kernel.remove("program", at: .duplicate(of: other.lease.descriptor))
-        other.lease.end()
-        await #expect(throws: CacheMountUnavailable.self) {
-            try await start("read", on: a, Self.request(of: "3", ["program"]))
-        }
-        try await b.takeOver(Self.request(["other"]), history: [], from: "a")
-        await #expect(throws: CacheMountUnavailable.self) {
-            try await start("read", on: b, Self.request(of: "3", ["program"]))
-        }
-        #expect(try await names(start("read", on: b, Self.request(of: "3", ["other"]))) == ["read"])
-    }
-
-    @Test func `of a copy without a log, only the last write counts`() async throws {
-        for name in ["earlier", "last"] { try await start(name, on: a) }
-        try a.copies.update(Self.request().key, directory: nil) { $0.entries[0].log = CopyLog() }
-        await #expect(throws: CacheMountUnavailable.self) {
-            try await start("read", on: a, Self.request(of: "1", ["earlier"]))
-        }
-        #expect(try await names(start("read", on: a, Self.request(of: "1", ["last"]))) == ["earlier", "last", "read"])
-    }
-
-    @Test func `a reader of another build leaves a reserved copy alone`() async throws {
-        var need = Self.request(of: "1").need
-        need.job.protection = .build
-        need.job.hasReaders = true
-        try await start("program", on: a, CacheMountRequest(partition: "", directory: Self.cache, need: need))
-        #expect(try await names(start("foreign", on: a, Self.request(of: "2", ["program"]))) == ["foreign", "program"])
-        #expect(try await names(start("own", on: a, Self.request(of: "1", ["program"]))).contains("foreign") == false)
-    }
-
-    @Test func `a record is read as it was written`() throws {
-        var entry = CacheMountCopies.Entry(
-            place: CacheMountCopies.Place(directory: Self.cache, number: 3),
-            copy: CacheMountCopy(writes: [Self.id("a")], missing: [Self.id("b")], generation: -1), head: Self.id("c"),
-            usedAt: 4)
-        entry.copy.untrackedUntil = 5
-        entry.copy.moveTime = 6
-        entry.measureAt = 7
-        entry.isUpdating = true
-        entry.steps = [Self.id("d"): 8]
-        entry.origin = CacheMountCopies.Origin(head: Self.id("e"), files: Self.id("f"))
-        var record = CacheMountRecord(key: CacheMountKey(cache: Self.cache, partition: "ci"))
-        record.copies.generation = 2
-        record.copies.entries = [entry]
-        let released = record
-        var job = CacheMountJob(build: Self.id("g"), image: Self.id("h"), platform: "linux/arm64")
-        job.hasReaders = true
-        job.protection = .build
-        var work = CopyUser.Work()
-        work.command = .max
-        work.recipe = 9
-        work.sources = 10
-        let user = CopyUser(id: Self.id("i"), job: job, work: work, flags: [.writes, .hasEnded], startedAt: 11)
-        entry.log.begin(user, needing: [Self.id("j")])
-        entry.log.checkpoint = 13
-        entry.log.newest = -14
-        entry.log.ends = [Self.id("a"): 15]
-        entry.log.commands = [CopyLog.Command(hash: 16, version: 17, score: -1)]
-        entry.copy.noteOverwritten(Self.id("a"), by: job.image)
-        record.copies.entries = [entry]
-        #expect(try CacheMountRecord(encoded: record.encoded) == record)
-        // The migration of a store gives logs to a record of 0.3.0, which had none.
-        let root = a.copies.store.root
-        _ = try a.copies.store.prepareCaches()
-        let old = Array(record.encoded.dropLast(entry.encodedLog.count + 2))
-        try a.copies.store.cacheFolder.write(Self.cache, old, copies: ["a", "b"])
-        try a.copies.store.close()
-        try Kernel.remove(FileName(root.appending("store-version").string), at: Kernel.workingDirectory)
-        #expect(try CacheMountRecord(encoded: Store(root: root).cacheFolder.read(Self.cache) ?? []) == released)
+    @Test func `are recorded as they were written`() async throws {
+        try await run("w1", "file=1")
+        try await run("r1", "file=2", needing: "w1")
+        var record = SnapshotRecord(key: CacheMountKey(cache: Self.cache, partition: "ci"))
+        record.snapshots = try a.records.update(Self.request().key) { $0 }
+        record.snapshots.generation = 2
+        record.snapshots.all[1].summary.untrackedUntil = 3
+        record.snapshots.all[1].audiences = [Self.cache]
+        record.snapshots.all[1].hasSecrets = true
+        record.snapshots.all[0].isForeign = true
+        #expect(try SnapshotRecord(encoded: record.encoded) == record)
         for count in record.encoded.indices {
-            #expect(throws: (any Error).self) { try CacheMountRecord(encoded: Array(record.encoded.prefix(count))) }
+            #expect(throws: (any Error).self) { try SnapshotRecord(encoded: Array(record.encoded.prefix(count))) }
         }
     }
 }

@@ -65,7 +65,7 @@ import Testing
         let world = try World()
         let folder = try world.folder("caches")
         let caches = try CacheMounts(path: folder)
-        let own = CacheMounts.Request(id: "y", sharing: .private)
+        let own = CacheMounts.Request(id: "y", sharing: .locked)
         var one: CacheMounts.Lease? = try caches.take(own)
         try write("seen", in: try #require(one))
         let lock = "\(folder)/\(BlobDigest(of: Array(own.id.utf8)).hex).lock"
@@ -76,23 +76,6 @@ import Testing
         defer { close(inherited) }
         one = nil
         #expect(try names(caches.take(own)) == ["seen"])
-    }
-
-    @Test(
-        arguments: [
-            CacheMounts.Sharing.locked, .shared, .private,
-        ]) func `that its user has already is not awaited`(_ sharing: CacheMounts.Sharing) throws
-    {
-        let world = try World()
-        let caches = try CacheMounts(path: world.folder("caches"))
-        var request = CacheMounts.Request(id: "x", sharing: .locked)
-        let first = try caches.take(request)
-        try Kernel.makeDirectory("sub", at: first.directory, mode: 0o755)
-        request.sharing = sharing
-        request.source = "sub"
-        let second = try caches.take(request, from: first)
-        try write("inner", in: second)
-        #expect(try world.tree("caches").count { $0.hasSuffix("sub/inner") } == 1)
     }
 
     @Test func `begins with its seed, whose later changes it does not see`() throws {
@@ -131,20 +114,19 @@ import Testing
         try world.write("caches/\(folder)sub/inner")
         withExtendedLifetime(lease) {}
         let request = CacheMounts.Request(id: "x", source: "sub")
-        #expect(try names(caches.take(request)) == ["inner"])
+        func source() throws -> Handle { try CacheMounts.source(of: request, in: world.root("caches/" + folder)) }
+        #expect(try Kernel.names(in: source()).map(\.text) == ["inner"])
         try Kernel.removeTree(try FileName(world.path + "/caches/\(folder)sub"))
         for target in ["../../outside/sub", world.path + "/outside/sub", "/proc/self/root/etc"] {
             try world.link("caches/\(folder)sub", to: target)
-            #expect(throws: SandboxError.self) { try caches.take(request) }
+            #expect(throws: SandboxError.self) { try source() }
             try Kernel.removeTree(try FileName(world.path + "/caches/\(folder)sub"))
         }
     }
 }
 
 extension CacheMounts {
-    /// The first copy, as a step mounts it.
     fileprivate func take(_ request: Request) throws -> Lease {
-        let whole = try lease(request.directory.hex, exclusive: request.sharing != .shared, creating: request)
-        return try take(request, from: try #require(whole))
+        try #require(try lease(request.directory.hex, exclusive: request.sharing != .shared, creating: request))
     }
 }

@@ -9,19 +9,19 @@ extension GoldenMessages {
     static var caches: [(String, any Message)] {
         let other = BlobDigest(of: [2])
         var need = CacheMountNeed(cache: blob, writes: [CacheMountWrite(id: other, untrackedAt: 0)], generation: 1)
-        need.fallback = .empty
         need.holders = ["a"]
-        need.patience = 3
-        need.keepsSpare = true
+        need.saving = 3
+        need.platform = "linux/amd64"
+        need.isRerun = true
         var order = ExecRequest(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "a", name: "", text: "", place: ""),
             digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
             origins: nil)
         order.cacheNeeds = [need]
         order.cacheSalt = other
-        var copy = CacheMountCopy(writes: [blob], missing: [other], generation: 1)
-        copy.untrackedUntil = 2
-        copy.moveTime = 3
+        var summary = SnapshotSummary(writes: [blob], needed: [other], generation: 1)
+        summary.untrackedUntil = 2
+        summary.moveTime = 3
         var step = StepRecord(layer: nil, on: .anything)
         step.cacheWrite = blob
         var result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)
@@ -30,7 +30,9 @@ extension GoldenMessages {
         let query = CacheMountQuery(items: [
             CacheMountQuery.Item(cache: blob, writes: [other], generation: 1, alias: blob)
         ])
-        let report = CacheMountReport(items: [CacheMountReport.Item(cache: blob, generation: 1, copies: [copy])])
+        let report = CacheMountReport(items: [CacheMountReport.Item(cache: blob, generation: 1, snapshots: [summary])])
+        var transfer = CacheMountTransfer(partition: "ci", directory: blob, need: need, history: [5])
+        transfer.step = other
         return [
             (
                 "cache.order",
@@ -42,26 +44,8 @@ extension GoldenMessages {
             ("cache.query", StepQuery(steps: [], partition: "ci", caches: query)),
             ("cache.report", CachedSteps(steps: [:], caches: report)),
             ("cache.outcome", StageOutcome.lacksCache(message: "a")),
-            ("cache.transfer", CacheMountTransfer(partition: "ci", directory: blob, need: need, history: [5])),
+            ("cache.transfer", transfer),
         ]
-    }
-
-    static var cacheJobs: [(String, any Message)] {
-        let other = BlobDigest(of: [2])
-        var need = CacheMountNeed(cache: blob)
-        need.job = CacheMountJob(build: blob, image: other, platform: "linux/amd64")
-        need.job.hasReaders = true
-        need.job.protection = .image
-        need.onOverwrite = .stop
-        need.saving = 4
-        need.hasPartners = true
-        let transfer = CacheMountTransfer(partition: "ci", directory: blob, need: need)
-        var item = CacheMountQuery.Item(cache: blob, writes: [])
-        item.job = need.job
-        item.endsReservations = true
-        var copy = CacheMountCopy(writes: [blob, other])
-        copy.noteOverwritten(other, by: blob)
-        return [("job.transfer", transfer), ("job.query", item), ("job.copy", copy)]
     }
 
     static var stepRecords: [(String, any Message)] {

@@ -15,7 +15,7 @@ import Testing
         GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.offers
         + GoldenMessages.fingerprints
         + GoldenMessages.remoteCache + GoldenMessages.listedLayers + GoldenMessages.stepRecords
-        + GoldenMessages.cacheJobs + GoldenMessages.frames + GoldenMessages.scopes + GoldenMessages.registries
+        + GoldenMessages.frames + GoldenMessages.scopes + GoldenMessages.registries
 
     /// Name and bytes of each line.
     private static func lines() throws -> [(name: String, bytes: [UInt8])] {

@@ -16,13 +16,11 @@ import Testing
     }
 
     private func addMount(step: String, wasEmptied: Bool = false) {
-        let place = CacheMountCopies.Place(directory: Sample.digest("directory"), number: 0)
-        let request = CacheMountRequest(
-            partition: "", directory: place.directory, need: CacheMountNeed(cache: place.directory))
-        let use = MountUse(
-            copy: place, request: request, steps: [Sample.digest(step)], wasEmptied: wasEmptied,
-            wasRestored: false, hasDependents: false)
-        queue.add(.mount(use), as: .mount(place), now: now)
+        let directory = Sample.digest("directory")
+        let request = CacheMountRequest(partition: "", directory: directory, need: CacheMountNeed(cache: directory))
+        var use = MountUse(request, step: Sample.digest(step))
+        use.wasEmptied = wasEmptied
+        queue.add(.mount(use), as: .mount(use.slot), now: now)
     }
 
     private var isIdle: Bool {
@@ -110,18 +108,17 @@ import Testing
         #expect(queue.count == 0)
     }
 
-    @Test func `merges the uses of a busy mount`() throws {
+    @Test func `merges the uses of one step, and exports those of a mount in order and one at a time`() throws {
         addMount(step: "a", wasEmptied: true)
-        #expect(isIdle)
+        for step in ["b", "c", "a"] { addMount(step: step) }
+        #expect(isIdle && queue.count == 3)
         now += WriteQueue.mountDelay
-        let job = try take()
-        addMount(step: "b")
-        queue.finish(job, .busy, now: now)
-        #expect(queue.count == 1)
-        now += WriteQueue.mountDelay
-        guard case .mount(let use) = try take().work else { throw RemoteCacheError("it is no mount") }
-        #expect(use.steps == [Sample.digest("a"), Sample.digest("b")])
-        #expect(use.wasEmptied)
+        for step in ["a", "b", "c"] {
+            let job = try take()
+            guard case .mount(let use) = job.work else { throw RemoteCacheError("it is no mount") }
+            #expect(use.step == Sample.digest(step) && use.wasEmptied == (step == "a") && isIdle)
+            queue.finish(job, .done, now: now)
+        }
     }
 
     @Test func `pauses a mount by the time that its export took`() throws {

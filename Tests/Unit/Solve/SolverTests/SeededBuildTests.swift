@@ -35,13 +35,13 @@ import Testing
         Self.check(.cacheRule)
     }
 
-    /// Their writes were in different copies; one of them was overwritten; another version of a lost one had used the stand-in.
+    /// No snapshot has the writes of both, or one of them is lost.
     @Test(arguments: [670_162, 670_960, 671_186, 670_377, 700_371] as [UInt64])
     func `a step gets the files of independent writers that are cache hits`(seed: UInt64) {
         #expect(SeededStory.cacheRule.trouble(seed: seed) == nil)
     }
 
-    @Test(.tags(.slow)) func `those stories move copies and rerun writers, and catch nodes that ignore needs`() throws {
+    @Test(.tags(.slow)) func `those stories move snapshots and rerun writers, and catch nodes that ignore needs`() throws {
         for words in ["moves from", "will run again", "evicts", "drains", "dies", "leaves its queue"] {
             #expect(
                 try (0..<UInt64(50)).contains {

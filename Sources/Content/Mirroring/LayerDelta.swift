@@ -1,0 +1,159 @@
+// Writes an overlay layer that gives one stack of layers files of another.
+package import Layers
+package import Linux
+
+/// The layer's files are hard links, so neither stack may ever change a file in place. The work is proportional to the
+/// layers that the stacks do not share.
+package struct LayerDelta {
+    /// The rule says which differences the layer takes from the source.
+    package enum Rule {
+        /// The layer makes the stack equal to the source.
+        case all
+        /// It brings back each entry of the source that the stack lacks or has with another content. Additions stay, and
+        /// so do mere changes of time.
+        case restore
+        /// It takes what the source has changed since a common ancestor. A directory in which both have changed an entry
+        /// differently stays as it is, with all below it: a database must keep its own journal.
+        case merge(ancestor: MergedDirectory)
+    }
+
+    private enum Action {
+        case keep, take, descend, conflict
+    }
+
+    /// A draft is a directory of the new layer. It is created when it gets its first entry.
+    private final class Draft {
+        private let make: () throws -> Directory
+        private(set) var made: Directory?
+
+        init(_ make: @escaping () throws -> Directory) { self.make = make }
+
+        @discardableResult func open() throws -> Directory {
+            let directory = try made ?? make()
+            made = directory
+            return directory
+        }
+    }
+
+    /// The number of entries that the layer adds, replaces or removes.
+    package private(set) var count = 0
+    /// False if a merge has found a conflict in the root directory, and so has taken nothing.
+    package private(set) var isMerged = true
+    private let buffer = FileBuffer()
+
+    /// - Parameter layer: an empty directory.
+    package init(_ rule: Rule, of source: MergedDirectory, over stack: MergedDirectory, into layer: Directory) throws {
+        let root = Draft { layer }
+        try root.open()
+        isMerged = try write(rule, of: source, over: stack, into: root, depth: 0)
+    }
+
+    /// Returns false after a conflict.
+    @discardableResult
+    private mutating func write(
+        _ rule: Rule, of source: MergedDirectory, over stack: MergedDirectory, into draft: Draft, depth: Int
+    ) throws -> Bool {
+        guard depth < TreeListing.depthMax else {
+            throw MirrorError("it has more than \(TreeListing.depthMax) levels of directories")
+        }
+        let ancestor: MergedDirectory? = if case .merge(let ancestor) = rule { ancestor } else { nil }
+        var actions: [(name: [UInt8], action: Action)] = []
+        for name in try source.names(differingFrom: ancestor ?? stack) {
+            try Task.checkCancellation()
+            let action = try action(rule, for: name, of: source, over: stack)
+            guard action != .conflict else { return false }
+            if action != .keep { actions.append((name, action)) }
+        }
+        for (name, action) in actions {
+            let entry = try source.entry(name)
+            if action == .take { count += 1 }
+            guard entry?.isDirectory == true else {
+                if let entry {
+                    try draft.open().makeHardLink(name, to: name, in: entry.holder)
+                } else {
+                    try draft.open().makeWhiteout(name)
+                }
+                continue
+            }
+            let child = Draft {
+                try draft.open().makeDirectory(name)
+                return try draft.open().child(name)
+            }
+            if action == .take { try child.open() }
+            // A directory that is taken comes whole.
+            let inner = action == .take ? .all : try ancestor.map { Rule.merge(ancestor: try $0.child(name)) } ?? rule
+            try write(inner, of: source.child(name), over: stack.child(name), into: child, depth: depth + 1)
+        }
+        try finish(draft, rule, source: source.top, stack: stack.top)
+        return true
+    }
+
+    private func action(_ rule: Rule, for name: [UInt8], of source: MergedDirectory, over stack: MergedDirectory) throws
+        -> Action
+    {
+        let wanted = try source.entry(name)
+        let present = try stack.entry(name)
+        if wanted?.isDirectory == true, present?.isDirectory == true { return .descend }
+        switch rule {
+        case .all: return wanted?.status.identity == present?.status.identity ? .keep : .take
+        case .restore: return try wanted == nil || areEqual(wanted, present, name) ? .keep : .take
+        case .merge(let ancestor):
+            let earlier = try ancestor.entry(name)
+            if try areEqual(wanted, earlier, name) || areEqual(wanted, present, name) { return .keep }
+            let isUntouched =
+                try areEqual(present, earlier, name)
+                && stack.child(name).names(differingFrom: ancestor.child(name)).isEmpty
+            return isUntouched ? .take : .conflict
+        }
+    }
+
+    /// Times do not count, nor do the entries of directories.
+    private func areEqual(_ one: MergedDirectory.Entry?, _ other: MergedDirectory.Entry?, _ name: [UInt8]) throws
+        -> Bool
+    {
+        guard let one, let other else { return one == nil && other == nil }
+        if one.status.identity == other.status.identity || one.isDirectory && other.isDirectory { return true }
+        guard one.status.kind == other.status.kind, one.status.size == other.status.size,
+            one.status.hasAccess(of: other.status)
+        else { return false }
+        switch one.status.kind {
+        case .regular:
+            let files = (try one.holder.openFile(name), try other.holder.openFile(name))
+            return try buffer.hash(files.0).content == buffer.hash(files.1).content
+                && files.0.carriedAttributes() == files.1.carriedAttributes()
+        case .symbolicLink:
+            let limit = LayerLimits.standard.pathBytes
+            return try one.holder.target(ofLink: name, atMost: limit) == other.holder.target(ofLink: name, atMost: limit)
+        default: return one.status.device == other.status.device
+        }
+    }
+
+    /// Metadata comes last, so that no entry inherits a default ACL or moves the directory's time.
+    private mutating func finish(_ draft: Draft, _ rule: Rule, source: Directory?, stack: Directory?) throws {
+        let preferred = if case .merge = rule { stack ?? source } else { source }
+        guard let model = preferred else { return }
+        if let present = try stack?.status(), case let wanted = try model.status() {
+            let needsTime = if case .all = rule { wanted.modified != present.modified } else { false }
+            if !wanted.hasAccess(of: present) { count += 1 }
+            if needsTime || !wanted.hasAccess(of: present) { try draft.open() }
+        }
+        try draft.made?.copyMetadata(of: model)
+    }
+}
+
+extension FileStatus {
+    /// Whether both have the same owner, group and mode.
+    package func hasAccess(of other: FileStatus) -> Bool {
+        (owner, group, permissions) == (other.owner, other.group, other.permissions)
+    }
+}
+
+extension Directory {
+    package func copyMetadata(of model: Directory) throws {
+        let status = try model.status()
+        try file().setMetadata(
+            owner: status.owner, group: status.group, permissions: status.permissions,
+            attributes: model.file().carriedAttributes())
+        try file().setModified(status.modified)
+    }
+}

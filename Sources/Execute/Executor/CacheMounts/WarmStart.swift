@@ -1,0 +1,99 @@
+// Assembles the files that a step finds in one cache mount (MeshInternals.md#snapshots).
+import BlobStore
+import Digests
+import InputTimes
+import Mirroring
+import Stages
+
+/// `WarmStart` has every file of the step's writers as they left it. Beyond those, it has as much as possible of what
+/// other runs have added.
+struct WarmStart {
+    /// Further runs that overlapped are merged for the next step.
+    private static let mergesMax = 64
+    /// A snapshot whose layers could not be squashed is given up at this depth.
+    private static let layersMax = 128
+
+    /// What the step's writers left; nil for a step without writers.
+    private(set) var base: MountSnapshot?
+    /// Nil for an empty mount. Its top layer may be one that only this value holds.
+    private(set) var files: OpenSnapshot?
+    /// The number of overlapping runs whose files were merged into it.
+    private(set) var mergedCount = 0
+    /// The number of the writers' entries that a later step had changed.
+    private(set) var restoredCount = 0
+
+    /// - Parameter isCold: the step gets only what its writers left.
+    init(in store: SnapshotStore, isCold: Bool) throws {
+        let request = store.request
+        let written = try store.open { $0.base(for: request.need, in: request.directory) }
+        guard written != nil || request.need.writes.isEmpty else {
+            throw CacheMountUnavailable("its cache mount no longer has what earlier steps wrote")
+        }
+        base = written?.snapshot
+        files = written
+        guard !isCold else { return }
+        // Steps that start at once take turns, so that the first merges for all.
+        let merged = try store.store.cacheFolder.withLock(request.directory) { try mergeTips(in: store) }
+        guard var latest = merged, latest.leases.count < Self.layersMax else { return }
+        if let written {
+            guard let delta = try Self.attempt({ try store.apply(.restore, of: written, to: &latest) }) else { return }
+            restoredCount = delta.count
+            if delta.count > 0 { latest.combineInputs(with: written, since: nil) }
+        }
+        files = latest
+    }
+
+    private mutating func mergeTips(in store: SnapshotStore) throws -> OpenSnapshot? {
+        let request = store.request
+        var others: [BlobDigest] = []
+        let first = try store.open { snapshots in
+            let tips = snapshots.tips(for: request.need, in: request.directory, step: request.step)
+            others = tips.dropFirst().prefix(Self.mergesMax).map(\.id)
+            return tips.first
+        }
+        guard var latest = first else { return nil }
+        for id in others {
+            guard let merged = try Self.attempt({ try merge(id, into: latest, in: store) }) ?? nil else { continue }
+            if merged.snapshot.id != latest.snapshot.id { mergedCount += 1 }
+            latest = merged
+            try store.add(latest)
+        }
+        if try Self.attempt({ try store.squash(&latest) }) == true { try store.add(latest) }
+        return latest
+    }
+
+    /// Nil if the two conflict at the root. The other one then stays a tip, for the steps whose last run it has.
+    private func merge(_ id: BlobDigest, into own: OpenSnapshot, in store: SnapshotStore) throws -> OpenSnapshot? {
+        guard let other = try store.open({ $0[id] }) else { return nil }
+        let ancestor = try store.open { $0.commonAncestor(own.snapshot, other.snapshot) }
+        defer { withExtendedLifetime(ancestor) {} }
+        var merged = own
+        merged.snapshot = MountSnapshot(id: .random(), from: own.snapshot, continuing: base, by: nil)
+        let delta = try store.apply(.merge(ancestor: ancestor?.files() ?? MergedDirectory()), of: other, to: &merged)
+        guard delta.isMerged else { return nil }
+        guard delta.count > 0 else {
+            var same = own
+            same.snapshot.parents.append(id)
+            return same
+        }
+        merged.snapshot.noteMerge(of: other.snapshot)
+        merged.combineInputs(with: other, since: ancestor)
+        return merged
+    }
+
+    /// Returns nil if the work fails, as for a tree that is too deep. That costs the step only warmth.
+    private static func attempt<Value>(_ work: () throws -> Value) throws -> Value? {
+        let value = try? work()
+        try Task.checkCancellation()
+        return value
+    }
+}
+
+extension OpenSnapshot {
+    /// Called when it has taken files from `other`, which were built from the inputs that `other` has seen.
+    fileprivate mutating func combineInputs(with other: OpenSnapshot, since ancestor: OpenSnapshot?) {
+        var seen = seen
+        seen.combine(with: other.seen, since: ancestor?.seen, newest: snapshot.newestTime)
+        inputs = seen.encoded
+    }
+}
