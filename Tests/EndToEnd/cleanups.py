@@ -66,13 +66,13 @@ def test_images_stay_and_steps_of_older_ones_go(world):
 
 
 def test_what_a_running_build_needs_stays(world):
-    ours = project(world, STEPS + 'RUN --mount=type=cache,target=/c echo > /c/started; until [ -e /c/go ]; do sleep 0.1; done; '
+    ours = project(world, STEPS + 'RUN --mount=type=cache,target=/c touch /c/go /c/started; until [ -s /c/go ]; do sleep 0.1; done; '
                    'cat /one /two > /all\n')
     build = world.start(ours, 'build')
     started, = wait_until(lambda: glob.glob(world.path('store/caches/*/*/started')), 'the last step runs')
     age(world.store)
     said = clean(world, '--budget=0B', '--images', '--caches')
-    open(os.path.dirname(started) + '/go', 'w').close()
+    os.truncate(os.path.dirname(started) + '/go', 1)
     assert said['kept'].get('pinned', 0) > 0, said
     run = finish(build)
     assert run.code == 0, run
@@ -121,7 +121,7 @@ def test_a_node_keeps_its_store_within_its_size(world):
         mesh.build(hollow(world, name), mesh=flags)
     older = big_layers(node)
     assert len(older) == 2, older
-    waiting = ('RUN --mount=type=cache,target=/c touch /c/started; until [ -e /c/go ]; do sleep 0.2; done; '
+    waiting = ('RUN --mount=type=cache,target=/c touch /c/go /c/started; until [ -s /c/go ]; do sleep 0.2; done; '
                'echo $(stat -c %s /big) bytes are left\n')
     process = mesh.start_build(hollow(world, 'three', waiting), mesh=flags)
     started = f'{node.store}/caches/*/*/started'
@@ -131,7 +131,6 @@ def test_a_node_keeps_its_store_within_its_size(world):
     assert len(own) == 1, own
     wait_until(lambda: not older <= big_layers(node), 'an older layer goes', CLEANING_SECONDS_MAX, pause=0.5)
     assert own <= big_layers(node), 'the layer below a step that runs is gone'
-    with open(os.path.dirname(glob.glob(started)[0]) + '/go', 'w'):
-        pass
+    os.truncate(os.path.dirname(glob.glob(started)[0]) + '/go', 1)
     run = finish(process)
     assert run.code == 0 and f'{HOLLOW_BYTES} bytes are left' in run.all, run

@@ -205,13 +205,13 @@ def test_nodes_hear_what_others_hold(world):
 def test_logs_stream_while_a_stage_runs(world):
     """The step ends well only if the client prints its first line while it runs."""
     mesh = Mesh(world, 'ab')
-    step = ('RUN --mount=type=cache,target=/c touch /c/started; echo $((6 * 7)) is said; '
-            'timeout 60 sh -c "until [ -e /c/go ]; do sleep 0.1; done" && echo $((6 * 9)) is said\n')
+    step = ('RUN --mount=type=cache,target=/c touch /c/go /c/started; echo $((6 * 7)) is said; '
+            'timeout 60 sh -c "until [ -s /c/go ]; do sleep 0.1; done" && echo $((6 * 9)) is said\n')
     ours = world.project({'busybox': busybox(), 'werf.yaml': werf(image('app')), 'Dockerfile': SHELL + step})
     process = mesh.start_build(ours)
     assert any('42 is said' in line for line in process.stdout), finish(process)
     started, = glob.glob(world.path('nodes/*/caches/*/*/started'))
-    open(os.path.dirname(started) + '/go', 'w').close()
+    os.truncate(os.path.dirname(started) + '/go', 1)
     assert any('54 is said' in line for line in process.stdout), finish(process)
     run = finish(process)
     assert run.code == 0, run

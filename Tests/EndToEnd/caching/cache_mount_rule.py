@@ -101,7 +101,7 @@ def test_the_files_of_steps_that_overlap_are_merged(world):
     run, found = build(builder, builder.directory(f'{RUN} cp -r /kept /found\n'))
     files = contents(found, '/found')
     winner = files['db/main'].decode()
-    assert set(files) == {'a', 'b', 'c', 'db/main', f'db/journal-{winner}'} and 'merged with 2 overlapping runs' in run.all, run
+    assert set(files) == {'a', 'b', 'c', 'db', 'db/main', f'db/journal-{winner}'} and 'merged with 2 overlapping runs' in run.all, run
 
 
 def test_clients_at_once_get_their_own_programs(world):
@@ -210,7 +210,7 @@ def test_a_snapshot_moves_while_a_step_runs_on_it(world):
     mesh = Mesh(world, 'ab', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
     builder = on_nodes(world, mesh, mesh.registry())
     files = {'lock': 'ours', 'source': ''}
-    holding = builder.directory(f'{RESTORE}{RUN} touch /kept/held && while [ -e /kept/held ]; do sleep 0.1; done\n', files)
+    holding = builder.directory(f'{RESTORE}{RUN} echo > /kept/held && while [ -s /kept/held ]; do sleep 0.1; done\n', files)
     reading = builder.directory(RESTORE + COPY_OUT, files)
 
     def markers():
@@ -222,7 +222,7 @@ def test_a_snapshot_moves_while_a_step_runs_on_it(world):
         try:
             run, found = build(builder, reading)
         finally:
-            os.remove(*markers())
+            os.truncate(*markers(), 0)
         holder.result()
     assert found['/program'].data == b'ours' and states(run) == ['moved'] and not failed_fetches(mesh), run
 

@@ -68,7 +68,7 @@ def test_a_running_build_keeps_its_layers_and_cache_mount(world):
     small = SmallNode(world, 120, reserve='60MiB')
     project = small.project(
         'RUN echo early > /early\n' + SHELL + 'COPY --from=0 /early /first\n'
-        'RUN --mount=type=cache,target=/c echo cached > /c/started; until [ -e /c/go ]; do sleep 0.1; done; cp /c/started /\n'
+        'RUN --mount=type=cache,target=/c touch /c/go; echo cached > /c/started; until [ -s /c/go ]; do sleep 0.1; done; cp /c/started /\n'
         'COPY --from=0 /early /second\n')
     process = small.mesh.start_build(project, mesh=small.flags)
     wait_until(lambda: small.stored('caches/*/*/started'), 'the step that waits', WAIT_SECONDS_MAX)
@@ -76,7 +76,7 @@ def test_a_running_build_keeps_its_layers_and_cache_mount(world):
         small.build(f'RUN dd if=/dev/zero of=/big{number} bs=1M count=10\n')
     wait_until(lambda: len(small.stored('layers/*/fs/big?')) < 5, 'an eviction', WAIT_SECONDS_MAX)
     assert small.stored('layers/*/fs/early')
-    open(os.path.dirname(small.stored('caches/*/*/started')[0]) + '/go', 'w').close()
+    os.truncate(os.path.dirname(small.stored('caches/*/*/started')[0]) + '/go', 1)
     run = finish(process)
     assert run.code == 0, run
     assert small.output(project, 'cat /second /started') == 'early\ncached'

@@ -32,8 +32,8 @@ package struct MountUse: Sendable {
     package var wasEmptied = false
     /// The step began with a snapshot from a remote cache.
     package var wasRestored = false
-    /// A step has needed this snapshot.
-    package var hasDependents = false
+    /// A step has needed this snapshot, or has continued such a one. Its export is then not weighed against the time it saves.
+    package var isOfChain = false
 
     package init(_ request: CacheMountRequest, step: BlobDigest) {
         self.request = request

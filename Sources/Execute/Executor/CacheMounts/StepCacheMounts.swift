@@ -125,7 +125,7 @@ struct StepCacheMounts {
         if let base = start.base {
             var use = MountUse(CacheMountRequest(for: base, of: cache.request.key), step: MountUse.writers(of: cache.use.step))
             use.otherSteps = [MountUse.writers(of: nil)]
-            use.hasDependents = true
+            use.isOfChain = true
             uses.append(use)
         }
         if let result {
@@ -133,6 +133,7 @@ struct StepCacheMounts {
             // The first writer's next run would start from this snapshot here, too.
             use.otherSteps = [result.firstWriter].compactMap(\.self).filter { $0 != cache.use.step }
             use.wasEmptied = start.files == nil && order.ignoresCache && need.generation > 0 && !need.isRerun
+            use.isOfChain = start.base != nil
             use.wasRestored = cache.arrival?.isRestored == true
             uses.append(use)
         }

@@ -92,7 +92,7 @@ struct MountExport: Sendable {
         summary.measure(sent.listing.usage, runs, earlier: earlier, now: host.now())
         // After a restore the entry must record what that saved, however little.
         guard sent.mayBeExported(to: audience),
-            summary.paysOff || use.wasRestored || use.wasEmptied || use.hasDependents
+            summary.paysOff || use.wasRestored || use.wasEmptied || use.isOfChain
         else {
             return nil
         }

@@ -35,7 +35,7 @@ struct MountImport {
         let steps = request.step == nil ? [MountUse.writers(of: step), step, MountUse.writers(of: nil)] : [step]
         for entry in await entries(of: request.need.cache, for: steps, withLatest: !caches.has(request)) {
             guard let mount = entry.mount, !entry.blobs.isEmpty, mount.directory == request.directory,
-                mount.paysOff || request.step == nil
+                mount.paysOff || !request.need.writes.isEmpty
             else { continue }
             do {
                 if let bytes = try await restore(entry, request, caches) { return (cache.name, bytes) }

@@ -253,7 +253,8 @@ import Testing
         try Data("1".utf8).write(to: folder.appending(path: "old"))
         var request = Self.request(["old"])
         request.need.writes[0].untrackedAt = 1 << 60
-        await #expect(throws: CacheMountUnavailable.self) { [request] in _ = try await start("r1", request) }
+        let later = request
+        await #expect(throws: CacheMountUnavailable.self) { _ = try await start("r1", later) }
         request.need.writes[0].untrackedAt = 0
         #expect(try await start("r1", request).files == "old=1")
     }
