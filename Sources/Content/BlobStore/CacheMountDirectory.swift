@@ -95,10 +95,11 @@ package struct CacheMountDirectory: Sendable {
             file(snapshot, ".inputs", in: directory), with: inputs.sealed(body), draft: work.temporaryPath("inputs"))
     }
 
-    package func removeInputs(in directory: BlobDigest, except snapshots: Set<BlobDigest>) {
-        for snapshot in digests(ending: ".inputs", in: path.appending(Self.name(of: directory)))
-        where !snapshots.contains(snapshot) {
-            try? Disk.remove(file(snapshot, ".inputs", in: directory))
+    /// Removes the inputs of other snapshots, and the marks of layers that were removed while they were synced.
+    package func removeNotes(in directory: BlobDigest, except snapshots: Set<BlobDigest>) {
+        for (suffix, kept) in [(".inputs", snapshots), (".synced", Set(layers(of: directory)))] {
+            let names = digests(ending: suffix, in: path.appending(Self.name(of: directory)))
+            for name in names where !kept.contains(name) { try? Disk.remove(file(name, suffix, in: directory)) }
         }
     }
 

@@ -8,14 +8,7 @@ from tools.package_server import MEASURES
 Excess = collections.namedtuple('Excess', 'tools events measures is_certain cause')
 OVERWRITE = 'the later step overwrites a file of its writer, which then runs again'
 SOURCE_CHANGES = ['second edit', 'new file', 'removed file', 'revert', 'cancelled', 'other branch', 'retry']
-KNOWN = [
-    # The writer of uv has a file of the later step only after it has run again for a new lock file.
-    Excess(['uv'], SOURCE_CHANGES, ['steps'], True, OVERWRITE),
-    Excess(['apt'], ['edit', *SOURCE_CHANGES], ['steps'], True, OVERWRITE),
-    Excess(['dummy_main'], ['edit', *SOURCE_CHANGES], ['steps', 'compiles'], True, OVERWRITE),
-    Excess(list(RECIPES), ['overlap'], MEASURES, False, 'a job gets an empty copy of the mount, or runs a step again'),
-    Excess(list(RECIPES), ['after overlap'], MEASURES, False, "the job gets one of the overlap's copies, which are not merged"),
-]
+KNOWN = []
 
 
 def known_excess(tool, event, measure):

@@ -91,7 +91,7 @@ extension SnapshotStore {
             let own = snapshots.all.filter {
                 $0.directory == request.directory && $0.summary.generation >= snapshot.summary.generation
             }
-            return ([snapshot.id] + snapshot.parents).lazy.compactMap { id in own.first { $0.id == id } }.first ?? own.last
+            return ([snapshot.id] + snapshot.parents).compactMap { id in own.first { $0.id == id } }.first ?? own.last
         }
         snapshot.directory = request.directory
         snapshot.layers = similar?.snapshot.layers ?? []

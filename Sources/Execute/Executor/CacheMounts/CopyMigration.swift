@@ -64,7 +64,7 @@ struct CopyMigration {
     private func move(_ number: Int, of directory: BlobDigest) throws -> SealedLayer? {
         let name = CacheMountDirectory.name(ofCopy: number, of: directory)
         guard folder.contains(name), let lease = try CacheMounts(path: folder.path.string).lease(name, exclusive: true),
-            !CopyMarks(of: name, in: folder).showDamage, let layers = try SnapshotLayers(of: directory, key, in: store)
+            !CopyMarks(of: name, in: folder).showDamage, let layers = try SnapshotLayers(of: directory, in: store)
         else { return nil }
         defer { lease.end() }
         let layer = BlobDigest.random()

@@ -28,18 +28,16 @@ struct SealedLayer {
 final class SnapshotLayers: Sendable {
     static let boot = ShortHash.of(words: [Boot.current])
 
-    private let key: CacheMountKey
     private let directory: BlobDigest
     private let store: Store
     private let lease: CacheMounts.Lease
     private let layers: CacheMounts
 
     /// Creates the directory if it is missing. Nil while it is being evicted.
-    init?(of directory: BlobDigest, _ key: CacheMountKey, in store: Store) throws {
+    init?(of directory: BlobDigest, in store: Store) throws {
         let name = CacheMountDirectory.name(of: directory)
         let caches = try CacheMounts(path: store.prepareCaches().string)
         guard let lease = try caches.lease(name, exclusive: false, creating: CacheMounts.Request(id: "")) else { return nil }
-        self.key = key
         self.directory = directory
         self.store = store
         self.lease = lease
@@ -101,7 +99,7 @@ final class SnapshotLayers: Sendable {
     /// cache's record, and deletes the returned directories afterwards.
     func detachUnused(by snapshots: [MountSnapshot]) throws -> [FilePath] {
         let used = Set(snapshots.flatMap { $0.layers.map(\.name) })
-        folder.removeInputs(in: directory, except: Set(snapshots.map(\.id)))
+        folder.removeNotes(in: directory, except: Set(snapshots.map(\.id)))
         try CacheMounts.removeDrafts(in: root.string)
         return try folder.layers(of: directory).filter { !used.contains($0) }.compactMap { name in
             guard let lease = try layers.lease(name.hex, exclusive: true) else { return nil }

@@ -43,7 +43,7 @@ struct SnapshotStore: Sendable {
         // The snapshots of an evicted directory must leave the record before the directory is created again.
         try records.update(request.key, directory: request.directory) { _ in }
         while true {
-            if let layers = try SnapshotLayers(of: request.directory, request.key, in: records.store) {
+            if let layers = try SnapshotLayers(of: request.directory, in: records.store) {
                 self.layers = layers
                 return
             }

@@ -93,7 +93,7 @@ struct WriteQueue: Sendable {
     mutating func next(now: Duration) -> [Job] {
         // The snapshots of one mount go in order and one at a time, so that each reuses the packs of the one before.
         let busy = Set(running.keys.compactMap(\.directory))
-        let ready = waiting.values.lazy.filter { [running] job in
+        let ready = waiting.values.filter { job in
             job.dueAt <= now && running[job.key] == nil && job.key.directory.map(busy.contains) != true
         }
         guard now >= restsUntil, let due = ready.min(by: { $0.number < $1.number }) else { return [] }

@@ -40,7 +40,8 @@ package struct CacheMountFetcher: CacheMountPeers {
                 "cache mount received",
                 metadata: ["peer": "\(node)", "bytes": "\(bytes)", "took": "\(start.duration(to: .now))"])
             return bytes
-        } catch let error where !Task.isCancelled {
+        } catch let error where !Task.isCancelled && (request.step == nil || request.need.writes.isEmpty) {
+            // A peer often has nothing that continues the writers' snapshot, which is no failure.
             logger.info("cache mount fetch failed", metadata: ["peer": "\(node)", "reason": "\(error)"])
             throw error
         }

@@ -1,4 +1,4 @@
-// Gives a step's cache mounts what the steps that it depends on wrote there (Dockerfiles.md#cache-mounts).
+// Gives a step's cache mounts what the steps that it depends on wrote there (CacheMounts.md).
 import Digests
 import Images
 import Reports

@@ -3,7 +3,7 @@ import Scheduling
 import Stages
 
 /// This holds what the nodes reported about the cache mounts of one image. The estimates are hints for placing steps
-/// and fetching warm copies, and reported times are clamped.
+/// and fetching warm snapshots, and reported times are clamped.
 struct WarmCacheMounts: Sendable {
     /// The uses of the stages that were added since the last query.
     var unasked: [CacheMountUse] = []

@@ -135,10 +135,8 @@ import Testing
         var other = mount
         try other.run(old("b=2"), as: other.step("other"))
         try mount.run(old("a=2"))
-        let shown = mount.shown["a"]
         mount.take(from: other, since: ancestor)
-        try mount.run(old("a=2"))
-        #expect(mount.shown["a"] == shown)
+        #expect(try mount.run(old("a=2")) == "")
     }
 
     @Test mutating func `are later than the last run when the outputs of a placeholder are put back`() throws {
