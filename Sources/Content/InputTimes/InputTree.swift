@@ -59,8 +59,6 @@ package struct InputTree: Sendable {
 
     package init() {}
 
-    package var hash: UInt64 { groups.reduce(0) { $0 &+ $1.hash } }
-
     func index(of path: [UInt8]) -> Int? { indices[Mixing.hash(path)] }
 
     func contains(key: UInt64) -> Bool { (indices[key] ?? indices[~key]).map { entries[$0].key == key } ?? false }

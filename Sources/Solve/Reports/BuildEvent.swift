@@ -91,6 +91,7 @@ package struct StageAssignment: Hashable, Sendable {
 /// Why a stage is built.
 package enum CacheMiss: Hashable, Sendable, CustomStringConvertible {
     case ignored
+    case lostSnapshot
     case rebuiltInput(StageTitle)
     case otherVariant
     case absent
@@ -98,6 +99,7 @@ package enum CacheMiss: Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .ignored: "the cache was disabled"
+        case .lostSnapshot: "a later step needs its lost files in a cache mount"
         case .rebuiltInput(let input): "\(input) was rebuilt"
         case .otherVariant: "the repo has its digest only with other inputs or commits"
         case .absent: "no cache has a result for its inputs"

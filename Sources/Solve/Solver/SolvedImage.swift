@@ -87,6 +87,7 @@ package struct SolvedImage: Sendable {
 
     /// Of a stage that is built.
     func miss(_ number: Int) -> CacheMiss {
+        if stages[number].rerunAt != nil { return .lostSnapshot }
         if stages[number].ignoresCache { return .ignored }
         var inputs = stages[number].work.needsNothingBelow ? stages[number].sources : stages[number].inputs
         while let input = inputs.popLast()?.number {

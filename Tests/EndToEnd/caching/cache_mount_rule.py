@@ -79,6 +79,8 @@ def test_jobs_at_once_share_the_run_of_a_writer_whose_files_are_lost(world):
     built = build_at_once([(builder.with_empty_store(), builder.directory(steps, {'source': source})) for source in '123'])
     programs = {found['/program'].data for _, found in built}
     assert len(programs) == 1 and first['/program'].data not in programs, [run for run, _ in built]
+    records = [mesh.weft('mesh', 'builds', build['id']).output for build in json.loads(mesh.weft('mesh', 'builds', '--json').output)]
+    assert any('miss: a later step needs its lost files' in record for record in records), records
 
 
 def test_a_failed_step_leaves_nothing_unless_the_build_asks(world):

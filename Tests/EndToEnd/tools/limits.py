@@ -33,3 +33,17 @@ def limits(trees, tree, event):
     counts = trees[tree][event]
     jobs = 0 if counts['is_right'] else len(HISTORY[event].commits)
     return {measure: max(counts[measure], jobs * trees['fresh']['revert'][measure]) for measure in MEASURES}
+
+
+def allowance(trees, setting, event, measure):
+    """What weft may do beyond the limit, because steps share no directory. It never runs more steps."""
+    counts = {name: each[measure] for name, each in trees['fresh'].items()}
+    # One of the overlapping jobs may go to the other node, and start cold there.
+    cold_node = counts['cold'] if setting.place == 'mesh' else 0
+    return 0 if measure == 'steps' else {
+        # What the cancelled step wrote was discarded.
+        'retry': counts['cancelled'],
+        'overlap': cold_node,
+        # Where the two jobs conflict, only one's files are kept.
+        'after overlap': counts['overlap'] // 2,
+    }.get(event, 0)

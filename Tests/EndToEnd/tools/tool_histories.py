@@ -10,8 +10,7 @@ from world import World
 
 from tools.builders import SETTINGS, Builder, base_images
 from tools.catalog import RECIPES
-from tools.known_excess import known_excess
-from tools.limits import limits, recorded
+from tools.limits import allowance, limits, recorded
 from tools.play import Play, wrong_outputs
 
 SEED = seeds(1)[0]
@@ -48,14 +47,8 @@ def image_faults(builder, images, clean_images):
 def work_faults(recipe, setting, event, work):
     faults, trees = [], recorded()[recipe.name]
     for measure, limit in limits(trees, recipe.compared_tree(setting, event), event).items():
-        names, excess = work[measure], known_excess(recipe.name, event, measure)
-        cold = trees['fresh']['cold'][measure]
-        if excess and not excess.is_certain:
-            continue
-        if excess:
-            if len(names) <= limit:
-                faults.append(f'{len(names)} {measure} are within the limit: correct this entry of known_excess.py: {excess}')
-            limit += cold
+        names, cold = work[measure], trees['fresh']['cold'][measure]
+        limit += allowance(trees, setting, event, measure)
         if len(names) > limit:
             faults.append(f'{len(names)} {measure}, with a limit of {limit}: {names}')
         # A cold build can save nothing, so a lower count means that work goes unreported.
