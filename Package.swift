@@ -473,7 +473,10 @@ let modules: [Target] = [
     tests(of: "SSH", in: .base, with: ["Linux", .system]),
     tests(
         of: "Executor", in: .execute,
-        with: ["BlobStore", "Digests", "Fetching", "InputTimes", "Linux", "Mirroring", "Reports", "Sandbox", "Stages", .system]),
+        with: [
+            "BlobStore", "Digests", "Fetching", "InputTimes", "Linux", "Mirroring", "Reports", "Sandbox", "Stages",
+            .system,
+        ]),
     tests(
         of: "Locks", in: .publish,
         with: ["Digests", "HTTPMessages", "Kubernetes", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),

@@ -121,7 +121,8 @@ package struct CacheMountDirectory: Sendable {
     /// Writes a record of snapshots, which replaces that of the cache's copies.
     package func write(_ key: BlobDigest, _ body: [UInt8], directories: Set<BlobDigest>, syncs: Bool) throws {
         let bytes = Array((directories.sorted().map(Self.name(of:)).joined(separator: " ") + "\n").utf8) + body
-        try Disk.replace(file(.snapshots, key), with: format(.snapshots).sealed(bytes), draft: work.temporaryPath("record"))
+        try Disk.replace(
+            file(.snapshots, key), with: format(.snapshots).sealed(bytes), draft: work.temporaryPath("record"))
         for file in syncs ? [file(.snapshots, key), path] : [] { try Disk.sync(file) }
         try Disk.remove(file(.copies, key))
     }

@@ -95,7 +95,8 @@ package struct SeenInputs: Sendable {
             guard var file = own ?? theirs, theirs != nil || file.steps & match.common != 0 else { continue }
             let differs =
                 (own?.steps ?? 0) & match.common != steps || theirs.map { $0.content != file.content } == true
-            let isPending = theirs.map { $0.changedIn > other.runs.leastSucceeded(among: $0.steps & match.later) } == true
+            let isPending =
+                theirs.map { $0.changedIn > other.runs.leastSucceeded(among: $0.steps & match.later) } == true
             file.steps = (own?.steps ?? 0) | steps
             file.isOfContext = file.isOfContext || theirs?.isOfContext == true
             file.changedIn = differs || isPending ? runs.number : own?.changedIn ?? 0

@@ -123,7 +123,8 @@ package struct LayerDelta {
                 && files.0.carriedAttributes() == files.1.carriedAttributes()
         case .symbolicLink:
             let limit = LayerLimits.standard.pathBytes
-            return try one.holder.target(ofLink: name, atMost: limit) == other.holder.target(ofLink: name, atMost: limit)
+            return try one.holder.target(ofLink: name, atMost: limit)
+                == other.holder.target(ofLink: name, atMost: limit)
         default: return one.status.device == other.status.device
         }
     }

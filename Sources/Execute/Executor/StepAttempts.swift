@@ -15,9 +15,9 @@ enum StepAttempts {
             do { return try await attempt(order, isTraced) } catch is NeedsTracing where !isTraced {
                 report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
                 isTraced = true
-            } catch is MountRetry where !order.startsCold {
+            } catch let retry as MountRetry {
                 report(.stageOutput(order.title, line: MountRetry.notice, isError: false))
-                order.startsCold = true
+                order.coldCaches = retry.caches
             }
         }
     }

@@ -1,4 +1,5 @@
 // Turns the ways in which the command of a step can end into errors.
+import Digests
 import Fetching
 import Linux
 import Reports
@@ -33,4 +34,6 @@ struct NeedsTracing: Error {
 /// `MountRetry` says that a step has failed on a cache mount with files of earlier runs, and must run once without those.
 struct MountRetry: Error {
     static let notice = "weft: running the step again, without the files of earlier runs in its cache mounts"
+
+    let caches: Set<BlobDigest>
 }

@@ -112,7 +112,8 @@ struct StepMountBuilder {
             let id = mount.cacheID
         else { return nil }
         var request = CacheMounts.Request(
-            id: id, sharing: sharing == .locked ? .locked : .shared, owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0), mode: mode ?? 0o755,
+            id: id, sharing: sharing == .locked ? .locked : .shared, owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0),
+            mode: mode ?? 0o755,
             source: source == "/" ? "" : String(source.dropFirst()))
         if let from { try await seed(&request, from, source) }
         return request

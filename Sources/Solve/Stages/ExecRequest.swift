@@ -43,8 +43,8 @@ package struct ExecRequest: Sendable {
     package var invocation: BlobDigest?
     /// The ID under which this run's writes are recorded. It is not sent: the host that runs the step draws it.
     package var cacheWrite: BlobDigest?
-    /// Its cache mounts hold only what its writers left. It is not sent: the host sets it when it repeats the step.
-    package var startsCold = false
+    /// These caches hold only what its writers left. They are not sent: the host sets them when it repeats the step.
+    package var coldCaches: Set<BlobDigest> = []
     /// No step of the build waits for this one, so its node need not hold the slot afterwards.
     package var isFinal = false
     package var introspection: Introspection?

@@ -72,7 +72,8 @@ def test_a_reader_that_edits_in_place_starts_from_the_writers_file(world):
         directory.write({'source': 'patched with ', 'notes': notes})
         run, found = build(builder, directory)
         assert program(found) == f'patched with {notes}', (program(found), run)
-        assert (ran(run), 'with 1 file of its writers put back' in run.all) == (('writer', False) if notes == '1' else ('', True)), run
+        assert ran(run) == ('writer' if notes == '1' else ''), run
+        assert ('with 1 file of its writers put back' in run.all) == (notes != '1'), run
 
 
 def test_a_reader_that_fails_on_a_mix_of_files_gets_its_writers_alone(world):

@@ -79,7 +79,8 @@ def test_jobs_at_once_share_the_run_of_a_writer_whose_files_are_lost(world):
     built = build_at_once([(builder.with_empty_store(), builder.directory(steps, {'source': source})) for source in '123'])
     programs = {found['/program'].data for _, found in built}
     assert len(programs) == 1 and first['/program'].data not in programs, [run for run, _ in built]
-    records = [mesh.weft('mesh', 'builds', build['id']).output for build in json.loads(mesh.weft('mesh', 'builds', '--json').output)]
+    builds = json.loads(mesh.weft('mesh', 'builds', '--json').output)
+    records = [mesh.weft('mesh', 'builds', each['id']).output for each in builds]
     assert any('miss: a later step needs its lost files' in record for record in records), records
 
 
@@ -103,7 +104,8 @@ def test_the_files_of_steps_that_overlap_are_merged(world):
     run, found = build(builder, builder.directory(f'{RUN} cp -r /kept /found\n'))
     files = contents(found, '/found')
     winner = files['db/main'].decode()
-    assert set(files) == {'a', 'b', 'c', 'db', 'db/main', f'db/journal-{winner}'} and 'merged with 2 overlapping runs' in run.all, run
+    assert set(files) == {'a', 'b', 'c', 'db', 'db/main', f'db/journal-{winner}'}, run
+    assert 'merged with 2 overlapping runs' in run.all, run
 
 
 def test_clients_at_once_get_their_own_programs(world):
@@ -188,7 +190,7 @@ def test_werf_images_get_no_older_copy_after_a_node_is_killed(world):
     only(mesh, 'a')
     run = commit('new', '4')
     # The writer of the unstaged image was cached on the killed node only, so it runs again anyway.
-    assert set(re.findall(r'WARNING: (\w+)/\S+ cannot start: no host has', run.errors)) == {'staged', 'derived', 'stapel'}, run.errors
+    assert set(re.findall(r'WARNING: (\w+)/\S+ cannot start', run.errors)) == {'staged', 'derived', 'stapel'}, run.errors
     assert states(run := commit('new', '5')) == ['warm'] * 4, run
 
 

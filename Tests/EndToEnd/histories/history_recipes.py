@@ -67,9 +67,9 @@ STEPS = {
     'make_declared': ('COPY --exclude=**/bulk . /opt/declared/\nARG WEFT_DECLARED_INPUTS=opt/declared/src\n'
                       'RUN --mount=type=cache,id=declared-on-BELOW,target=/objects '
                       + MAKE.format('/opt/declared', '/out/made-declared', '') + '\nARG WEFT_DECLARED_INPUTS='),
-    # The reader fails without its file: only then is an evicted one written again.
+    # The reader changes its writer's file, which must be put back for its next run. It succeeds without that file too.
     'pass': (f'RUN {PASSED} --mount=source=src,target=/in list /in > /passed/IMAGE\n'
-             f'COPY config deps.txt /opt/pass/\nRUN {PASSED} cp /passed/IMAGE /out/passed'),
+             f'COPY config deps.txt /opt/pass/\nRUN {PASSED} list /opt/pass >> /passed/IMAGE && cp /passed/IMAGE /out/passed'),
     'inherit': 'COPY --from=heir /inherited /out/',
     'copy_stage': 'COPY --from=build /app/out /app/file /opt/built/',
     'copy_large_stage': 'COPY --from=sources /src /opt/staged/',

@@ -68,7 +68,8 @@ def test_a_running_build_keeps_its_layers_and_cache_mount(world):
     small = SmallNode(world, 120, reserve='60MiB')
     project = small.project(
         'RUN echo early > /early\n' + SHELL + 'COPY --from=0 /early /first\n'
-        'RUN --mount=type=cache,target=/c touch /c/go; echo cached > /c/started; until [ -s /c/go ]; do sleep 0.1; done; cp /c/started /\n'
+        'RUN --mount=type=cache,target=/c touch /c/go; echo cached > /c/started; '
+        'until [ -s /c/go ]; do sleep 0.1; done; cp /c/started /\n'
         'COPY --from=0 /early /second\n')
     process = small.mesh.start_build(project, mesh=small.flags)
     wait_until(lambda: small.stored('caches/*/*/started'), 'the step that waits', WAIT_SECONDS_MAX)

@@ -95,7 +95,11 @@ package final class SimulatedNode: StageRunner {
         let warmth = state.withLock { $0.caches }.filter { query.uses.contains($0.key) }.mapValues {
             CacheMountWarmth(idle: world.milliseconds - $0, coldRun: Self.coldCacheTime + 500, warmRun: 500)
         }
-        return CacheMountReport(warmth: warmth)
+        // These mounts have no files, so each node has whatever a step needs.
+        let items = query.items.map {
+            CacheMountReport.Item(cache: $0.cache, generation: 0, snapshots: [SnapshotSummary(writes: $0.writes)])
+        }
+        return CacheMountReport(warmth: warmth, items: items)
     }
 
     private func useCaches(_ order: ExecRequest) async throws {

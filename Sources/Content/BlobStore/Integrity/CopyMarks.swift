@@ -23,7 +23,9 @@ package struct CopyMarks: Sendable {
     /// Whether the host went down before the last writes were synced, or another program has changed a file. A copy of
     /// the whole store has new ctimes, which the mark's own shows.
     package var showDamage: Bool {
-        if let boot = try? Disk.read(unsynced, atMost: Self.bootBytesMax), boot != Array(Boot.current.utf8) { return true }
+        if let boot = try? Disk.read(unsynced, atMost: Self.bootBytesMax), boot != Array(Boot.current.utf8) {
+            return true
+        }
         guard let mark = StoredTree.status(released), mark.changed == mark.modified else { return false }
         return !TreeChanges(of: files, after: mark.modified).isEmpty
     }

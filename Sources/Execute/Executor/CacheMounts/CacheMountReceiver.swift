@@ -36,7 +36,9 @@ package final class CacheMountReceiver {
         let work = store.store.work.temporaryPath("work")
         try HostDirectory.make(work)
         let writable = Overlay.Writable(upper: upper.path.string, work: work.string)
-        let handle = try snapshot.leases.isEmpty ? store.mount([upper.path], upper: nil) : store.mount(snapshot.paths, upper: writable)
+        let handle =
+            try snapshot.leases.isEmpty
+            ? store.mount([upper.path], upper: nil) : store.mount(snapshot.paths, upper: writable)
         let root = try Directory(duplicating: handle.descriptor)
         withExtendedLifetime(handle) {}
         let present = snapshot.leases.isEmpty ? nil : try store.scan(root)

@@ -32,11 +32,14 @@ struct CopyMigration {
         var found = recorded.filter { !$0.isDamaged }.map { (number: $0.number, snapshot: $0.snapshot) }
         for number in 0..<CacheMountDirectory.copiesMax {
             guard let directory, case let name = CacheMountDirectory.name(ofCopy: number, of: directory),
-                folder.contains(name), !recorded.contains(where: { $0.number == number && $0.snapshot.directory == directory })
+                folder.contains(name),
+                !recorded.contains(where: { $0.number == number && $0.snapshot.directory == directory })
             else { continue }
             var snapshot = MountSnapshot(id: .random(), directory: directory, generation: 0)
             // A directory with marks has lost its record, and no step may count on its writes.
-            if !CopyMarks(of: name, in: folder).exist { snapshot.summary.untrackedUntil = FileTime.present.unixMilliseconds }
+            if !CopyMarks(of: name, in: folder).exist {
+                snapshot.summary.untrackedUntil = FileTime.present.unixMilliseconds
+            }
             found.append((number, snapshot))
         }
         for (number, snapshot) in found.sorted(by: { $0.snapshot.usedAt < $1.snapshot.usedAt }) {

@@ -45,7 +45,8 @@ package struct CacheMountRequest: Hashable, Sendable {
     /// With `step`, the need's write must be the ID of a snapshot.
     func accepts(_ snapshot: MountSnapshot) -> Bool {
         snapshot.summary.generation >= need.generation
-            && (step == nil ? snapshot.summary.covers(need.writes) : need.writes.allSatisfy { snapshot.continues($0.id) })
+            && (step == nil
+                ? snapshot.summary.covers(need.writes) : need.writes.allSatisfy { snapshot.continues($0.id) })
     }
 }
 
@@ -230,16 +231,16 @@ package final class HostCacheMounts: Sendable {
 
     // MARK: Handover
 
-    /// One request for each snapshot that is worth keeping. The most recently used caches come first, and the snapshots of
-    /// each in the order in which they were made.
+    /// One request for each snapshot that is worth keeping, the most recently used first.
     package var handovers: [CacheMountRequest] {
-        let caches = records.keys.compactMap { key in (try? records.update(key) { $0 }).map { (key: key, snapshots: $0) } }
-        return caches.sorted { $0.snapshots.all.map(\.usedAt).max() ?? 0 > $1.snapshots.all.map(\.usedAt).max() ?? 0 }
-            .flatMap { key, snapshots in
-                let current = snapshots.all.filter { $0.summary.generation >= snapshots.generation }
-                let recent = Set(current.sorted { $0.usedAt < $1.usedAt }.suffix(Self.handoversMax).map(\.id))
-                return current.filter { recent.contains($0.id) }.map { CacheMountRequest(for: $0, of: key) }
+        records.keys.flatMap { key in
+            let current = try? records.update(key) { snapshots in
+                snapshots.all.filter { $0.summary.generation >= snapshots.generation }
             }
+            return (current ?? []).sorted { $0.usedAt > $1.usedAt }.prefix(Self.handoversMax).map { (key, $0) }
+        }
+        .sorted { $0.1.usedAt > $1.1.usedAt }
+        .map { CacheMountRequest(for: $1, of: $0) }
     }
 
     /// Fetches the snapshot from a node that hands it over. It also merges that node's history, which attracts the cache's

@@ -37,7 +37,9 @@ final class SnapshotLayers: Sendable {
     init?(of directory: BlobDigest, in store: Store) throws {
         let name = CacheMountDirectory.name(of: directory)
         let caches = try CacheMounts(path: store.prepareCaches().string)
-        guard let lease = try caches.lease(name, exclusive: false, creating: CacheMounts.Request(id: "")) else { return nil }
+        guard let lease = try caches.lease(name, exclusive: false, creating: CacheMounts.Request(id: "")) else {
+            return nil
+        }
         self.directory = directory
         self.store = store
         self.lease = lease
@@ -81,7 +83,8 @@ final class SnapshotLayers: Sendable {
         }
         folder.sync(layer: name, of: directory)
         let layer = MountSnapshot.Layer(
-            name: name, entryCount: found.entryCount, byteCount: found.byteCount, fingerprint: found.hash, boot: Self.boot)
+            name: name, entryCount: found.entryCount, byteCount: found.byteCount, fingerprint: found.hash,
+            boot: Self.boot)
         return SealedLayer(layer: layer, newest: found.newest)
     }
 

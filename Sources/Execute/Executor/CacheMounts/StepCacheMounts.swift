@@ -66,7 +66,7 @@ struct StepCacheMounts {
         for (id, cache) in sorted {
             let mounted = try await MountedSnapshot(
                 cache.mount, of: SnapshotStore(for: cache.request, host.records), isWritable: cache.isWritable,
-                isCold: order.startsCold, in: place)
+                isCold: order.coldCaches.contains(cache.request.need.cache), in: place)
             caches[id]?.mounted = mounted
             let line = "weft: cache mount \(cache.target): \(mounted.start.text(after: cache.arrival))"
             report(.stageOutput(order.title, line: line, isError: false))
@@ -89,11 +89,13 @@ struct StepCacheMounts {
     /// Called when the command has failed. Throws `MountRetry` if that may be due to files that BuildKit would not have
     /// given it: a mix of its writers' and its own, or those of the run that it repeats.
     func noteFailure() throws {
-        let isDoubtful = caches.values.contains { cache in
+        let doubtful = caches.values.filter { cache in
             guard let start = cache.mounted?.start else { return false }
             return start.restoredCount > 0 || cache.request.need.isRerun && start.files?.snapshot.id != start.base?.id
         }
-        if isDoubtful { throw MountRetry() }
+        if !doubtful.isEmpty, order.coldCaches.isEmpty {
+            throw MountRetry(caches: Set(doubtful.map(\.request.need.cache)))
+        }
         // A shell would go on writing to the layers.
         if work.keepsFailedWrites, order.introspection == nil { try commit(duration: nil) }
     }
@@ -123,7 +125,8 @@ struct StepCacheMounts {
         let need = cache.request.need
         var uses: [MountUse] = []
         if let base = start.base {
-            var use = MountUse(CacheMountRequest(for: base, of: cache.request.key), step: MountUse.writers(of: cache.use.step))
+            var use = MountUse(
+                CacheMountRequest(for: base, of: cache.request.key), step: MountUse.writers(of: cache.use.step))
             use.otherSteps = [MountUse.writers(of: nil)]
             use.isOfChain = true
             uses.append(use)
@@ -146,8 +149,12 @@ extension WarmStart {
     fileprivate func text(after arrival: SnapshotFetcher.Arrival?) -> String {
         guard let files else { return "empty" }
         var parts = [arrival?.text ?? "warm"]
-        if let base { parts.append(files.snapshot.id == base.id ? "as its writers left it" : "continuing an earlier run") }
-        if mergedCount > 0 { parts.append("merged with \(mergedCount) overlapping \(mergedCount == 1 ? "run" : "runs")") }
+        if let base {
+            parts.append(files.snapshot.id == base.id ? "as its writers left it" : "continuing an earlier run")
+        }
+        if mergedCount > 0 {
+            parts.append("merged with \(mergedCount) overlapping \(mergedCount == 1 ? "run" : "runs")")
+        }
         if restoredCount > 0 {
             parts.append("with \(restoredCount) \(restoredCount == 1 ? "file" : "files") of its writers put back")
         }

@@ -25,7 +25,8 @@ struct StoredCopy {
         let writes = try reader.digests()
         self.writes = writes
         missing = try reader.digests()
-        snapshot = MountSnapshot(id: BlobDigest(of: head.rawBytes), directory: directory, generation: try reader.signed())
+        snapshot = MountSnapshot(
+            id: BlobDigest(of: head.rawBytes), directory: directory, generation: try reader.signed())
         snapshot.usedAt = try reader.signed()
         for _ in 0..<2 { _ = try reader.signed() }
         snapshot.summary.untrackedUntil = try reader.list { try $0.signed() }.first

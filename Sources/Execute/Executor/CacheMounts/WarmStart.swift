@@ -25,9 +25,12 @@ struct WarmStart {
     /// - Parameter isCold: the step gets only what its writers left.
     init(in store: SnapshotStore, isCold: Bool) throws {
         let request = store.request
-        let written = try store.open { $0.base(for: request.need, in: request.directory) }
-        guard written != nil || request.need.writes.isEmpty else {
-            throw CacheMountUnavailable("its cache mount no longer has what earlier steps wrote")
+        var written: OpenSnapshot?
+        if !request.need.writes.isEmpty {
+            written = try store.open { $0.base(for: request.need, in: request.directory) }
+            guard written != nil else {
+                throw CacheMountUnavailable("its cache mount no longer has what earlier steps wrote")
+            }
         }
         base = written?.snapshot
         files = written

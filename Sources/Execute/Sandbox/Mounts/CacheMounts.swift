@@ -135,7 +135,8 @@ package struct CacheMounts: Sendable {
     /// Opens what `request` mounts of a cache. The path is resolved inside the cache, since a step may have put a link
     /// there (CVE-2024-23651).
     package static func source(of request: Request, in cache: RootDirectory) throws -> Handle {
-        guard let opened = try cache.openIfPresent(try FileName("/" + request.source), flags: O_RDONLY | O_DIRECTORY) else {
+        guard let opened = try cache.openIfPresent(try FileName("/" + request.source), flags: O_RDONLY | O_DIRECTORY)
+        else {
             throw SandboxError.missing("the cache mount's source=\(request.source) is not a directory in the cache")
         }
         return opened

@@ -51,7 +51,8 @@ struct MountExport: Sendable {
         }
         let index = await index(of: own)
         // The snapshot of a step's writers stays the same for many jobs.
-        if let own, let index, host.isFresh(own), own.mount?.epoch == summary.epoch, !own.blobs.contains(where: host.isDamaged),
+        if let own, let index, host.isFresh(own), own.mount?.epoch == summary.epoch,
+            !own.blobs.contains(where: host.isDamaged),
             let header = try? SnapshotHeader(encoded: index.header), caches.isSnapshot(of: use.request, header)
         {
             return
@@ -59,9 +60,13 @@ struct MountExport: Sendable {
         // An emptied mount must leave none of the old files in the cache.
         var packs = use.wasEmptied ? [] : packs(of: own, index)
         if !use.wasEmptied, latest != own {
-            packs += self.packs(of: latest, await self.index(of: latest)).filter { new in !packs.contains { $0.1 == new.1 } }
+            packs += self.packs(of: latest, await self.index(of: latest)).filter { new in
+                !packs.contains { $0.1 == new.1 }
+            }
         }
-        guard let (measured, blobs, added) = try await snapshot(use, summary, earlier: own?.mount, packs) else { return }
+        guard let (measured, blobs, added) = try await snapshot(use, summary, earlier: own?.mount, packs) else {
+            return
+        }
         for blob in added { try await cache.transfers.upload(blob) }
         do { try await append(measured, blobs) } catch {
             // An earlier pack may be gone.

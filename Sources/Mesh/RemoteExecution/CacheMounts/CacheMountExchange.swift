@@ -108,7 +108,7 @@ package final class CacheMountExchange: Sendable {
         }
     }
 
-    /// Offers the snapshots to peers, those of the most recently used caches first.
+    /// Offers the snapshots to peers, the most recently used first.
     package func handOver(within time: Duration) async {
         let timeout = CacheMountUnavailable("the time for it is over")
         do {
@@ -141,7 +141,8 @@ package final class CacheMountExchange: Sendable {
             }
         }
         for (peer, caches) in taken.sorted(by: { $0.key < $1.key }) {
-            host.logger.notice("cache mounts were handed over", metadata: ["peer": "\(peer)", "count": "\(caches.count)"])
+            host.logger.notice(
+                "cache mounts were handed over", metadata: ["peer": "\(peer)", "count": "\(caches.count)"])
         }
     }
 

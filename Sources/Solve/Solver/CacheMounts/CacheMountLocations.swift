@@ -81,7 +81,9 @@ struct CacheMountLocations: Sendable {
     mutating func noteRun(on node: Scheduler.NodeID, _ need: CacheMountNeed, wrote write: BlobDigest?, moveTime: Int64)
     {
         let base = known[need.cache]?.first { $0.summary.covers(need.writes) }?.summary
-        var own = write.map { SnapshotSummary(writes: [$0], needed: need.writes.map(\.id), generation: need.generation) }
+        var own = write.map {
+            SnapshotSummary(writes: [$0], needed: need.writes.map(\.id), generation: need.generation)
+        }
         own?.moveTime = moveTime
         known[need.cache, default: []] += [base, own].compactMap(\.self).map { Known(node: node, summary: $0) }
     }

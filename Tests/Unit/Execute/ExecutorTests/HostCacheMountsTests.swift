@@ -22,7 +22,8 @@ import Testing
         {
             let sent = try await source.send(request)
             let receiver = try await CacheMountReceiver(
-                request, header: SnapshotHeader(encoded: sent.header.encoded), listing: sent.listing.encoded, into: caches)
+                request, header: SnapshotHeader(encoded: sent.header.encoded), listing: sent.listing.encoded,
+                into: caches)
             let (bytes, contents) = (receiver.wantedBytes, try sent.contents(receiver.request))
             while let piece = try contents.next() { try receiver.take(piece[...]) }
             try receiver.commit()
@@ -55,7 +56,8 @@ import Testing
                     try FileManager.default.removeItem(at: file)
                     continue
                 }
-                try FileManager.default.createDirectory(at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
+                try FileManager.default.createDirectory(
+                    at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
                 try Data(parts[1].utf8).write(to: file)
             }
         }
@@ -216,10 +218,13 @@ import Testing
         _ = a.answer(CacheMountQuery(items: [.init(cache: Self.cache, writes: [], generation: 1)]), for: "")
         #expect(try await run("w2", "") == "")
         #expect(try await run("r1", "", needing: "w1") == "broken=1")
-        await #expect(throws: CacheMountUnavailable.self) { _ = try await start("r2", Self.request(["w1"], generation: 1)) }
+        await #expect(throws: CacheMountUnavailable.self) {
+            _ = try await start("r2", Self.request(["w1"], generation: 1))
+        }
     }
 
-    @Test func `may be exported only if all their steps had one audience, and keep the mark of a secret`() async throws {
+    @Test func `may be exported only if all their steps had one audience, and keep the mark of a secret`() async throws
+    {
         let (ours, theirs) = (Self.id("ours"), Self.id("theirs"))
         #expect(try await start("a1").commit(audience: ours)?.audiences == [ours])
         #expect(try await start("a2").commit(audience: ours)?.audiences == [ours])

@@ -41,7 +41,9 @@ import Testing
         #expect(SeededStory.cacheRule.trouble(seed: seed) == nil)
     }
 
-    @Test(.tags(.slow)) func `those stories move snapshots and rerun writers, and catch nodes that ignore needs`() throws {
+    @Test(.tags(.slow)) func `those stories move snapshots and rerun writers, and catch nodes that ignore needs`()
+        throws
+    {
         for words in ["moves from", "will run again", "evicts", "drains", "dies", "leaves its queue"] {
             #expect(
                 try (0..<UInt64(50)).contains {

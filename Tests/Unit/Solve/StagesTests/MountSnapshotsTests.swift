@@ -88,7 +88,9 @@ import Testing
         #expect(snapshots.all.isEmpty)
     }
 
-    @Test(arguments: [([1, 1, 1, 1, 1, 1, 1, 1], 0), ([1, 1, 1, 1, 1, 1, 5, 900, 9_000], 7), ([9, 9, 9, 9, 9, 9, 9, 9, 99], 9)])
+    @Test(arguments: [
+        ([1, 1, 1, 1, 1, 1, 1, 1], 0), ([1, 1, 1, 1, 1, 1, 5, 900, 9_000], 7), ([9, 9, 9, 9, 9, 9, 9, 9, 99], 9),
+    ])
     func `are squashed down to a much larger layer`(sizes: [Int64], count: Int) {
         var snapshot = MountSnapshot(id: Self.cache, directory: Self.cache, generation: 0)
         snapshot.layers = sizes.map { .init(name: Self.cache, entryCount: $0, byteCount: $0, fingerprint: 0, boot: 0) }
