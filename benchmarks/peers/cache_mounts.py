@@ -9,7 +9,7 @@
           images read what one step of their common stage wrote. The share is the speed-up divided by three.
   move    A step on node a writes --files of 4 KiB of random text, and a step that depends on it runs on node b. Then a step
           on a rewrites one file in a hundred, and b needs the mount again. The time is what b logs for the transfer, with
-          hashing, over mutual TLS. rsync copies the same directory of a's store from its daemon over loopback, without TLS,
+          hashing, over mutual TLS. rsync copies a directory with the same files from its daemon over loopback, without TLS,
           with -aHX --delete: as it is, which trusts sizes and times, and with --checksum, which like weft does not.
 
 Every build has a client with an empty store, and every round a new mesh.
@@ -109,7 +109,7 @@ def measure_move(program: str, options: argparse.Namespace) -> dict[tuple[str, s
             text += (f'{RUN} for d in $(seq {directories}); do mkdir -p /kept/$d && cd /kept/$d'
                      f' && busybox base64 -w {FILE_BYTES - 1} /dev/urandom'
                      f""" | head -n {count} | busybox awk '{{ print > NR; close(NR) }}'; done\n""")
-            # A drain would hand b's copy back to a.
+            # A drain would hand b's snapshot back to a.
             mesh.nodes['b'].kill()
             project.write({'Dockerfile': text})
             project.commit()
@@ -127,7 +127,9 @@ def measure_move(program: str, options: argparse.Namespace) -> dict[tuple[str, s
             (sent, took), = re.findall(r'cache mount received .*bytes=(\d+).* took="?([\d.]+)', mesh.nodes['b'].log[before:])
             if int(sent) != directories * count * FILE_BYTES:
                 sys.exit(f'cache_mounts: {sent} bytes were sent {case}')
-            source, = glob.glob(f'{mesh.nodes["a"].store}/caches/*/*/')
+            source = world.path('source')
+            for layer in sorted(glob.glob(f'{mesh.nodes["a"].store}/caches/*/*/'), key=os.path.getctime):
+                subprocess.run(['rsync', '-aHX', layer, source], check=True)
             found[case, 'weft'] = float(took)
             found[case, 'rsync'] = rsync(world, source, 'plain')
             found[case, 'rsync --checksum'] = rsync(world, source, 'checked', '--checksum')
