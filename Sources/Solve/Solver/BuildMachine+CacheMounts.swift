@@ -55,9 +55,11 @@ extension BuildMachine {
         let effects: [Effect] = [
             .report(.stageStopped(title(of: index))), .report(.detail("\(title(of: index)): \(message)")),
         ]
+        // A step that has not reached its node may still be a cache hit there, or find its snapshot in a remote cache.
+        let wasTried = !carryover.caches.isMisplaced(job)
         let canStart = carryover.caches.noteSetback(of: job, index, reports, cacheWriters)
         let writers = cacheWriters
-        if mayRunWritersAgain, let rerun = WriterRerun(before: index, &carryover, writers) {
+        if wasTried, mayRunWritersAgain, let rerun = WriterRerun(before: index, &carryover, writers) {
             return effects + perform(rerun) + finished(job, .stopped)
         }
         guard canStart || phase != .building else {

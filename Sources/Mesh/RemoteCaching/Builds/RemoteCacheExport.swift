@@ -126,29 +126,31 @@ package final class RemoteCacheExport: Sendable {
                 $0.request.need.cache == id && ($0.wasEmptied || local.caches.mayExport($0.request, to: audience))
             }
             do {
-                let steps = mounts.flatMap { [MountUse.writers(of: $0.use.step), $0.use.step] }
-                let exported = Set(own.flatMap { [$0.step] + $0.otherSteps })
-                // An emptied mount must not get its old files back.
-                for step in steps where !exported.contains(step) && !own.contains(where: \.wasEmptied) {
-                    try await carryOver(id, for: step)
-                }
                 for use in own { try await export.export(use, since: since) }
+                // An emptied mount must not get its old files back.
+                guard !own.contains(where: \.wasEmptied) else { continue }
+                let exported = Set(own.flatMap { [$0.step] + $0.otherSteps })
+                for step in mounts.map(\.use.step) {
+                    for slot in [MountUse.writers(of: step), step] where !exported.contains(slot) {
+                        try await carryOver(id, for: slot, withLatest: own.isEmpty && slot == step)
+                    }
+                }
             } catch { problems.append("a cache mount is left out: \(error)") }
         }
         return problems
     }
 
     /// Keeps the mount of a step that did not run from being pruned, or from being left behind in another cache.
-    private func carryOver(_ mount: BlobDigest, for step: BlobDigest) async throws {
+    private func carryOver(_ mount: BlobDigest, for step: BlobDigest, withLatest: Bool) async throws {
         let own = MountSummary.key(of: mount, step: step)
         let latest = MountSummary.key(of: mount, step: nil)
         for source in [target] + imports.sources where source.hasMounts && source.partition == target.partition {
             let entries = await MountImport(cache: source.endpoint, partition: source.partition).entries(
-                of: mount, for: [step])
+                of: mount, for: [step], withLatest: withLatest)
             guard var entry = entries.first else { continue }
             if source.endpoint === cache, host.isFresh(entry) { return }
-            entry.keys = (entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains)
-            guard !entry.keys.isEmpty else { return }
+            entry.keys = (withLatest && entries.count == 1 ? [own, latest] : [own]).filter(entry.keys.contains)
+            guard !entry.keys.isEmpty, !entry.blobs.contains(where: host.isDamaged) else { return }
             for blob in entry.blobs { try await cache.transfers.upload(blob, from: source.endpoint) }
             try await cache.append([entry], of: target.partition)
             return
