@@ -8,4 +8,4 @@ EDITS = ['true', 'touch -d @5 a dir', 'echo 5 > ../other/y', '[ ! -p a ] && echo
          'rm a && busybox mkfifo a', 'rm a && touch a', 'mkdir new', 'touch dir/z', 'rm -r dir && mkdir dir && touch dir/z',
          'touch z', 'cd .. && rm -r out && mkdir out && touch out/z',
          'cd / && rm -r app && mkdir -p app/out && touch app/out/z && echo 3 > app/file',
-         'cd .. && rm -r out && ln -s other out', 'echo 6 > ../file', 'chmod 600 ../file']
+         'cd .. && rm -r out && mkdir -p other && ln -s other out', 'echo 6 > ../file', 'chmod 600 ../file']
