@@ -20,6 +20,9 @@ package struct MountSnapshot: Hashable, Sendable {
             self.fingerprint = fingerprint
             self.boot = boot
         }
+
+        /// Each entry counts as one block, since a squash must link it however small it is.
+        fileprivate var size: Int64 { entryCount * 4_096 + byteCount }
     }
 
     /// A base is the snapshot that a step's writers left.
@@ -108,11 +111,9 @@ package struct MountSnapshot: Hashable, Sendable {
     package var squashCount: Int {
         guard layers.count > 8 else { return 0 }
         var count = layers.count - 3
-        var entries = layers.prefix(count).reduce(0) { $0 + $1.entryCount }
-        var bytes = layers.prefix(count).reduce(0) { $0 + $1.byteCount }
-        while count < layers.count, layers[count].entryCount <= 2 * entries || layers[count].byteCount < bytes {
-            entries += layers[count].entryCount
-            bytes += layers[count].byteCount
+        var size = layers.prefix(count).reduce(0) { $0 + $1.size }
+        while count < layers.count, layers[count].size <= 2 * size {
+            size += layers[count].size
             count += 1
         }
         return count

@@ -41,7 +41,10 @@ struct WarmStart {
         if let written {
             guard let delta = try Self.attempt({ try store.apply(.restore, of: written, to: &latest) }) else { return }
             restoredCount = delta.count
-            if delta.count > 0 { latest.combineInputs(with: written, since: nil) }
+            if delta.count > 0 {
+                latest.snapshot.noteMerge(of: written.snapshot)
+                latest.combineInputs(with: written, since: nil)
+            }
         }
         files = latest
     }

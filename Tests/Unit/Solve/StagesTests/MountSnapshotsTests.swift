@@ -96,4 +96,15 @@ import Testing
         snapshot.layers = sizes.map { .init(name: Self.cache, entryCount: $0, byteCount: $0, fingerprint: 0, boot: 0) }
         #expect(snapshot.squashCount == count)
     }
+
+    @Test func `leave a layer of many empty files alone, unless much was written above it`() {
+        func count(above bytes: Int64) -> Int {
+            var snapshot = MountSnapshot(id: Self.cache, directory: Self.cache, generation: 0)
+            snapshot.layers = (Array(repeating: (1, bytes), count: 8) + [(300_000, 0)]).map {
+                .init(name: Self.cache, entryCount: $0, byteCount: $1, fingerprint: 0, boot: 0)
+            }
+            return snapshot.squashCount
+        }
+        #expect(count(above: 10) == 8 && count(above: 1 << 30) == 9)
+    }
 }
