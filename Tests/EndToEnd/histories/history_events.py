@@ -10,6 +10,7 @@ import subprocess
 import time
 from pathlib import Path
 
+from services import wait_until
 from support.damage_world import BLOB_DAMAGES
 from support.docker_world import SETTLE_SECONDS, rewrite
 from support.remote_cache_world import LocalCache, damage_at_random
@@ -212,8 +213,14 @@ def evict(play, host, budget, flags):
     if os.path.isdir(f'{store}/layers'):
         before = set(os.listdir(f'{store}/layers'))
         words = ['host', 'cleanup', f'--backend-storage-path={store}', f'--budget={budget}', *flags]
-        done = subprocess.run([*play.hosts.program(host), *words], env=world.environment(), cwd=world.folder,
-                              capture_output=True, text=True, timeout=RUN_SECONDS_MAX)
+
+        def cleanup():
+            """A server cleans its own store too, and the command then asks for a retry."""
+            run = subprocess.run([*play.hosts.program(host), *words], env=world.environment(), cwd=world.folder,
+                                 capture_output=True, text=True, timeout=RUN_SECONDS_MAX)
+            return 'another cleanup' not in run.stderr and run
+
+        done = wait_until(cleanup, 'the other cleanup of the store ends')
         assert done.returncode == 0, f'weft host cleanup: {done.stderr}'
         play.counts['evicted layers'] += len(before - set(os.listdir(f'{store}/layers')))
 
