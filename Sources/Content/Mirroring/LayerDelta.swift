@@ -1,6 +1,6 @@
 // Writes an overlay layer that gives one stack of layers files of another.
 package import Layers
-package import Linux
+import Linux
 
 /// The layer's files are hard links, so neither stack may ever change a file in place. The work is proportional to the
 /// layers that the stacks do not share.
@@ -17,16 +17,31 @@ package struct LayerDelta {
         case merge(ancestor: MergedDirectory)
     }
 
+    /// This is an entry that `restore` has brought back.
+    package struct Restored {
+        /// It begins with `.`, which is the root.
+        package let path: [UInt8]
+        /// A program must open it to tell it from the stack's version: both are regular files that differ in nothing but
+        /// their contents, and neither is empty.
+        package let differsOnlyInside: Bool
+    }
+
     private enum Action {
         case keep, take, descend, conflict
     }
 
     /// A draft is a directory of the new layer. It is created when it gets its first entry.
     private final class Draft {
+        let path: [UInt8]
         private let make: () throws -> Directory
         private(set) var made: Directory?
 
-        init(_ make: @escaping () throws -> Directory) { self.make = make }
+        init(at path: [UInt8], _ make: @escaping () throws -> Directory) {
+            self.path = path
+            self.make = make
+        }
+
+        func path(of name: [UInt8]) -> [UInt8] { path + [UInt8(ascii: "/")] + name }
 
         @discardableResult func open() throws -> Directory {
             let directory = try made ?? make()
@@ -37,13 +52,15 @@ package struct LayerDelta {
 
     /// The number of entries that the layer adds, replaces or removes.
     package private(set) var count = 0
+    /// A directory that comes back whole stands for all below it.
+    package private(set) var restored: [Restored] = []
     /// False if a merge has found a conflict in the root directory, and so has taken nothing.
     package private(set) var isMerged = true
     private let buffer = FileBuffer()
 
     /// - Parameter layer: an empty directory.
     package init(_ rule: Rule, of source: MergedDirectory, over stack: MergedDirectory, into layer: Directory) throws {
-        let root = Draft { layer }
+        let root = Draft(at: [UInt8(ascii: ".")]) { layer }
         try root.open()
         isMerged = try write(rule, of: source, over: stack, into: root, depth: 0)
     }
@@ -67,6 +84,10 @@ package struct LayerDelta {
         for (name, action) in actions {
             let entry = try source.entry(name)
             if action == .take { count += 1 }
+            if action == .take, case .restore = rule, let entry {
+                let isInside = try stack.entry(name).map { Self.differOnlyInside(entry.status, $0.status) } ?? false
+                restored.append(Restored(path: draft.path(of: name), differsOnlyInside: isInside))
+            }
             guard entry?.isDirectory == true else {
                 if let entry {
                     try draft.open().makeHardLink(name, to: name, in: entry.holder)
@@ -75,7 +96,7 @@ package struct LayerDelta {
                 }
                 continue
             }
-            let child = Draft {
+            let child = Draft(at: draft.path(of: name)) {
                 try draft.open().makeDirectory(name)
                 return try draft.open().child(name)
             }
@@ -107,6 +128,10 @@ package struct LayerDelta {
         }
     }
 
+    private static func differOnlyInside(_ one: FileStatus, _ other: FileStatus) -> Bool {
+        one.hasAccess(of: other) && [one, other].allSatisfy { $0.kind == .regular && $0.size > 0 }
+    }
+
     /// Times do not count, nor do the entries of directories.
     private func areEqual(_ one: MergedDirectory.Entry?, _ other: MergedDirectory.Entry?, _ name: [UInt8]) throws
         -> Bool
@@ -135,17 +160,13 @@ package struct LayerDelta {
         guard let model = preferred else { return }
         if let present = try stack?.status(), case let wanted = try model.status() {
             let needsTime = if case .all = rule { wanted.modified != present.modified } else { false }
-            if !wanted.hasAccess(of: present) { count += 1 }
+            if !wanted.hasAccess(of: present) {
+                count += 1
+                if case .restore = rule { restored.append(Restored(path: draft.path, differsOnlyInside: false)) }
+            }
             if needsTime || !wanted.hasAccess(of: present) { try draft.open() }
         }
         try draft.made?.copyMetadata(of: model)
-    }
-}
-
-extension FileStatus {
-    /// Whether both have the same owner, group and mode.
-    package func hasAccess(of other: FileStatus) -> Bool {
-        (owner, group, permissions) == (other.owner, other.group, other.permissions)
     }
 }
 

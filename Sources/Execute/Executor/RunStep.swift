@@ -55,7 +55,7 @@ struct RunStep {
         request.setID = SetIDGuard.Request(upper: place.upper.string, lower: lower, isTraced: place.isTraced)
         do {
             try await run(request, mounts)
-        } catch  where !(error is NeedsTracing || error is MountRetry) {
+        } catch  where !(error is NeedsTracing || error is MountRetry || error is CacheMountUnavailable) {
             await shell.offer(after: error, report: report)
             throw error
         }
@@ -104,6 +104,7 @@ struct RunStep {
         }
         if outcome.exitCode != 0, !outcome.outOfMemory, !outcome.outOfSharedMemory { try mounts.caches?.noteFailure() }
         try outcome.requireSuccess(of: order, hint: hint(lines.lastErrors))
+        try mounts.caches?.requireNoMisusedFile()
         try mounts.caches?.commit(duration: start.duration(to: .now))
         for lease in mounts.temporaries { lease.commit() }
     }

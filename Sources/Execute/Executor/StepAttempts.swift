@@ -2,9 +2,8 @@
 import Reports
 import Stages
 
-/// `StepAttempts` retries a step traced, or with cold cache mounts. Each reason causes at most one retry.
+/// `StepAttempts` retries a step traced, or with cold cache mounts. Tracing and each cache cause at most one retry.
 enum StepAttempts {
-    /// Each reason can occur once.
     static func run<Value>(
         _ order: ExecRequest, report: (BuildEvent) -> Void,
         _ attempt: (ExecRequest, _ isTraced: Bool) async throws -> Value
@@ -16,8 +15,8 @@ enum StepAttempts {
                 report(.stageOutput(order.title, line: NeedsTracing.notice, isError: false))
                 isTraced = true
             } catch let retry as MountRetry {
-                report(.stageOutput(order.title, line: MountRetry.notice, isError: false))
-                order.coldCaches = retry.caches
+                report(.stageOutput(order.title, line: retry.notice, isError: false))
+                order.coldCaches.formUnion(retry.caches)
             }
         }
     }

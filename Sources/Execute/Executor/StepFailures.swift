@@ -31,9 +31,13 @@ struct NeedsTracing: Error {
         "weft: the step may have written to a setuid or setgid file; it runs again, traced, to keep that bit"
 }
 
-/// `MountRetry` says that a step has failed on a cache mount with files of earlier runs, and must run once without those.
+/// `MountRetry` says that files of earlier runs in some cache mounts may have misled a step. It must run again without
+/// those, so no cache is named twice.
 struct MountRetry: Error {
-    static let notice = "weft: running the step again, without the files of earlier runs in its cache mounts"
-
     let caches: Set<BlobDigest>
+    let cause: String
+
+    var notice: String {
+        "weft: running the step again, without the files of earlier runs in its cache mounts: \(cause)"
+    }
 }

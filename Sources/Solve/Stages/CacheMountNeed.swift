@@ -77,6 +77,8 @@ package struct CacheMountNeed: Hashable, Sendable {
 
 /// A step did not run because its node has no snapshot with what it needs, and could fetch none.
 package struct CacheMountUnavailable: Error, CustomStringConvertible {
+    package static let unconfirmed = Self("an earlier step may have skipped a change to a file of its cache mount")
+
     package let description: String
 
     package init(_ description: String) { self.description = description }

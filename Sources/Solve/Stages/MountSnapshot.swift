@@ -59,6 +59,8 @@ package struct MountSnapshot: Hashable, Sendable {
     package var layers: [Layer] = []
     /// The latest modification time in it, in Unix nanoseconds; nil if it has no files.
     package var newest: Int64?
+    /// The paths of files that were put back, and that no step has opened or changed since.
+    package var unconfirmed: Set<[UInt8]> = []
     /// A secret has touched one of the steps that wrote to it, so no review may start from it.
     package var hasSecrets = false
     /// Each stands for a set of remote caches that all of those steps exported to.
@@ -86,6 +88,7 @@ package struct MountSnapshot: Hashable, Sendable {
         parents = [parent.id] + parent.parents.prefix(Self.inheritedParentsMax)
         layers = parent.layers
         newest = parent.newest
+        unconfirmed = parent.unconfirmed
         hasSecrets = parent.hasSecrets
         audiences = parent.audiences
     }
@@ -94,6 +97,7 @@ package struct MountSnapshot: Hashable, Sendable {
     package mutating func noteMerge(of other: MountSnapshot) {
         parents.insert(other.id, at: 0)
         newest = [newest, other.newest].compactMap(\.self).max()
+        unconfirmed.formUnion(other.unconfirmed)
         hasSecrets = hasSecrets || other.hasSecrets
         audiences.formIntersection(other.audiences)
     }

@@ -203,13 +203,3 @@ int linux_x86_level(void);
 /// A detached mount of the binfmt_misc table of the user namespace `users`, or with -1 of the caller's. Before Linux 6.7
 /// only the first namespace has one (-EPERM). Since 6.7, and in later 6.1 releases, a table is emptied when its last mount goes.
 int linux_binfmt_table(int users);
-
-// For folders that are watched (folders.c).
-
-/// inotify_init1(2): a descriptor, non-blocking, from which events are read (watch 4, mask 4, cookie 4, length 4, name and
-/// zero bytes); watch -1 says that events were lost.
-int linux_folder_watch(void);
-
-/// inotify_add_watch(2): names that come to the folder, or go; with `touched`, also those whose times are set. Gives the
-/// number that its events bear.
-int linux_watch_folder(int watch, const char *path, int touched);

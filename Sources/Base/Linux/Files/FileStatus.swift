@@ -108,6 +108,11 @@ package struct FileStatus: Sendable {
     /// True for overlayfs's mark of a removed file.
     package var isWhiteout: Bool { kind == .character && device == .whiteout }
 
+    /// Whether both have the same owner, group and mode.
+    package func hasAccess(of other: FileStatus) -> Bool {
+        (owner, group, permissions) == (other.owner, other.group, other.permissions)
+    }
+
     /// A node in a user namespace can create no device file. It unpacks one of /dev as a socket with this mode.
     package static let omittedDevicePermissions: UInt32 = 0o1000
 

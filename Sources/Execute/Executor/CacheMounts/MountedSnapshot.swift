@@ -33,6 +33,8 @@ final class MountedSnapshot {
     private var upper: LayerLease?
     private let generation: Int64
     private var seen: SeenInputs
+    private let putBack: PutBackWatch
+    private lazy var verdict = Result { try putBack.verdict() }
 
     init(_ mount: CacheMounts.Request, of store: SnapshotStore, isWritable: Bool, isCold: Bool, in place: StagePlace)
         async throws
@@ -54,6 +56,7 @@ final class MountedSnapshot {
             upper = try store.layers.create(mount)
         }
         root = try place.mountOverlay(lower, upper: upper?.path, for: place.users)
+        putBack = try PutBackWatch(start, at: root)
         seen = start.files?.seen ?? SeenInputs(newest: nil)
         self.upper = upper
         self.start = start
@@ -86,6 +89,16 @@ final class MountedSnapshot {
 
     // MARK: Results
 
+    /// Returns the absolute path in the mount of a file that the step may have used as it was put back. Throws
+    /// `CacheMountUnavailable` if the file was put back for one of its writers. The step's processes must have ended.
+    func misusedFile() throws -> [UInt8]? {
+        let misused = try verdict.get().misused
+        guard let first = misused.min(by: { $0.lexicographicallyPrecedes($1) }) else { return nil }
+        try store.discardSnapshots(withUnconfirmed: misused)
+        guard start.base?.unconfirmed.isDisjoint(with: misused) == true else { throw CacheMountUnavailable.unconfirmed }
+        return Array(first.dropFirst())
+    }
+
     /// Returns the new snapshot, or nil for a read-only mount. The step's processes must have ended.
     func commit(_ step: InputStep, _ outcome: Outcome) throws -> MountSnapshot? {
         guard isWritable, let upper else { return nil }
@@ -97,6 +110,7 @@ final class MountedSnapshot {
             snapshot.audiences = parent.audiences.filter { $0 == outcome.audience }
         }
         snapshot.step = request.step
+        snapshot.unconfirmed = try verdict.get().unused
         snapshot.firstWriter = snapshot.firstWriter ?? outcome.use.step
         snapshot.hasSecrets = snapshot.hasSecrets || outcome.hasSecrets
         snapshot.summary.needed = try store.update { $0.names(of: request.need.writes) }

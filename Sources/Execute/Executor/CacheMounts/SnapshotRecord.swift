@@ -97,7 +97,12 @@ extension MountSnapshot {
         for time in [summary.untrackedUntil, newest] {
             bytes.append(list: [time].compactMap(\.self)) { $0.append(varint: $1.zigzag) }
         }
-        bytes.append((hasSecrets ? 1 : 0) | (isForeign ? 2 : 0))
+        bytes.append((hasSecrets ? 1 : 0) | (isForeign ? 2 : 0) | (unconfirmed.isEmpty ? 0 : 4))
+        if !unconfirmed.isEmpty {
+            bytes.append(list: unconfirmed.sorted { $0.lexicographicallyPrecedes($1) }) {
+                $0.append(lengthPrefixed: $1)
+            }
+        }
         bytes.append(list: bases) { bytes, base in
             bytes += base.id.rawBytes
             bytes.append(list: [base.step].compactMap(\.self)) { $0 += $1.rawBytes }
@@ -125,6 +130,7 @@ extension MountSnapshot {
         let flags = try reader.byte()
         hasSecrets = flags & 1 != 0
         isForeign = flags & 2 != 0
+        if flags & 4 != 0 { unconfirmed = Set(try reader.list { try $0.bytes() }) }
         bases = try reader.list { Base(id: try $0.digest(), step: try $0.digests().first) }
         layers = try reader.list {
             Layer(

@@ -112,6 +112,11 @@ struct SnapshotStore: Sendable {
         store.pins.noteUse([ItemName(.cache, CacheMountDirectory.name(of: request.directory))])
     }
 
+    /// Gives no further step a snapshot in which one of the paths is unconfirmed.
+    func discardSnapshots(withUnconfirmed paths: Set<[UInt8]>) throws {
+        try update { $0.remove { $0.directory == request.directory && !$0.unconfirmed.isDisjoint(with: paths) } }
+    }
+
     /// What can't be removed stays until the next time, or until eviction.
     func removeSurplus() {
         let detached = try? update { snapshots in

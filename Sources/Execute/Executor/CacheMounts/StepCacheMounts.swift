@@ -1,6 +1,7 @@
 // Handles the cache mounts of one step, from fetching them to keeping what it wrote.
 import Digests
 import InputTimes
+import Layers
 import Linux
 import Reports
 import Sandbox
@@ -86,6 +87,19 @@ struct StepCacheMounts {
         return shown
     }
 
+    /// Called when the command has ended. Throws `MountRetry` if it may have skipped a change to a file that was put back.
+    func requireNoMisusedFile() throws {
+        var misused: [BlobDigest: String] = [:]
+        for cache in caches.values {
+            misused[cache.request.need.cache] = try cache.mounted?.misusedFile().map {
+                Layers.PathText.printable(Array(cache.target.utf8) + $0)
+            }
+        }
+        guard let path = misused.values.min() else { return }
+        throw MountRetry(
+            caches: Set(misused.keys), cause: "\(path) was put back, and this run has not changed it again")
+    }
+
     /// Called when the command has failed. Throws `MountRetry` if that may be due to files that BuildKit would not have
     /// given it: a mix of its writers' and its own, or those of the run that it repeats.
     func noteFailure() throws {
@@ -93,9 +107,10 @@ struct StepCacheMounts {
             guard let start = cache.mounted?.start else { return false }
             return start.restoredCount > 0 || cache.request.need.isRerun && start.files?.snapshot.id != start.base?.id
         }
-        if !doubtful.isEmpty, order.coldCaches.isEmpty {
-            throw MountRetry(caches: Set(doubtful.map(\.request.need.cache)))
+        if !doubtful.isEmpty {
+            throw MountRetry(caches: Set(doubtful.map(\.request.need.cache)), cause: "it has failed")
         }
+        try requireNoMisusedFile()
         // A shell would go on writing to the layers.
         if work.keepsFailedWrites, order.introspection == nil { try commit(duration: nil) }
     }

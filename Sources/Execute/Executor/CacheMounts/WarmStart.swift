@@ -21,6 +21,11 @@ struct WarmStart {
     private(set) var mergedCount = 0
     /// The number of the writers' entries that a later step had changed.
     private(set) var restoredCount = 0
+    /// Those of them whose use by a step does not show, since it need not open them.
+    private(set) var unobservable: Set<[UInt8]> = []
+
+    /// The paths of the entries that were put back, for this step or for an earlier one.
+    var unconfirmed: Set<[UInt8]> { files?.snapshot.unconfirmed ?? [] }
 
     /// - Parameter isCold: the step gets only what its writers left.
     init(in store: SnapshotStore, isCold: Bool) throws {
@@ -28,8 +33,12 @@ struct WarmStart {
         var written: OpenSnapshot?
         if !request.need.writes.isEmpty {
             written = try store.open { $0.base(for: request.need, in: request.directory) }
-            guard written != nil else {
+            guard let unconfirmed = written?.snapshot.unconfirmed else {
                 throw CacheMountUnavailable("its cache mount no longer has what earlier steps wrote")
+            }
+            if request.need.isRerun, !unconfirmed.isEmpty {
+                try store.discardSnapshots(withUnconfirmed: unconfirmed)
+                throw CacheMountUnavailable.unconfirmed
             }
         }
         base = written?.snapshot
@@ -40,11 +49,15 @@ struct WarmStart {
         guard var latest = merged, latest.leases.count < Self.layersMax else { return }
         if let written {
             guard let delta = try Self.attempt({ try store.apply(.restore, of: written, to: &latest) }) else { return }
-            restoredCount = delta.count
-            if delta.count > 0 {
-                latest.snapshot.noteMerge(of: written.snapshot)
-                latest.combineInputs(with: written, since: nil)
+            if delta.count > 0 { latest.noteMerge(of: written, since: nil) }
+            latest.snapshot.unconfirmed.formUnion(delta.restored.map(\.path))
+            // The step may run again because a reader has misused a file that was put back for it.
+            guard !request.need.isRerun || latest.snapshot.unconfirmed.isEmpty else {
+                mergedCount = 0
+                return
             }
+            restoredCount = delta.count
+            unobservable = Set(delta.restored.filter { !$0.differsOnlyInside }.map(\.path))
         }
         files = latest
     }
@@ -82,8 +95,7 @@ struct WarmStart {
             same.snapshot.parents.append(id)
             return same
         }
-        merged.snapshot.noteMerge(of: other.snapshot)
-        merged.combineInputs(with: other, since: ancestor)
+        merged.noteMerge(of: other, since: ancestor)
         return merged
     }
 
@@ -97,7 +109,8 @@ struct WarmStart {
 
 extension OpenSnapshot {
     /// Called when it has taken files from `other`, which were built from the inputs that `other` has seen.
-    fileprivate mutating func combineInputs(with other: OpenSnapshot, since ancestor: OpenSnapshot?) {
+    fileprivate mutating func noteMerge(of other: OpenSnapshot, since ancestor: OpenSnapshot?) {
+        snapshot.noteMerge(of: other.snapshot)
         var seen = seen
         seen.combine(with: other.seen, since: ancestor?.seen, newest: snapshot.newestTime)
         inputs = seen.encoded
