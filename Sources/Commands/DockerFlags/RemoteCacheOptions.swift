@@ -61,9 +61,9 @@ package struct RemoteCacheAddress: Sendable, Equatable {
         guard !isExport || ["min", "max", ""].contains(mode) else {
             throw UsageError("the mode \(PrintableText.quoted(mode)) is neither min nor max")
         }
-        let mounts = try boolean("mounts") ?? true
         hasAllSteps = mode == "max"
-        hasMounts = mounts && (mode == "max" || !isExport)
+        // Tools leave logins in their caches, and a pipeline that was written for BuildKit expects no export of those.
+        hasMounts = try boolean("mounts") ?? !isExport
         buildClass = isExport ? nil : attributes["class"]
     }
 }

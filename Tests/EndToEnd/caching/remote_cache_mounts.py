@@ -32,11 +32,30 @@ def test_a_mount_goes_from_job_to_job_until_no_cache(world):
         assert seen(builder, 'e', cache.read) == 'de'
 
 
+def test_an_export_has_no_mount_unless_it_is_asked_for(world):
+    builder, cache = Builder(world), RegistryCache(world.registry())
+    directory = builder.directory(step('login', 'echo the-$(echo token) > /kept/settings', MOUNT) + step('app', 'true', MOUNT))
+    job(builder, directory, f'{cache.write_min},mode=max', runs='app login')
+    assert cache.layer_of('app') and not cache.holding(b'the-token')
+    job(builder, directory, f'{cache.write_min},mounts=true', runs='app login')
+    assert cache.holding(b'the-token')
+
+
+def test_an_export_to_another_tag_uploads_only_what_it_added(world):
+    builder, registry = Builder(world), world.registry()
+    main, steps = RegistryCache(registry), step('large', 'head -c 3000000 /dev/urandom > /kept/large', MOUNT) + APPEND
+    job(builder, builder.directory(steps, {'source': 'a'}), *main.both, runs='app large')
+    before, topic = set(main.blob_paths()), RegistryCache(registry, tag='topic')
+    job(builder, builder.directory(steps, {'source': 'b'}), main.read, topic.write, runs='app')
+    assert sum(path.stat().st_size for path in set(main.blob_paths()) - before) < 100_000
+    assert job(builder, builder.directory(steps, {'source': 'c'}), topic.read, runs='app').image['/seen'].data == b'abc'
+
+
 @long
 def test_mounts_that_stay_where_they_are(world):
     builder, cache = Builder(world), RegistryCache(world.registry())
     seen(builder, 'a', cache.write_min)
-    assert seen(builder, 'b', cache.read, f'{cache.write},mounts=false') == 'b'
+    assert seen(builder, 'b', cache.read, f'{cache.write_min},mode=max') == 'b'
     # A mount that the host had before may hold the files of any project.
     build(builder, builder.directory(APPEND, {'source': 'c'}), runs='app')
     assert build(builder, builder.directory(APPEND, {'source': 'd'}), cache.write, runs='app').image['/seen'].data == b'cd'
@@ -50,7 +69,7 @@ def test_projects_with_the_same_relative_cache_path_do_not_export_each_others_fi
     builder = Builder(world)
     first, second = (builder.directory(APPEND, {'source': source}) for source in 'ab')
     for directory in first, second:
-        build(builder, directory, '--cache-to=type=local,dest=.cache,mode=max', runs='app')
+        build(builder, directory, '--cache-to=type=local,dest=.cache,mounts=true', runs='app')
     assert seen(builder, 'c', LocalCache(first.path('.cache')).read) == 'ac'
     assert seen(builder, 'c', LocalCache(second.path('.cache')).read) == 'c'
 

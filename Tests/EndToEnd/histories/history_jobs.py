@@ -9,7 +9,7 @@ here        on a mesh, the client runs steps too
 push        the images go to a registry, and not into an OCI layout
 no_cache    --no-cache
 cache_from  `registry` or `local`
-cache_to    the same, with mode=max unless `cache_min` is set
+cache_to    the same, with all steps and mounts unless `cache_min` is set
 back        the job has a checkout of its own, with the sources of so many builds ago
 """
 import collections

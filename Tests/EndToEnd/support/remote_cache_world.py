@@ -73,11 +73,11 @@ def corrupt(path):
 
 
 class Cache:
-    """`read`, `write` (mode=max) and `write_min` are flags of a build, and `place` is that of `weft cache prune`."""
+    """`read`, `write` (all steps and mounts) and `write_min` are flags of a build, and `place` is that of `weft cache prune`."""
 
     def __init__(self, source, destination, place):
         self.read, self.write_min, self.place = f'--cache-from={source}', f'--cache-to={destination}', place
-        self.write = f'{self.write_min},mode=max'
+        self.write = f'{self.write_min},mode=max,mounts=true'
         self.both = self.read, self.write
 
     def manifests(self):
