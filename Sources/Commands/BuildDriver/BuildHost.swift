@@ -38,7 +38,7 @@ package struct BuildHost: Sendable {
         try RuntimeState.reapDead(of: store, report)
         watchdog = StepWatchdog(stateRoot: RuntimeState.root(of: store.work.path))
         runtimes = RuntimeChoice(preferred: runtime, watchdog: watchdog) { report(.warning($0)) }
-        runners = NodeRunner.Shared(store: store)
+        runners = NodeRunner.Shared(HostCacheMounts(store: store))
         threads = BlockingThreads()
     }
 

@@ -144,7 +144,7 @@ package struct CacheMountDirectory: Sendable {
     }
 
     private func format(_ kind: Record) -> SealedRecord {
-        SealedRecord(kind: "cache-" + kind.rawValue, version: 1, bytesMax: 32 << 20, log: log)
+        SealedRecord(kind: "cache-" + kind.rawValue, version: kind == .snapshots ? 2 : 1, bytesMax: 32 << 20, log: log)
     }
 
     private func parts(_ kind: Record, _ key: BlobDigest) -> (names: [String], body: ArraySlice<UInt8>)? {

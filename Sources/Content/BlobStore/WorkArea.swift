@@ -21,7 +21,7 @@ package final class WorkArea: Sendable {
         defer { withExtendedLifetime(gate) {} }
         let path = run.appending("\(ProcessNumber.current)-\(Random.name())")
         try Disk.makeDirectory(path)
-        // Every layer, context and tmp_dir is created below it.
+        // Every layer and context is created below it.
         try InheritedPermissions.reset(Directory(path))
         guard let lock = try FileLock.take(path.appending(lockName)) else {
             throw StoreError.busy(what: path.string)

@@ -23,10 +23,14 @@ package struct ContentPack: Equatable, Sendable {
         return (ContentPack(items: indices.compactMap(listing.item)), ContentReader.request(for: indices[...]))
     }
 
-    /// For each pack, whether `listing` uses more than half of its bytes.
+    /// For each pack, whether more than half of its bytes are contents of `listing` that no earlier such pack has.
     package static func areMostlyUsed(_ packs: [ContentPack], by listing: TreeListing) -> [Bool] {
-        let used = Set(listing.entries.indices.compactMap(listing.item))
-        return packs.map { $0.items.reduce(0) { used.contains($1) ? $0 &+ $1.size : $0 &- $1.size } > Int64(0) }
+        var wanted = Set(listing.entries.indices.compactMap(listing.item))
+        return packs.map { pack in
+            let isUsed = pack.items.reduce(0) { wanted.contains($1) ? $0 &+ $1.size : $0 &- $1.size } > Int64(0)
+            if isUsed { wanted.subtract(pack.items) }
+            return isUsed
+        }
     }
 }
 

@@ -38,7 +38,7 @@ struct BindSource {
             let context = BoundContext(
                 snapshot: try runner.inputs.snapshot(of: order.stage, key), place: place,
                 mirrors: order.mayReuseFiles ? TreeMirrors(of: runner.store.layers) : nil,
-                group: [runner.scope.mountPartition] + key.encoded)
+                group: [runner.scope.common ?? runner.scope.partition] + key.encoded)
             self.context = context
             lower = [try context.directory()]
             root = try RootDirectory(path: lower[0])

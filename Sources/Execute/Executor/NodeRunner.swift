@@ -26,7 +26,8 @@ package struct NodeRunner: StageRunner {
     /// The remote caches that running steps are looked up in.
     package var stepSources: [any StepSource] = []
     package var remoteMounts: (any RemoteCacheMounts)?
-    package let temporaries: TemporaryDirectories
+    /// It is called with the clients whose writes a step finds in its cache mounts.
+    var noteActors: @Sendable ([String]) -> Void = { _ in }
     package let hostCaches: HostCacheMounts
     let threads: BlockingThreads
     let stateRoot: String
@@ -42,13 +43,9 @@ package struct NodeRunner: StageRunner {
         let hostCheck = OnceValue<Void>()
         let flights = SingleFlight<StepFlight>()
         let outlines = ChainOutlines()
-        let temporaries: TemporaryDirectories
         let caches: HostCacheMounts
 
-        package init(store: Store, peers: (any CacheMountPeers)? = nil) {
-            temporaries = TemporaryDirectories(store: store)
-            caches = HostCacheMounts(store: store, peers: peers)
-        }
+        package init(_ caches: HostCacheMounts) { self.caches = caches }
     }
 
     package init(
@@ -63,13 +60,12 @@ package struct NodeRunner: StageRunner {
         self.inputs = inputs
         self.policy = policy
         scope = StepScope(partition: partition)
-        steps = StepStore(store: store, witness: witness)
         self.threads = threads
         self.stateRoot = stateRoot
         freeSpace = store.freeSpace
-        let shared = shared ?? Shared(store: store)
+        let shared = shared ?? Shared(HostCacheMounts(store: store))
+        steps = StepStore(store: store, witness: witness, refreshes: shared.caches.records.refreshes)
         mountPoints = shared.mountPoints
-        temporaries = shared.temporaries
         hostCheck = shared.hostCheck
         flights = shared.flights
         hostCaches = shared.caches
@@ -123,11 +119,13 @@ package struct NodeRunner: StageRunner {
         try hostCheck.value { try store.requireHostForSteps() }
         let start = ContinuousClock.now
         let order = order.withCacheWrite
+        var runner = self
+        runner.noteActors = cache.add(actors:)
         var made: Built
         do {
-            made = try await withTaskExecutorPreference(threads) {
+            made = try await withTaskExecutorPreference(threads) { [runner] in
                 try await StepAttempts.run(order, report: report) {
-                    try await make($0, cache, isTraced: $1, report: report)
+                    try await runner.make($0, cache, isTraced: $1, report: report)
                 }
             }
         } catch StoreError.absentLayer(let layer) {
@@ -139,13 +137,14 @@ package struct NodeRunner: StageRunner {
         }
         if hostCaches.hasSecrets(for: order, in: scope) { made.record.taint.audience = .scope }
         let record = try steps.saveOwn(made.record, as: made.keys, by: scope)
+        if order.ignoresCache { steps.noteRefresh(by: record, in: scope) }
         if !made.isCached { cache.share(record) }
         var result = StageResult(
             record, statement: order.digest.flatMap { steps.sign(record, as: $0, by: scope) },
             duration: start.duration(to: .now), isCached: made.isCached)
         result.pulledFrom = made.pulledFrom
         result.cacheMoveTime = await withTaskExecutorPreference(threads) {
-            hostCaches.moveTime(after: order, for: scope.mountPartition)
+            hostCaches.moveTime(after: order, for: scope.partition)
         }
         return result
     }

@@ -106,7 +106,6 @@ struct RunStep {
         try outcome.requireSuccess(of: order, hint: hint(lines.lastErrors))
         try mounts.caches?.requireNoMisusedFile()
         try mounts.caches?.commit(duration: start.duration(to: .now))
-        for lease in mounts.temporaries { lease.commit() }
     }
 
     /// Runs a step. One that succeeded on a full disk may have lost writes, and fails.

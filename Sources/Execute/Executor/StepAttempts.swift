@@ -17,6 +17,9 @@ enum StepAttempts {
             } catch let retry as MountRetry {
                 report(.stageOutput(order.title, line: retry.notice, isError: false))
                 order.coldCaches.formUnion(retry.caches)
+            } catch let error as CacheMountUnavailable where error == .unconfirmed {
+                report(.stageOutput(order.title, line: "weft: \(error)", isError: false))
+                throw error
             }
         }
     }

@@ -30,6 +30,7 @@ package final class StepCache: Sendable {
     let scope: StepScope
     private let requestedAt = FileTime.present.unixMilliseconds
     private let state: Mutex<(sources: [any StepSource], seen: [StepCandidate])>
+    private let mountActors = Mutex<[String]>([])
     /// Lookups prefer the result of the node that held the claim.
     package let holder = ClaimHolder()
 
@@ -107,7 +108,15 @@ package final class StepCache: Sendable {
         _ = try? store.saveOwn(shared, as: shared.keys, by: StepScope(partition: partition))
     }
 
-    var taint: StepTaint { scope == .owner ? StepTaint() : order.taint }
+    /// Adds actors to the taint of the step's result.
+    @Sendable func add(actors: [String]) { mountActors.withLock { $0 += actors } }
+
+    var taint: StepTaint {
+        guard scope != .owner else { return StepTaint() }
+        var taint = order.taint
+        taint.add(mountActors.withLock { $0 })
+        return taint
+    }
 
     /// A record that is signed anew names its first signer, so that revoking that node still drops it.
     private func taint(reusing found: StepCandidate) -> StepTaint {

@@ -19,7 +19,6 @@ struct StepMountSet {
     /// Values that must not show in the step's output.
     var secrets: [[UInt8]] = []
     var caches: StepCacheMounts?
-    var temporaries: [TemporaryDirectories.Lease] = []
     var roots: [RootDirectory] = []
     /// Open while the step runs.
     var files: [Handle] = []
@@ -62,7 +61,6 @@ struct StepMountBuilder {
             guard let request else { return }
             try addCache(request, target, readOnly: readOnly, to: &set)
         case .secret: try addSecret(mount, to: &set)
-        case .temporary(let id, let target): try addTemporary(id, at: target, to: &set)
         case .hostPath(let path, let target, _): try addHostPath(path, at: target, to: &set)
         // See `StepAgents`.
         case .ssh: break
@@ -84,6 +82,7 @@ struct StepMountBuilder {
         try await caches.mount(in: place, report: report)
         let shown = caches.times(of: sources.tree)
         set.caches = caches
+        runner.noteActors(caches.clients)
         if let cause = shown.cause {
             let count = shown.renewedCount == 1 ? "1 input is" : "\(shown.renewedCount) inputs are"
             let line = "weft: \(count) shown as new, because \(cause.text(in: sources.tree))"

@@ -11,6 +11,12 @@ package protocol StepSigner: Sendable {
     /// Returns false once the signer or an actor of the record is revoked. The signature itself was checked before.
     func stillBelieves(_ record: StepRecord) -> Bool
 
+    /// Returns one of `StepTaint.actors` that is revoked.
+    func revoked(among actors: [String]) -> String?
+
+    /// This node, as `StepTaint.actors` names it.
+    var actor: String? { get }
+
     /// Returns the signer, as `StepTaint.actors` names it.
     func signer(of statement: StepSignature) -> String?
 }

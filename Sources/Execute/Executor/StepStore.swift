@@ -9,16 +9,19 @@ package struct StepStore: StepSource {
     let store: Store
     /// A host that is not a node has none: it signs nothing and trusts its own disk.
     private let witness: (any StepSigner)?
+    /// Only a node has one.
+    private let refreshes: RefreshLog?
     /// This is called for each record that a build uses or adds. It must not block.
     package var onUse: @Sendable (StepRecord, _ key: StageDigest, StepScope) -> Void = { _, _, _ in }
 
-    package init(store: Store, witness: (any StepSigner)?) {
+    package init(store: Store, witness: (any StepSigner)?, refreshes: RefreshLog? = nil) {
         self.store = store
+        self.refreshes = refreshes
         self.witness = witness
     }
 
     /// The same store without `onUse`.
-    package var unobserved: StepStore { StepStore(store: store, witness: witness) }
+    package var unobserved: StepStore { StepStore(store: store, witness: witness, refreshes: refreshes) }
 
     /// Returns the layers that a stored record names, for the cleaner, or nil if the bytes are not a record.
     package static func layers(ofRecord bytes: [UInt8]) -> [BlobDigest]? {
@@ -54,7 +57,28 @@ package struct StepStore: StepSource {
                 onUse(found[index].record, found[index].key, scope)
             }
         }
-        return found
+        let records = Dictionary(grouping: found, by: \.key)
+        return found + keys.flatMap { knownRefreshes(of: $0, with: records[$0]?.map(\.record) ?? [], by: scope) }
+    }
+
+    /// Returns what the mesh knows of refreshes under the key, or under another key of its records.
+    private func knownRefreshes(of key: StageDigest, with records: [StepRecord], by scope: StepScope) -> [StepCandidate]
+    {
+        guard let refreshes else { return [] }
+        let keys = Set([key] + records.flatMap(\.keys))
+        return scope.partitions.compactMap { partition in
+            let time = keys.map { refreshes.time(of: Self.refreshKey($0, partition)) }.max() ?? 0
+            return time > 0 ? StepCandidate(refreshAt: time, as: key, isReused: !scope.own.contains(partition)) : nil
+        }
+    }
+
+    /// Tells the mesh that the record outdates all earlier ones, so that this holds while the node is away.
+    func noteRefresh(by record: StepRecord, in scope: StepScope) {
+        refreshes?.note(record.keys.map { .init(key: Self.refreshKey($0, scope.partition), time: record.refreshedAt) })
+    }
+
+    private static func refreshKey(_ key: StageDigest, _ partition: String) -> BlobDigest {
+        BlobDigest(of: Array("step \(key.hex) \(partition)".utf8))
     }
 
     /// Saves a record with the signature that it came with.

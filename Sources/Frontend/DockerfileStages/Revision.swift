@@ -12,7 +12,9 @@ enum Revision {
         case .copy(let copy): hasEmptyGroup(copy.owner) || changesWork(of: copy)
         case .add(let add): hasEmptyGroup(add.owner) || changesWork(of: add)
         case .workdir: hasEmptyGroup(user)
-        case .run: hostname != nil || scope.flatMap { LocalProxy.name(in: $0.variables.entries) } != nil
+        case .run(let run):
+            run.mounts.contains { $0.kind == .cache } || hostname != nil
+                || scope.flatMap { LocalProxy.name(in: $0.variables.entries) } != nil
         default: false
         }
     }

@@ -78,7 +78,7 @@ struct StagedRecords {
             hasher.add(writable)
             try add(from, [PathText.relative(source)], to: &hasher)
         case .cache(let id, let from, let source, let target, _, let readOnly, let mode, let uid, let gid):
-            hasher.add(["cache", id, source, target])
+            hasher.add(["snapshot", id, source, target])
             hasher.add(readOnly)
             for number in [mode, uid, gid] { hasher.add(number.map { Int64($0) } ?? -1) }
             try add(from ?? .scratch, [PathText.relative(source)], to: &hasher)
@@ -92,7 +92,7 @@ struct StagedRecords {
             hasher.add(isGiven)
             for number in [mode, uid, gid] { hasher.add(number) }
         case .ssh: break
-        case .temporary, .hostPath: preconditionFailure("no instruction is lowered to a Stapel mount")
+        case .hostPath: preconditionFailure("no instruction is lowered to a Stapel mount")
         }
     }
 

@@ -101,7 +101,8 @@ package struct UnstagedRecord {
         var instruction = located.instruction
         switch instruction {
         case .copy(let copy) where copy.owner == nil && !copy.keepsParents: break
-        case .copy, .add:
+        case .run(let run) where run.mountTexts.isEmpty: break
+        case .copy, .add, .run:
             instruction = (try? located.expanded(with: expander, scope?.environment ?? [:]))?.instruction ?? instruction
         default: break
         }

@@ -33,8 +33,13 @@ struct ImageExpansion: Sendable {
     func draft(_ kind: StageKind) async throws -> StageDraft? {
         if let stage = kind.userStage {
             var draft = StageDraft.user(kind, stage, of: image, dependencies: try await dependencies(of: stage))
+            guard !mounts.isEmpty, !image.commands(of: stage).isEmpty else { return draft }
             // weft 0.1.0 removed them.
-            if !mounts.isEmpty, !image.commands(of: stage).isEmpty { draft.note("mount points", "kept") }
+            draft.note("mount points", "kept")
+            // Up to 0.4.0 the commands could miss the files of earlier stages.
+            if mounts.contains(where: { [.temporaryDirectory, .buildDirectory].contains($0.source) }) {
+                draft.note("mounts", "snapshots")
+            }
             return draft
         }
         if let position = kind.position {

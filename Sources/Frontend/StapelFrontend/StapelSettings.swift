@@ -65,8 +65,16 @@ extension StapelSettings {
     func mount(_ mount: StapelMount, of image: StapelImage, for platform: Platform) -> RunMount {
         switch mount.source {
         case .temporaryDirectory:
-            let id = JoinedHash.sha256([buildID, image.name, platform.description, mount.to])
-            return .temporary(id: id, target: mount.to)
+            // Images that have a stage in common have the same base, and so the same mount. An image that is built on
+            // another has another base, and does not get that one's files.
+            let base =
+                switch image.base {
+                case .scratch: "scratch"
+                case .image(let name), .external(let name): name
+                }
+            return .cache(
+                id: ["tmp_dir \(project) \(mount.to)", platform.description, base].joined(separator: "\n"), from: nil,
+                source: "/", target: mount.to, sharing: .temporary, readOnly: false, mode: 0o1777, uid: nil, gid: nil)
         case .buildDirectory:
             // Platforms are built at the same time, and a werf.yaml has no way to keep their files apart.
             let suffix = platform.nameInDigests.map { "\n" + $0 } ?? ""

@@ -7,7 +7,7 @@ import PeerConnections
 enum PeerRoute: CaseIterable {
     case calls, denied, incompatible, policy, relay, uploadLock, putFiles, putBlob
     case getBlob, parts, partDigests, upload
-    case getFiles, caches, registry
+    case getFiles, caches, refreshes, registry
 
     enum Access {
         /// The route gives no content of the store, or checks each call by itself.
@@ -29,6 +29,7 @@ enum PeerRoute: CaseIterable {
         case (.post, PeerPath.uploadLocks): self = .uploadLock
         case (.post, PeerPath.uploads): self = .upload
         case (.post, PeerPath.caches), (.post, PeerPath.cacheOffers): self = .caches
+        case (.post, PeerPath.refreshes): self = .refreshes
         case (.post, PeerPath.files): self = .putFiles
         case (.post, PeerPath.wantedFiles): self = .getFiles
         case (.get, _) where path.hasPrefix(PeerPath.blobs): self = .getBlob
@@ -45,7 +46,7 @@ enum PeerRoute: CaseIterable {
         case .calls, .denied, .incompatible, .policy, .relay, .uploadLock, .putFiles, .putBlob: .members
         case .getBlob, .parts, .partDigests, .upload: .readers
         case .getFiles: .readersOfAll
-        case .caches, .registry: .nodes
+        case .caches, .refreshes, .registry: .nodes
         }
     }
 
@@ -53,6 +54,7 @@ enum PeerRoute: CaseIterable {
     var refusal: String {
         switch self {
         case .caches: "only nodes may exchange cache mounts"
+        case .refreshes: "only nodes may exchange refreshes"
         case .registry: "only nodes may pull here; use the registry"
         default: "only nodes may fetch the files of contexts"
         }

@@ -24,6 +24,7 @@ package struct PeerService: HTTPService {
     package var incompatible = IncompatibleHosts()
     /// Answers the requests about the mesh's policy.
     package var policy: (@Sendable (ServedRequest, PeerIdentity) async -> ServedResponse)?
+    package var refreshes: (@Sendable (ServedRequest) async -> ServedResponse)?
 
     /// - Parameters:
     ///   - registry: answers under `/v2/`, to nodes.
@@ -97,6 +98,7 @@ package struct PeerService: HTTPService {
         case .upload, .uploadLock: return uploads?.answer(request, from: peer) ?? notFound
         case .relay: return await relay?.answer(request, from: peer) ?? notFound
         case .caches: return await caches?(request, peer.name) ?? notFound
+        case .refreshes: return await refreshes?(request) ?? notFound
         case .putFiles: return await blobs.takeFiles(request, from: reader)
         case .getFiles: return await blobs.sendFiles(request)
         case .getBlob: return blobs.send(path, request)

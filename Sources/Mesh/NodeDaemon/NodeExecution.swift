@@ -29,11 +29,12 @@ import SystemPackage
 import Transport
 import VoterSupervisor
 
-/// `NodeExecution` owns a node's `NodeHost`, with its runner, and the exchange of cache mounts. A drain that was in force
+/// `NodeExecution` owns a node's `NodeHost`, with its runner, and the exchanges of cache mounts and refreshes. A drain that was in force
 /// before the start is restored before the first RPC can arrive.
 struct NodeExecution {
     let host: NodeHost
     let caches: CacheMountExchange
+    let refreshes: RefreshExchange
     /// This reference keeps the actor alive: the system holds its actors weakly.
     let desk: NodeService
 
@@ -43,7 +44,10 @@ struct NodeExecution {
     ) {
         let view = peering.view
         let fetcher = CacheMountFetcher(links: peering.links, logger: logger) { view.nearest }
-        var runner = Self.runner(store, transfers.bases, threads, transfers.layers, fetcher, trust.verdicts, logger)
+        let log = RefreshLog(at: store.root.appending("refreshes"))
+        refreshes = RefreshExchange(log, links: peering.links, threads: threads) { view.neighbors }
+        let mounts = HostCacheMounts(store: store, peers: fetcher, witness: trust.verdicts, refreshes: log)
+        var runner = Self.runner(store, transfers.bases, threads, transfers.layers, mounts, trust.verdicts, logger)
         var surroundings = Self.surroundings(
             settings, view, peering.gossip, trust, bounds, peering.claims, ledger, peering.refusals, store)
         surroundings.viewer = { try await trust.viewer($0) }
@@ -66,6 +70,7 @@ struct NodeExecution {
     /// Adds the tasks that run until the group is cancelled.
     func start(in group: inout DiscardingTaskGroup) {
         group.addTask { await caches.run() }
+        group.addTask { await refreshes.run() }
         group.addTask { await host.surroundings.remoteCache?.writer.run() }
         group.addTask { await host.lasting.run() }
         group.addTask { await host.demands.run() }
@@ -76,7 +81,7 @@ struct NodeExecution {
 
     private static func runner(
         _ store: Store, _ registry: RegistryClient, _ threads: BlockingThreads, _ layers: PeerLayers,
-        _ caches: CacheMountFetcher, _ verdicts: StepVerdicts, _ logger: Logger
+        _ caches: HostCacheMounts, _ verdicts: StepVerdicts, _ logger: Logger
     ) -> NodeRunner {
         let runtimes = RuntimeChoice(preferred: ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]) {
             logger.warning("\($0)")
@@ -86,7 +91,7 @@ struct NodeExecution {
             fetcher: LayerFetcher(store: store, registry: registry, elsewhere: layers),
             runtimes: runtimes, inputs: NoInputs(),
             threads: threads, stateRoot: RuntimeState.root(of: store.work.path), witness: verdicts,
-            shared: NodeRunner.Shared(store: store, peers: caches))
+            shared: NodeRunner.Shared(caches))
     }
 
     private static func records(_ policy: PolicyKeeper, _ store: Store) -> RecordStore {

@@ -46,6 +46,7 @@ struct NodeListeners {
             relay: relay, caches: node.execution.caches.answer, access: node.transfers.access,
             registry: node.transfers.registry.forPeers, denied: trust.denied, refusals: refusals, logger: node.logger)
         service.policy = { await PolicyExchange.answer($0, from: $1, trust.policy) }
+        service.refreshes = node.execution.refreshes.answer
         service.incompatible = node.peering.links.incompatible
         let routes = try TokenServices.add(
             to: service, trust.policy, node.peering.view, trust.denied, refusals, node.logger)

@@ -1,4 +1,4 @@
-// Keeps a signed document the same on all peers: a change is pushed at once, and a periodic exchange repairs what was lost.
+// Keeps a document the same on all peers: a change is pushed at once, and a periodic exchange repairs what was lost.
 package import NodeState
 
 package struct AntiEntropy: Sendable {

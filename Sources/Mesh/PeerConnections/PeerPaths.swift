@@ -20,6 +20,8 @@ package enum PeerPath {
     package static let caches = "/weft/caches"
     /// Has the node fetch a copy of a cache mount from the node that asks.
     package static let cacheOffers = "/weft/caches/offers"
+    /// Exchanges the times at which steps were refreshed and cache mounts emptied.
+    package static let refreshes = "/weft/refreshes"
     /// Whom the mesh denies.
     package static let denied = "/weft/denied"
     /// Exchanges the mesh's policy.

@@ -57,12 +57,6 @@ final class MemoryAdmission: Sendable {
                 kills += 1
                 let more = peaks.withLock { $0.reservation(afterKills: kills, reserved: reserved, peak: reading.peak) }
                 guard reading.hitSharedLimit, let more else { throw error }
-                // The killed run has lost its `tmp_dir`. The client starts the image again, and the step then runs
-                // alone.
-                if !order.order.existingDirectories.isEmpty {
-                    peaks.withLock { $0.record(key, peak: total) }
-                    throw error
-                }
                 reserved = more
                 announceRetry(of: order.order.title, with: more, voice)
             }

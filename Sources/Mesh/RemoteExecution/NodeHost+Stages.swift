@@ -76,7 +76,6 @@ extension NodeHost {
             logger.warning("stage could not run", metadata: ["stage": "\(order.order.title)", "reason": "\(reason)"])
             return .unsupplied(message: "\(facts.name) cannot pull a base image: \(reason)")
         }
-        temporaries.renew(for: order, by: call)
         noteUse(of: order)
         let outcome = await lasting.perform(order, for: call, events) { voice in
             await self.store.pins.serving(order, of: call) { await self.stages.perform(order, policy, voice) }

@@ -159,7 +159,6 @@ package final class NodeHost: NodeServices {
     let logger: Logger
     /// The interpreters are detected once, when the node starts.
     private let interpreters = Capabilities.ofHost
-    let temporaries: TemporaryLeases
     let clients = ClientTable()
     let requests = ReceivedRequests()
     package let work = WorkCounts()
@@ -177,7 +176,6 @@ package final class NodeHost: NodeServices {
             in: store, layers: layers, contexts: contexts, unpacksLayers: facts.unpacksLayers, threads: threads,
             logger: logger)
         gate = ScopeGate(access, threads: threads)
-        temporaries = TemporaryLeases(runner.temporaries)
         self.threads = threads
         self.health = health
         recordStore = records
@@ -202,10 +200,7 @@ package final class NodeHost: NodeServices {
 
     /// Drops what disconnected clients have left. Runs until it is cancelled.
     package func expireClients() async {
-        while await Ticks.next(.seconds(1)) {
-            clients.expire()
-            await temporaries.removeExpired(on: threads)
-        }
+        while await Ticks.next(.seconds(1)) { clients.expire() }
     }
 
     package func card() -> NodeInfo {

@@ -17,6 +17,7 @@ package final class StepVerdicts: StepSigner {
         /// DER.
         package let certificate: [UInt8]
         let name: String
+        let actor: String
 
         /// Returns nil if the certificate is for another key, since no signature would verify.
         package init?(key: NodeKey, certificate: [UInt8]) {
@@ -24,6 +25,7 @@ package final class StepVerdicts: StepSigner {
             self.key = key
             self.certificate = certificate
             name = peer.name
+            actor = peer.actor
         }
     }
 
@@ -80,15 +82,16 @@ package final class StepVerdicts: StepSigner {
     }
 
     package func stillBelieves(_ record: StepRecord) -> Bool {
-        record.statement.flatMap(signer(of:)) != nil && revokedActor(of: record) == nil
+        record.statement.flatMap(signer(of:)) != nil && revoked(among: record.taint.actors) == nil
     }
 
     package func signer(of statement: StepSignature) -> String? { try? maker(of: statement).get().actor }
 
-    private func revokedActor(of record: StepRecord) -> String? {
-        guard !record.taint.actors.isEmpty else { return nil }
-        let denied = denials()
-        return record.taint.actors.first { $0 == StepTaint.otherActors ? denied.count > 0 : denied.isDenied(actor: $0) }
+    package var actor: String? { signer.withLock { $0?.actor } }
+
+    package func revoked(among actors: [String]) -> String? {
+        guard !actors.isEmpty, case let denied = denials(), denied.count > 0 else { return nil }
+        return actors.first { $0 == StepTaint.otherActors || denied.isDenied(actor: $0) }
     }
 
     /// Returns why the record is not a validly signed result of `digest`, or nil if it is. Each refusal is counted, and
@@ -127,7 +130,7 @@ package final class StepVerdicts: StepSigner {
         if let partitions, !partitions.contains(statement.partition) {
             return "it was built for class `\(statement.partition)`"
         }
-        if let actor = revokedActor(of: record) { return "`\(actor)` could influence it, and is revoked" }
+        if let actor = revoked(among: record.taint.actors) { return "`\(actor)` could influence it, and is revoked" }
         let peer: CertifiedPeer
         switch maker(of: statement) {
         case .success(let maker): peer = maker

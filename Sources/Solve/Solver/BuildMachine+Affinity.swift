@@ -4,12 +4,6 @@ import Scheduling
 import Stages
 
 extension BuildMachine {
-    /// A `tmp_dir` on the client keeps its stages there, also when nodes would take them.
-    func capabilities(for work: StageWork, in image: Int) -> Capabilities {
-        work.requiredCapabilities.union(
-            carryover.temporaries.pinnedNode(of: work, in: image) == Self.ownNode ? .client : [])
-    }
-
     /// Warns or fails, after stages were ready and none ran for `waited` nanoseconds.
     mutating func checkPlacement(after waited: Int64) -> [Effect] {
         let problem = waited > Self.capableNodeWaitMax ? placementFailure(isOverdue: waited > Self.workWaitMax) : nil
@@ -33,7 +27,7 @@ extension BuildMachine {
             if waiting.lacksPlatform, let platform = stage.programPlatform {
                 return isOverdue || !platforms.hadWorker(for: platform) ? missing(platform, for: index) : nil
             }
-            let needs = capabilities(for: stage.work, in: index.image)
+            let needs = stage.work.requiredCapabilities
             if !needs.isEmpty {
                 return isOverdue || !seenCapabilities.contains { $0.isSuperset(of: needs) }
                     ? missingPackages(needs, for: index) : nil

@@ -64,9 +64,6 @@ extension BuildMachine {
         let end = outdated.contains(job) ? .stopped : end
         guard drop(job) else { return [] }
         let title = title(of: job.vertex)
-        if let restart = restartImage(after: job, message, end) {
-            return [.report(.stageStopped(title))] + restart + finished(job, .stopped)
-        }
         switch end {
         case .lacksCache(let reports): return lackedCache(job, message, reports)
         case .stopped: return [.report(.stageStopped(title))] + finished(job, .stopped)

@@ -64,7 +64,6 @@ extension BuildMachine {
         }
         var expansion = expansion
         carryover.caches.renewals.prepare(&expansion, of: images[image])
-        carryover.temporaries.disableCache(in: &expansion, of: image, after: images[image].stages)
         places.addLinkedLayers(of: expansion.stages, nodeNames: nodeNames)
         images[image].append(expansion)
         images[image].nameStages()

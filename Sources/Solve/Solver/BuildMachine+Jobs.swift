@@ -92,7 +92,6 @@ extension BuildMachine {
         }
         let next = follower.map { begun($0, isQueued: false) } ?? []
         let stage = images[index.image].stages[index.number]
-        carryover.temporaries.noteRun(of: stage, in: index.image, on: job.node, named: nodeNames[job.node] ?? "")
         images[index.image].states[index.number].result = result
         images[index.image].states[index.number].node = result.isCached ? "" : nodeNames[job.node] ?? ""
         for (stage, vertex) in carryover.caches.noteResult(result, of: job, index, cacheWriters) {

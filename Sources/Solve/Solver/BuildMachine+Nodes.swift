@@ -130,7 +130,7 @@ extension BuildMachine {
     static let capableNodeWaitMax: Int64 = 5_000_000_000
 
     mutating func tick() -> [Effect] {
-        let effects = restartStrandedImages() + schedule(.tick)
+        let effects = schedule(.tick)
         guard phase == .building, let progress = scheduler.progress(of: Self.build), progress.ready > 0,
             progress.assigned == 0
         else {

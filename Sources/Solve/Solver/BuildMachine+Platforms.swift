@@ -31,7 +31,7 @@ extension BuildMachine {
     func missing(_ platform: Platform, for index: StageIndex) -> String {
         let stage = images[index.image].stages[index.number]
         let problem = "\(title(of: index)) runs programs for \(platform), which "
-        let isLocal = carryover.hasFixedNodes || capabilities(for: stage.work, in: index.image).contains(.client)
+        let isLocal = carryover.hasFixedNodes || stage.work.requiredCapabilities.contains(.client)
         guard !isLocal else {
             return problem + "this host can neither run nor emulate: install the package qemu-user-static"
                 + (carryover.hasFixedNodes ? "" : ", and check `work.emulate` in the mesh config")

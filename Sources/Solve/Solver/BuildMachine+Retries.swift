@@ -48,7 +48,6 @@ extension BuildMachine {
     }
 
     private mutating func startOver() -> [Effect] {
-        abandonUnusableTemporaries()
         let nodes = carryover.beginNextRound()
         self = BuildMachine(carryover, nodes: nodes, now: now)
         let missing = request.returnsImages ? "lost results" : "rejected or lost stages"

@@ -113,8 +113,6 @@ extension BuildMachine {
         let vertex = batch.append(work, parents: parents + partners, held: ground(below: index).held)
         carryover.caches.add(index, vertex: vertex, cacheWriters)
         if let benefit = carryover.caches.benefit(of: index, cacheWriters) { batch.setBenefit(benefit, of: vertex) }
-        let abandoned = carryover.temporaries.abandonedNodes(of: index.image)
-        if !abandoned.isEmpty { scheduler.noteFailures(of: vertex, in: Self.build, on: abandoned) }
         images[index.image].underWay += 1
         return vertices.append(.run(index))
     }

@@ -21,7 +21,6 @@ struct Carryover: Sendable {
     var superseded: [StageDigest: Int64] = [:]
     /// Nanoseconds that work of this build took, by `DurationKey`.
     var measured: [String: Int64] = [:]
-    var temporaries = TemporaryHosts()
     /// A new round keeps only its `renewals`.
     var caches: CacheMountPlan
 

@@ -40,7 +40,7 @@ extension Coordinator {
         let layers = made.mapValues(\.result.layer)
         let all = made.sorted { $0.key < $1.key }.map(\.value)
         for stage in all where stage.order.work.isStateful {
-            world.report(.warning("\(stage.order.title) is not verified: it has a tmp_dir or fromPath mount"))
+            world.report(.warning("\(stage.order.title) is not verified: it has a fromPath mount"))
         }
         var open: ArraySlice<BuiltStage> = []
         for stage in all where !stage.order.work.isStateful {

@@ -32,7 +32,6 @@ extension ExecRequest {
         refreshedAt = state.refreshedAt
         taint = StepTaint(below: index, in: machine)
         isFinal = image.isFinalStep(index.number)
-        existingDirectories = machine.carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
         guard !stage.caches.isEmpty else { return }
         layerOrigins = LayerOrigins(below: index, in: machine)
         invocation = machine.request.bakeID.map { BlobDigest(of: Array($0.utf8)) } ?? machine.request.id

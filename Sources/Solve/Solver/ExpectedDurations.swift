@@ -126,11 +126,10 @@ extension BuildMachine {
             && (expected > 0 ? expected : emulated) <= Self.chainedMax
         var work = Scheduler.StageWork(
             slot: .run, expected: expected, bytes: ground(below: index).bytes,
-            place: carryover.temporaries.pinnedNode(of: stage.work, in: index.image).map { .node($0) } ?? .anywhere,
             home: images[index.image].caches.warmest ?? home(of: index),
             chainable: isChained,
             movable: !stage.work.hasSecrets && !stage.work.isStateful && request.introspection == nil,
-            capabilities: capabilities(for: stage.work, in: index.image).rawValue)
+            capabilities: stage.work.requiredCapabilities.rawValue)
         work.platforms = platformBits(of: index)
         work.expectedEmulated = emulated
         if hasOtherNodes { durations.complete(&work, of: runKey(index), stage.work) }

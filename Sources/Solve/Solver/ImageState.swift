@@ -181,16 +181,6 @@ struct ImageState: Sendable {
         return needed.sorted()
     }
 
-    var unpublishedRunsWithTemporaries: [(number: Int, vertex: Scheduler.StageIndex)] {
-        guard phase == .building, !hasFailed else { return [] }
-        return stages.indices.compactMap { number in
-            guard case .made(let vertex?, _) = states[number].fate, states[number].published == nil,
-                !stages[number].work.temporaryDirectories.isEmpty
-            else { return nil }
-            return (number, vertex)
-        }
-    }
-
     /// By stage, the key of a step that has a layer to cache.
     var stepDigests: [StageDigest?] {
         zip(stages, states).map { $0.publicity == .step && $0.work.changesFiles ? $1.digest : nil }

@@ -2,20 +2,8 @@
 // (MeshInternals.md#snapshots).
 package import Digests
 
-/// A write identifies what one step left in a cache mount.
-package struct CacheMountWrite: Hashable, Sendable {
-    /// Random for each run of a step; for a published stage, its image ID.
-    package let id: BlobDigest
-    /// Unix milliseconds. Set when the writer recorded no write.
-    package var untrackedAt: Int64?
-
-    package init(id: BlobDigest, untrackedAt: Int64? = nil) {
-        self.id = id
-        self.untrackedAt = untrackedAt
-    }
-}
-
-/// The summary is what a build learns about a snapshot.
+/// The summary is what a build learns about a snapshot. A write is what one step left in a cache mount. Its name is random
+/// for each run, and for a published stage it is also the image ID.
 package struct SnapshotSummary: Hashable, Sendable {
     /// The names of the write that made the snapshot.
     package var writes: [BlobDigest]
@@ -24,10 +12,10 @@ package struct SnapshotSummary: Hashable, Sendable {
     package var needed: [BlobDigest]
     /// `--no-cache` in a Docker build begins the next one.
     package var generation: Int64
-    /// Unix milliseconds until which steps of a release that recorded no writes may have written its files.
-    package var untrackedUntil: Int64?
     /// Milliseconds that sending it to another node is expected to take.
     package var moveTime: Int64 = 0
+    /// It is in the client's personal partition, so only a step that runs there can get it.
+    package var isPersonal = false
 
     package static let writesMax = 4_096
 
@@ -37,14 +25,9 @@ package struct SnapshotSummary: Hashable, Sendable {
         self.generation = generation
     }
 
-    private func isNamed(by write: CacheMountWrite) -> Bool {
-        if let time = write.untrackedAt, let until = untrackedUntil, time <= until { return true }
-        return writes.contains(write.id)
-    }
-
     /// Whether one of the writes made the snapshot, and its step ran on the others.
-    package func covers(_ wanted: [CacheMountWrite]) -> Bool {
-        wanted.contains(where: isNamed) && wanted.allSatisfy { isNamed(by: $0) || needed.contains($0.id) }
+    package func covers(_ wanted: [BlobDigest]) -> Bool {
+        wanted.contains(where: writes.contains) && wanted.allSatisfy { writes.contains($0) || needed.contains($0) }
     }
 }
 
@@ -52,7 +35,7 @@ package struct SnapshotSummary: Hashable, Sendable {
 package struct CacheMountNeed: Hashable, Sendable {
     /// `MountedCache.id`.
     package let cache: BlobDigest
-    package var writes: [CacheMountWrite]
+    package var writes: [BlobDigest]
     /// Snapshots of earlier generations are not used.
     package var generation: Int64
     /// Names of the nodes to fetch a snapshot from.
@@ -68,7 +51,7 @@ package struct CacheMountNeed: Hashable, Sendable {
     package static let countMax = 1_024
     package static let holdersMax = 4
 
-    package init(cache: BlobDigest, writes: [CacheMountWrite] = [], generation: Int64 = 0) {
+    package init(cache: BlobDigest, writes: [BlobDigest] = [], generation: Int64 = 0) {
         self.cache = cache
         self.writes = writes
         self.generation = generation
@@ -76,8 +59,8 @@ package struct CacheMountNeed: Hashable, Sendable {
 }
 
 /// A step did not run because its node has no snapshot with what it needs, and could fetch none.
-package struct CacheMountUnavailable: Error, CustomStringConvertible {
-    package static let unconfirmed = Self("an earlier step may have skipped a change to a file of its cache mount")
+package struct CacheMountUnavailable: Error, Equatable, CustomStringConvertible {
+    package static let unconfirmed = Self("an earlier step may have skipped its change to a file that was put back")
 
     package let description: String
 

@@ -53,4 +53,16 @@ package struct CacheMountReport: Hashable, Sendable {
         self.warmth = warmth
         self.items = items
     }
+
+    /// Adds the same host's answer for another partition. The warmth that the report already has stays.
+    package mutating func add(_ other: CacheMountReport) {
+        warmth.merge(other.warmth) { own, _ in own }
+        for item in other.items {
+            let own = items.firstIndex { $0.cache == item.cache }.map { items.remove(at: $0) }
+            items.append(
+                Item(
+                    cache: item.cache, generation: max(own?.generation ?? 0, item.generation),
+                    snapshots: (own?.snapshots ?? []) + item.snapshots))
+        }
+    }
 }

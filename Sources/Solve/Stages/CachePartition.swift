@@ -6,7 +6,7 @@
 /// | Name | Holds |
 /// |---|---|
 /// | `CLASS` | what the clients without a login share |
-/// | `CLASS/~CLIENT` | the steps of one such client that a secret has touched |
+/// | `CLASS/~CLIENT` | the steps of one such client that a secret has touched, and their cache mounts |
 /// | `CLASS/REPOSITORY` | the results of a repository's protected refs |
 /// | `CLASS/REPOSITORY.REF` | the results of one review |
 /// | `CLASS/*` | the steps that protected refs share with all repositories |

@@ -26,20 +26,15 @@ extension StageWork {
         return host.union(commands.language == .bash ? .bash : .ansible)
     }
 
-    /// The ids of its `tmp_dir` mounts.
-    package var temporaryDirectories: [String] {
-        mounts.compactMap { if case .temporary(let id, _) = $0 { id } else { nil } }
-    }
-
-    /// It reads and changes a `tmp_dir` or a `fromPath`, so a second run would not start from the same files.
-    package var isStateful: Bool { !temporaryDirectories.isEmpty || mounts.contains(where: \.isHostPath) }
+    /// It reads and changes a `fromPath`, so a second run would not start from the same files.
+    package var isStateful: Bool { mounts.contains(where: \.isHostPath) }
 
     /// Such a step never runs on two nodes at once.
     package var hasSecrets: Bool {
         mounts.contains { mount in
             switch mount {
             case .secret: true
-            case .bind, .cache, .tmpfs, .temporary, .hostPath, .ssh: false
+            case .bind, .cache, .tmpfs, .hostPath, .ssh: false
             }
         }
     }

@@ -36,7 +36,7 @@ extension StageWork {
             switch mount {
             case .bind(let from, let source, _, _): from.key(of: [PathText.relative(source)])
             case .cache(_, let from, let source, _, _, _, _, _, _): from?.key(of: [PathText.relative(source)])
-            case .tmpfs, .secret, .temporary, .hostPath, .ssh: nil
+            case .tmpfs, .secret, .hostPath, .ssh: nil
             }
         }
     }

@@ -31,8 +31,6 @@ package struct ExecRequest: Sendable {
     package var hasCacheImports = false
     /// The nodes' remote cache has failed this build, which does not wait for it on a second node.
     package var skipsRemoteCache = false
-    /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
-    package var existingDirectories: [String] = []
     /// One for each of its caches.
     package var cacheNeeds: [CacheMountNeed] = []
     /// Stands for the writes to its caches in its content key: equal layers below it do not mean equal files there.

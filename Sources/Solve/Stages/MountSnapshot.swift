@@ -36,6 +36,25 @@ package struct MountSnapshot: Hashable, Sendable {
         }
     }
 
+    /// The actors are the certificates that could influence its files. Each list is bounded like `StepTaint.actors`.
+    package struct Actors: Hashable, Sendable {
+        /// Jobs that log in are left out: revoking one ends its whole scope.
+        package private(set) var clients: [String] = []
+        package private(set) var nodes: [String] = []
+
+        package init(clients: [String] = [], nodes: [String] = []) {
+            self.clients = clients
+            self.nodes = nodes
+        }
+
+        package var all: [String] { clients + nodes }
+
+        package mutating func formUnion(_ other: Actors) {
+            clients = StepTaint(actors: clients + other.clients).actors
+            nodes = StepTaint(actors: nodes + other.nodes).actors
+        }
+    }
+
     /// The expected speed of a move, as measured by `benchmarks/peers/cache_mounts.py move`.
     private static let bytesPerMillisecond: Int64 = 100_000
     private static let filesPerMillisecond: Int64 = 10
@@ -61,6 +80,7 @@ package struct MountSnapshot: Hashable, Sendable {
     package var newest: Int64?
     /// The paths of files that were put back, and that no step has opened or changed since.
     package var unconfirmed: Set<[UInt8]> = []
+    package var actors = Actors()
     /// A secret has touched one of the steps that wrote to it, so no review may start from it.
     package var hasSecrets = false
     /// Each stands for a set of remote caches that all of those steps exported to.
@@ -89,6 +109,7 @@ package struct MountSnapshot: Hashable, Sendable {
         layers = parent.layers
         newest = parent.newest
         unconfirmed = parent.unconfirmed
+        actors = parent.actors
         hasSecrets = parent.hasSecrets
         audiences = parent.audiences
     }
@@ -98,6 +119,7 @@ package struct MountSnapshot: Hashable, Sendable {
         parents.insert(other.id, at: 0)
         newest = [newest, other.newest].compactMap(\.self).max()
         unconfirmed.formUnion(other.unconfirmed)
+        actors.formUnion(other.actors)
         hasSecrets = hasSecrets || other.hasSecrets
         audiences.formIntersection(other.audiences)
     }

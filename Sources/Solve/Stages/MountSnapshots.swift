@@ -9,7 +9,7 @@ package struct MountSnapshots: Hashable, Sendable {
     private static let countMax = 1_024
     /// A running build may still come back to a snapshot that was used more recently.
     private static let idleTimeMin: Int64 = 600_000
-    /// A snapshot of an earlier release may have thousands of names.
+    /// A snapshot gets one more name for each image that is published with it.
     private static let inheritedNamesMax = 16
 
     /// The newest that this host has heard of.
@@ -81,8 +81,8 @@ package struct MountSnapshots: Hashable, Sendable {
     }
 
     /// Returns the writes of a need, with the other names that this host knows for them.
-    package func names(of writes: [CacheMountWrite]) -> [BlobDigest] {
-        let ids = Set(writes.map(\.id))
+    package func names(of writes: [BlobDigest]) -> [BlobDigest] {
+        let ids = Set(writes)
         let named = all.map(\.summary.writes).filter { $0.contains(where: ids.contains) }
         return ids.union(named.flatMap { $0.suffix(Self.inheritedNamesMax) }).sorted()
     }
@@ -90,7 +90,7 @@ package struct MountSnapshots: Hashable, Sendable {
     // MARK: Queries
 
     /// Takes what the query tells, and answers it.
-    package mutating func answer(_ query: CacheMountQuery.Item) -> CacheMountReport.Item {
+    package mutating func answer(_ query: CacheMountQuery.Item, isPersonal: Bool = false) -> CacheMountReport.Item {
         generation = max(generation, query.generation)
         if let alias = query.alias { add(alias, for: query.writes) }
         let asked = Set(query.writes)
@@ -99,7 +99,8 @@ package struct MountSnapshots: Hashable, Sendable {
             summary.writes.removeAll { !asked.contains($0) }
             summary.needed.removeAll { !asked.contains($0) }
             summary.moveTime = snapshot.moveTime
-            return summary.writes.isEmpty && summary.untrackedUntil == nil ? nil : summary
+            summary.isPersonal = isPersonal
+            return summary.writes.isEmpty ? nil : summary
         }
         return CacheMountReport.Item(cache: query.cache, generation: generation, snapshots: summaries)
     }
@@ -107,7 +108,7 @@ package struct MountSnapshots: Hashable, Sendable {
     private mutating func add(_ alias: BlobDigest, for writes: [BlobDigest]) {
         for index in all.indices where !writes.isEmpty {
             let summary = all[index].summary
-            if summary.covers(writes.map { CacheMountWrite(id: $0) }) {
+            if summary.covers(writes) {
                 all[index].summary.writes = summary.writes.filter { $0 != alias } + [alias]
             } else if writes.allSatisfy(summary.needed.contains), !summary.needed.contains(alias) {
                 all[index].summary.needed.append(alias)

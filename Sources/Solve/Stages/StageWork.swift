@@ -150,6 +150,8 @@ package enum CacheMountSharing: String, Sendable {
     case shared
     case `private`
     case locked
+    /// Stapel's `tmp_dir`: a step finds only what its writers left, and no remote cache gets that.
+    case temporary
 }
 
 package enum RunMount: Sendable {
@@ -162,8 +164,6 @@ package enum RunMount: Sendable {
     /// `target` nil: only the environment variable is wanted.
     case secret(
         id: String, target: String?, environment: String?, required: Bool, mode: UInt32, uid: UInt32, gid: UInt32)
-    /// `tmp_dir`: a directory that the stages of one image share. `id` is unique per build, image and mount point.
-    case temporary(id: String, target: String)
     /// `fromPath`: an absolute path of the client. `build` is unique per build, so no other build has the step's key.
     case hostPath(path: String, target: String, build: String)
     /// The socket of the client's SSH agent. `agent` is a secret of that client, so no other one has the step's key.

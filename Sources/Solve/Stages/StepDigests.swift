@@ -122,7 +122,7 @@ extension StageWork {
             switch mount {
             case .bind(let from, _, _, _): add(from)
             case .cache(_, let from, _, _, _, _, _, _, _): add(from)
-            case .tmpfs, .secret, .temporary, .hostPath, .ssh: break
+            case .tmpfs, .secret, .hostPath, .ssh: break
             }
         }
         return stages

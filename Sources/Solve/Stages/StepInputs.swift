@@ -72,7 +72,8 @@ struct StepInputs {
                 + (try content(of: from, [PathText.relative(source)]))
         case .cache(let id, let from, let source, let target, _, let readOnly, let mode, let uid, let gid):
             let numbers = [mode, uid, gid].map { $0.map { String($0) } ?? "" }
-            return [.measured("mount", ["cache", target, source, id, readOnly ? "ro" : "rw"] + numbers)]
+            // Releases up to 0.4.0 hashed "cache", and could give the step stale or half-written files.
+            return [.measured("mount", ["snapshot", target, source, id, readOnly ? "ro" : "rw"] + numbers)]
                 + (try from.map { try content(of: $0, [PathText.relative(source)]) } ?? [])
         case .tmpfs(let target, let byteCount, let readOnly):
             let size = byteCount.map { String($0) } ?? ""
@@ -81,7 +82,6 @@ struct StepInputs {
             let numbers = [mode, uid, gid].map { String($0) }
             let words = [id, target ?? "", environment ?? "", required ? "required" : ""]
             return [.measured("mount", ["secret"] + words + numbers)]
-        case .temporary(let id, let target): return [.measured("mount", "temporary", target, id)]
         case .hostPath(let path, let target, let build): return [.measured("mount", "host", target, path, build)]
         case .ssh(let agent, let target, let mode, let uid, let gid):
             // `explain` prints inputs, and whoever knows the id can ask a node for the step's result.

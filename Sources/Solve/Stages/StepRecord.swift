@@ -20,7 +20,7 @@ package struct StepRecord: Hashable, Sendable {
     package var createdAt: Int64?
     /// The keys that the result was built or found under, beginning with the request's own. There may be none.
     package var keys: [StageDigest] = []
-    /// `CacheMountWrite.id` of the run. Nil if it wrote to no cache mount, or that was not tracked.
+    /// The name of the run's write, as in `SnapshotSummary.writes`. Nil if it wrote to no cache mount, or that was not tracked.
     package var cacheWrite: BlobDigest?
     /// Only nodes record it. Without it the result stays in its partition.
     package var taint = StepTaint()

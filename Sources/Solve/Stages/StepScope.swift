@@ -52,10 +52,6 @@ package struct StepScope: Hashable, Sendable {
     /// All partitions that the build reads, the best first.
     package var partitions: [String] { own + trusted + protected + shared }
 
-    /// The partition of the build's cache mounts and `tmp_dir` mounts. A step with a secret must find in them what the
-    /// steps below it wrote.
-    package var mountPartition: String { common ?? partition }
-
     /// Whether the build may use a record that was built for `producer`.
     package func permits(_ record: StepRecord, of producer: String) -> Bool {
         guard !wouldLeak(record) else { return false }

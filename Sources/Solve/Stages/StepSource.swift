@@ -47,6 +47,15 @@ package struct StepCandidate: Hashable, Sendable {
         self.place = place
         isReused = scope != .owner && record.statement.map { !scope.own.contains($0.partition) } == true
     }
+
+    /// Stands for a refresh of which the store knows only the time.
+    package init(refreshAt time: Int64, as key: StageDigest, isReused: Bool) {
+        self.key = key
+        self.isReused = isReused
+        record = StepRecord(layer: nil, on: .anything, refreshedAt: time)
+        place = .store
+        isAvailable = false
+    }
 }
 
 /// A listing joins the answers of several sources to one lookup. Their order is that of the sources, whichever answered

@@ -67,7 +67,7 @@ extension RunMount {
         switch self {
         case .bind, .tmpfs: .buildClass
         case .secret(let id, _, _, _, _, _, _): id.hasSuffix(Self.absentSecretSuffix) ? .buildClass : .scope
-        case .cache, .temporary: .repository
+        case .cache: .repository
         case .ssh, .hostPath: .scope
         }
     }

@@ -11,7 +11,7 @@ struct CacheFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Save steps to type=registry,ref=REPO:TAG or type=local,dest=DIR. With mode=max, also those of other "
-                + "Dockerfile stages, and cache mounts; may be repeated.", valueName: "cache"))
+                + "Dockerfile stages; with mounts=true, cache mounts; may be repeated.", valueName: "cache"))
     var cacheTo: [String] = []
 
     var options: RemoteCacheOptions { get throws { try RemoteCacheOptions(from: cacheFrom, to: cacheTo) } }

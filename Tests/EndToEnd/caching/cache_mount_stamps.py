@@ -54,7 +54,7 @@ def test_a_later_step_that_uses_the_file_has_the_skipping_one_run_again(world):
     for number, steps in enumerate([later(COPY_OUT), later('touch other') + later(COPY_OUT),
                                     f'{RUN},ro cd /kept && {COPY_OUT}\n', later(f'grep patched dir/file && {COPY_OUT}')]):
         for run in jobs(builder, stamped(PATCH) + steps, 3, f'--build-arg=BUILDKIT_CACHE_MOUNT_NS={number}'):
-            assert RERUN in run.errors and not ran(run), (steps, run)
+            assert 'may have skipped its change' in run.all and RERUN in run.errors and not ran(run), (steps, run)
 
 
 def test_a_file_that_nobody_opens_costs_no_second_run_until_it_is_used(world):

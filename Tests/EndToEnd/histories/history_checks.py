@@ -81,6 +81,7 @@ def count_shortcuts(play, job):
         'restored objects': job.run.all.count('cache mount /objects: restored'),
         'restored passed files': len(re.findall(r'cache mount /(passed|linked): restored', job.run.all)),
         'files put back': job.run.all.count('of its writers put back'),
+        'unconfirmed files': job.run.all.count('has not changed it again'),
         'merged mounts': job.run.all.count('overlapping run'),
         'missing snapshots': job.run.all.count('no host has the files that earlier steps left'),
         'files with attributes': sum(bool(entry.attributes) for entry in entries),

@@ -38,6 +38,7 @@ MAKE = ('cd {0} && rules=$(sha256sum deps.txt) && for f in $(find . -type f ! -p
         '{{ part=$(busybox mktemp -p /objects) && echo $(sha256sum $f) $rules > $part && mv $part $o; }}; cat $o; done > {1}')
 LISTED = '-a $o -nt deps.txt'
 PASSED, LINKED = '--mount=type=cache,target=/passed', '--mount=type=cache,target=/linked'
+STAMPED = '--mount=type=cache,id=stamped-IMAGE,target=/stamped'
 # The step `inherit` reads what `lib` has written. That is in a mount only where one build makes both images, and there
 # LINKED_ARGUMENTS are set. Other builds, the clean ones of bake among them, read the same bytes from a layer.
 BEQUEATH = f'RUN {LINKED} cp /out/lib /linked/lib'
@@ -70,6 +71,10 @@ STEPS = {
     # The reader changes its writer's file, which must be put back for its next run. It succeeds without that file too.
     'pass': (f'RUN {PASSED} --mount=source=src,target=/in list /in > /passed/IMAGE\n'
              f'COPY config deps.txt /opt/pass/\nRUN {PASSED} list /opt/pass >> /passed/IMAGE && cp /passed/IMAGE /out/passed'),
+    # The second step changes its writer's file only while its stamp is missing, and the third one reads that file.
+    'stamp': (f'RUN {STAMPED} [ -e /stamped/IMAGE ] || echo original > /stamped/IMAGE\nCOPY config /opt/stamp/\n'
+              f'RUN {STAMPED} [ -e /stamped/IMAGE.done ] || echo patched | busybox tee /stamped/IMAGE > /stamped/IMAGE.done\n'
+              f'RUN {STAMPED} cp /stamped/IMAGE /out/stamped'),
     'inherit': 'COPY --from=heir /inherited /out/',
     'copy_stage': 'COPY --from=build /app/out /app/file /opt/built/',
     'copy_large_stage': 'COPY --from=sources /src /opt/staged/',
@@ -149,9 +154,10 @@ def generated_files(recipes, base):
 
     site = stapel(STAPEL_IMAGE, base, **{
         'git': [{'add': '/site', 'to': '/srv', 'stageDependencies': {'install': ['deps.txt'], 'setup': ['config']}}],
-        'mount': [{'from': 'build_dir', 'to': '/cache'}],
+        'mount': [{'from': 'build_dir', 'to': '/cache'}, {'from': 'tmp_dir', 'to': '/scratch'}],
         'import': [{'image': 'lib', 'add': '/opt/lib', 'to': '/opt/imported', 'before': 'setup'}],
-        'shell': {'install': DOWNLOAD.format('/srv/deps.txt'), 'setup': 'list /opt /out /srv/config > /seen'}})
+        'shell': {'install': [DOWNLOAD.format('/srv/deps.txt'), 'cat /srv/deps.txt >> /scratch/deps'],
+                  'setup': ['cat /srv/config >> /scratch/deps', 'list /opt /out /srv/config /scratch/deps > /seen']}})
     return {'werf.yaml': werf(*(described(name, recipe) for name, recipe in recipes.items()), site).encode(),
             'werf-giterminism.yaml': allowing(stapel={'mount': {'allowBuildDir': True}}).encode(),
             **{f'{IMAGES[name].context}/bundle.tar': bundle() for name in SERVICES}}

@@ -46,12 +46,6 @@ def allowed_marks(login):
     return {f'secret-of-{login}', *(f'file-of-{name}' for name in [login, *others])}
 
 
-def dockerfile(hosts, login):
-    """Colleagues share their cache mounts, so they write no secret to one."""
-    text = PROBE.format(base=hosts.base)
-    return text.replace('cat /out/secret >>', 'true >>') if login in COLLEAGUES else text
-
-
 def kept_store(hosts, login):
     """All jobs have one runner, and each colleague has a host."""
     return hosts.store(login if login in COLLEAGUES else 'probe-runner')
@@ -71,7 +65,7 @@ def check_werf(hosts, login):
 
 def start_probe(hosts, login, way, number, is_kept):
     world, out = hosts.world, hosts.unique('probe-out')
-    context = Directory(hosts.unique('probe'), {'Dockerfile': dockerfile(hosts, login), 'mark': f'file-of-{login}\n'})
+    context = Directory(hosts.unique('probe'), {'Dockerfile': PROBE.format(base=hosts.base), 'mark': f'file-of-{login}\n'})
     words = ['build', '--secret=id=key,env=KEY', f'--build-arg=ROUND={number}', '--network=none', f'--output={out}', '.']
     if way == 'docker':
         store, variables = kept_store(hosts, login) if is_kept else hosts.unique('probe-store'), hosts.login_variables(login)

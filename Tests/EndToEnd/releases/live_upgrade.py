@@ -13,8 +13,6 @@ from support.programs import attempt
 from tiers import very_long
 from world import busybox, image, werf
 
-MOUNT = '--mount=type=cache,target=/cache'
-
 
 class Upgrade:
     """Three voters of the last release, and a project with an image for each of them."""
@@ -33,11 +31,9 @@ class Upgrade:
         self.write_steps('')
 
     def write_steps(self, more):
-        """The first step of each image writes the same random bytes into its layer and into a cache mount of its own."""
-        def dockerfile(name):
-            steps = f'RUN {MOUNT} cat /proc/sys/kernel/random/uuid >/stamp && cp /stamp /cache/\n{more}'
-            return f'FROM {self.base}\nENV NAME={name}\n' + steps.replace(MOUNT, f'{MOUNT},id={name}')
-        self.project.write({f'Dockerfile.{name}': dockerfile(name) for name in self.mesh.nodes})
+        """The first step of each image writes random bytes."""
+        steps = f'RUN cat /proc/sys/kernel/random/uuid >/stamp\n{more}'
+        self.project.write({f'Dockerfile.{name}': f'FROM {self.base}\nENV NAME={name}\n{steps}' for name in self.mesh.nodes})
         self.project.commit()
 
     def flags(self, via, repo='shop'):
@@ -119,7 +115,7 @@ def test_three_voters_lose_nothing_and_refuse_other_versions_meanwhile(world):
     released.assert_publications(mesh, records)
     assert tags(run := upgrade.build(new)) == published and not builders(run), run
 
-    # A new repo has no stage, so the first steps and their mounts come from the nodes' stores.
-    upgrade.write_steps(f'RUN {MOUNT} cp /cache/stamp /seen\n')
+    # A new repo has no stage, so the first steps come from the nodes' stores.
+    upgrade.write_steps('RUN cp /stamp /seen\n')
     assert sum(builders(run := upgrade.build(new, repo='afterwards')).values()) == 3, run
     assert upgrade.contents(run, 'stamp', 'afterwards') == upgrade.contents(run, 'seen', 'afterwards') == stamps, run

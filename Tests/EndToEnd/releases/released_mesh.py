@@ -25,14 +25,11 @@ def an_upgraded_mesh_keeps_its_ledger_policy_records_and_scoped_caches(world, re
         assert f'of class {name}' in (run := released.log_in(world, hosts.job(tenant)['env'])).errors, run
 
     images = recorded['images']
-    assert (found := pushed(world, context, hosts.images, *BUILD_FLAGS, **hosts.job(SHOP))) == images['shop'], found
-    assert json.loads(hosts.answer('builds', '--json'))[0]['built'] == 0, 'a step ran again'
     # A review gets a copy of its repository's mounts. Another repository gets neither the mounts nor the step that wrote them.
     for tenant in FIX, SHOP:
         assert_mounts_are_kept(world, context, hosts.images, images[tenant.project], *BUILD_FLAGS, **hosts.job(tenant))
-    # This repository built on shared steps, which may have been a review's. Its RUN runs again, and fails on finding its files.
-    world.fails(context, 'docker', 'build', *BUILD_FLAGS, '.', says=['/cache: warm', '/named: warm', 'stamped'],
-                **hosts.job(CART))
+    for tenant in SHOP, CART:
+        released.assert_mount_step_is_no_hit(world, context, *BUILD_FLAGS, **hosts.job(tenant))
     stranger = pushed(world, context, hosts.images, *BUILD_FLAGS, **hosts.job(Tenant('blog', 22)))
     assert stranger['stamp'] not in {image['stamp'] for image in images.values()}, stranger
 

@@ -63,12 +63,11 @@ def test_a_killed_migration_of_delta_layers_is_resumed(world):
         assert (found := pushed(world, context, registry)) == recorded, found
 
 
-def test_a_killed_migration_keeps_the_digests_and_cache_mounts_of_docker_builds(world):
+def test_a_killed_migration_keeps_the_steps_and_cache_mounts_of_docker_builds(world):
     registry = world.registry()
     for commit in ('917a0f25', 'fc9609ff'):
         recorded = Release(commit).expected('docker')
         for context in killed_migrations(world, commit, 'docker.tar.gz', 'service'):
-            assert (found := pushed(world, context, registry)) == recorded, found
             assert_mounts_are_kept(world, context, registry, recorded)
 
 

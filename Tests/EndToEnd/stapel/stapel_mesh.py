@@ -18,14 +18,11 @@ from support.stapel_world import (
     sha,
     stapel,
     tag,
-    temporary_directories,
 )
 from tiers import long, slow
 from world import finish, image, need, werf
 
 SECRET = 'a-long-token'
-# A node keeps the directories of a disconnected client for 30 s.
-EXPIRY_SECONDS_MAX = 120
 
 
 def start_without_bash(world, node):
@@ -108,20 +105,6 @@ def test_without_bash_on_any_node_the_client_builds_or_names_the_package(world):
     edit(ours, relay('other', base))
     hide_bash(world)
     world.fails(ours, 'build', *repo, *mesh.flags(), says=['other/install', 'bash-static'])
-
-
-@long
-def test_a_node_removes_tmp_dirs_when_their_clients_are_gone(world):
-    mesh = Mesh(world, 'a')
-    _, base, repo = served(mesh)
-    ours = world.project({'werf.yaml': werf(relay('done', base), relay('killed', base, setup='sleep 1000'))})
-    mesh.build(ours, 'done', *repo)
-    process = mesh.start_build(ours, 'killed', *repo)
-    wait_until(lambda: 'killed/setup' in mesh['a'].titles(), 'setup has begun', 60)
-    assert temporary_directories(mesh['a'].store)
-    process.kill()
-    finish(process)
-    wait_until(lambda: not temporary_directories(mesh['a'].store), 'the directories are removed', EXPIRY_SECONDS_MAX)
 
 
 def test_a_plan_without_any_node_does_not_call_the_nodes_too_old_for_ssh(world):

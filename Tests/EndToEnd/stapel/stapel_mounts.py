@@ -4,8 +4,9 @@ import pathlib
 import tarfile
 
 from images import HandMade, entry, files, folder, link, shell_layer, tar
-from services import wait_until
+from support.cache_mount_world import RERUN
 from support.doctor_runs import doctor
+from support.remote_cache_world import RegistryCache
 from support.stapel_world import (
     KEPT,
     KERNEL_DIRECTORIES,
@@ -18,14 +19,13 @@ from support.stapel_world import (
     stapel,
     started,
     tag,
-    temporary_directories,
 )
 from tiers import quick
 from world import busybox, finish, image, werf
 
 
 @quick
-def test_tmp_dir_lives_for_one_build_of_one_image(world):
+def test_tmp_dir_has_only_what_the_earlier_stages_of_its_image_left(world):
     registry = world.registry()
     old = tar([folder('scratch', 0o750), folder('scratch/old'), entry('scratch/old/file'), link('short', '/scratch')])
     base = HandMade([shell_layer(busybox()), old]).push(registry, 'base', '1')
@@ -38,17 +38,18 @@ def test_tmp_dir_lives_for_one_build_of_one_image(world):
 
     ours = world.project({'werf.yaml': werf(*images('1'))})
     run = world.build(ours, repo, '--verify')
-    assert 'app/setup is not verified' in run.all, run
+    assert 'not verified' not in run.all, run
     for name in 'app', 'web':
         found = files(registry, 'shop', tag(run, name))
         assert found['seen'][-1] == sha(f'{name} second 1777\n'), found
         assert found['scratch'][:2] == (tarfile.DIRTYPE, 0o750), found['scratch']
         assert [path for path in found if path.startswith(('scratch/', 'new'))] == ['new', 'new/other'], found
-    assert not temporary_directories(world.store)
 
-    edit(ours, *images('2'))
-    run = world.build(ours, repo)
-    assert rebuilt(run) == ['setup'] and files(registry, 'shop', tag(run))['seen'][-1] == sha('1777\n'), run
+    # Only a host that lacks the files runs `install` again.
+    for version, store, stages in ('2', world.store, ['setup']), ('3', world.path('empty'), ['install', 'setup']):
+        edit(ours, *images(version))
+        run = world.build(ours, repo, store=store)
+        assert rebuilt(run) == stages and files(registry, 'shop', tag(run))['seen'][-1] == sha('app second 1777\n'), run
 
 
 def test_mount_points_and_their_parents_stay(world):
@@ -63,18 +64,26 @@ def test_mount_points_and_their_parents_stay(world):
     assert found['opt/settings'][1:] == (0o644, 0, 0, sha(''))
 
 
-def test_tmp_dir_of_a_killed_build_is_removed_by_the_next(world):
-    _, base, repo = started(world)
-    ours = world.project({'werf.yaml': werf(
-        stapel('app', base, mount=[TEMPORARY], shell={'install': ['touch /scratch/begun', 'sleep 1000']}))})
-    process = world.start(ours, 'build', repo)
-    wait_until(lambda: [path for path in temporary_directories(world.store) if os.listdir(path)], 'the stage has begun', 60)
-    process.kill()
-    finish(process)
-    assert temporary_directories(world.store)
-    edit(ours, stapel('app', base, shell={'install': 'true'}))
-    world.build(ours, repo)
-    assert not temporary_directories(world.store)
+def test_tmp_dir_reaches_no_later_build_no_derived_image_and_no_remote_cache(world):
+    registry, base, repo = started(world)
+    cache = RegistryCache(world.registry())
+
+    def images(version):
+        shell = {'install': 'ls /scratch > /before; echo the-$(echo token) > /scratch/install', 'setupCacheVersion': version,
+                 'setup': 'ls /scratch > /seen; touch /scratch/setup'}
+        derived = 'image: derived\nfromImage: app\nshell: {install: ls /scratch > /inherited}'
+        return [stapel(name, base, mount=[TEMPORARY], shell=shell | {'setup': f'{shell["setup"]} # {name}'})
+                for name in ('app', 'twin')] + [derived]
+
+    ours = world.project({'werf.yaml': ''})
+    for version, flags in ('1', []), ('2', []), ('3', ['--no-cache']):
+        edit(ours, *images(version))
+        run = world.build(ours, repo, *cache.both, *flags)
+        for name in 'twin', 'derived':
+            found = files(registry, 'shop', tag(run, name))
+            assert (found['before'][-1], found['seen'][-1]) == (sha(''), sha('install\n')), (name, run)
+        assert found['inherited'][-1] == sha('') and RERUN not in run.errors, run
+    assert not cache.holding(b'the-token')
 
 
 def test_build_dir_is_kept_for_the_images_of_a_project(world):

@@ -330,14 +330,21 @@ def pushed(world, context, registry, *flags, **options):
             'stamp': ImageReader([]).from_registry(registry, 'app', '1')['/stamp'].data.hex()}
 
 
+def assert_mount_step_is_no_hit(world, context, *flags, **options):
+    """A release may have built it wrongly. It runs again on the stored mounts, and fails on finding its own link there."""
+    world.fails(context, 'docker', 'build', *flags, '.', says=['/cache: warm', '/named: warm', 'stamped'], **options)
+
+
 def assert_mounts_are_kept(world, context, registry, recorded, *flags, **options):
-    """Builds one more step on the stored ones. The stored RUN wrote its random bytes into both cache mounts."""
+    """Replaces the stored RUN, which wrote its random bytes into both cache mounts. The steps below it are cache hits."""
     stored = Path(context.folder, 'Dockerfile').read_text()
     step = f'RUN {MOUNTS} ["/busybox", "cp", "-a", "/cache", "/named", "/data/"]'
-    context.write({'busybox': busybox(), 'Dockerfile': f'{stored}COPY --chmod=755 busybox /\n{step}\n'})
-    found = pushed(world, context, registry, *flags, **options)
+    below_run = stored.partition(f'RUN {MOUNTS}')[0]
+    context.write({'busybox': busybox(), 'Dockerfile': f'{below_run}COPY --chmod=755 busybox /\n{step}\n'})
+    run = world.weft(context, 'docker', 'build', '--push', '-t', f'{registry.host}/app:1', *flags, '.', **options)
     context.write({'Dockerfile': stored})
-    assert found['layers'][:-2] == recorded['layers'], found
+    assert registry.config('app', '1')['rootfs']['diff_ids'][:-2] == recorded['layers'][:-1], run
+    assert not re.search(r'^\[[^]]+\]  COPY (--from|data)', run.all, re.MULTILINE), run
     image, stamp = ImageReader([]).from_registry(registry, 'app', '1'), bytes.fromhex(recorded['stamp'])
     # Path → mode, owner, group and data.
     wanted = {'cache': ('0o755', 0, 0, b''), 'cache/stamp': ('0o640', 0, 0, stamp), 'cache/link': ('0o777', 0, 0, b'stamp'),

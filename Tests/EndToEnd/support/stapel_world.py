@@ -106,10 +106,6 @@ def hosts(run, name, stages=('install', 'setup')):
 MOUNTS_ALLOWED = allowing(stapel={'mount': {'allowBuildDir': True, 'allowFromPaths': ['**']}})
 
 
-def temporary_directories(store):
-    return glob.glob(f'{store}/run/*/tmp_dir-*')
-
-
 def hide_bash(world):
     """Until `umount` of the path that is returned."""
     path = os.path.realpath(need('bash-static'))

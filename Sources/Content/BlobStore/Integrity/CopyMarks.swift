@@ -18,8 +18,6 @@ package struct CopyMarks: Sendable {
         released = folder.path.appending(copy + Self.suffixes[1])
     }
 
-    package var exist: Bool { Disk.status(unsynced) != nil || Disk.status(released) != nil }
-
     /// Whether the host went down before the last writes were synced, or another program has changed a file. A copy of
     /// the whole store has new ctimes, which the mark's own shows.
     package var showDamage: Bool {

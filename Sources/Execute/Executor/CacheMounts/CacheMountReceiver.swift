@@ -28,6 +28,9 @@ package final class CacheMountReceiver {
         audience: BlobDigest? = nil
     ) async throws {
         guard request.accepts(header.snapshot) else { throw CacheMountUnavailable("it offered another snapshot") }
+        guard !caches.records.isRevoked(header.snapshot) else {
+            throw CacheMountUnavailable("a revoked client or node has written to its snapshot")
+        }
         let listing = try TreeListing(encoded: listing)
         let store = try await SnapshotStore(for: request, caches.records)
         var snapshot = try store.arrival(of: header)

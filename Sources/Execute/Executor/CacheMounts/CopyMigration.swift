@@ -35,12 +35,7 @@ struct CopyMigration {
                 folder.contains(name),
                 !recorded.contains(where: { $0.number == number && $0.snapshot.directory == directory })
             else { continue }
-            var snapshot = MountSnapshot(id: .random(), directory: directory, generation: 0)
-            // A directory with marks has lost its record, and no step may count on its writes.
-            if !CopyMarks(of: name, in: folder).exist {
-                snapshot.summary.untrackedUntil = FileTime.present.unixMilliseconds
-            }
-            found.append((number, snapshot))
+            found.append((number, MountSnapshot(id: .random(), directory: directory, generation: 0)))
         }
         for (number, snapshot) in found.sorted(by: { $0.snapshot.usedAt < $1.snapshot.usedAt }) {
             guard let layer = try move(number, of: snapshot.directory) else { continue }
@@ -58,9 +53,7 @@ struct CopyMigration {
         var reader = ByteReader(bytes[...], varints: .canonical)
         _ = try CacheMountKey(from: &reader)
         generation = try reader.signed()
-        var copies = try reader.list { try StoredCopy(from: &$0) }
-        for index in copies.indices { try copies[index].readLog(reader.bytes()) }
-        return copies
+        return try reader.list { try StoredCopy(from: &$0) }
     }
 
     /// Nil for a copy that is gone, damaged, or in use by an earlier release.

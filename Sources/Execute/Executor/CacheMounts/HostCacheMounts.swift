@@ -31,7 +31,7 @@ package struct CacheMountRequest: Hashable, Sendable {
     /// Asks for exactly this snapshot.
     init(for snapshot: MountSnapshot, of key: CacheMountKey) {
         let need = CacheMountNeed(
-            cache: key.cache, writes: [CacheMountWrite(id: snapshot.id)], generation: snapshot.summary.generation)
+            cache: key.cache, writes: [snapshot.id], generation: snapshot.summary.generation)
         self.init(partition: key.partition, directory: snapshot.directory, need: need)
     }
 
@@ -46,7 +46,7 @@ package struct CacheMountRequest: Hashable, Sendable {
     func accepts(_ snapshot: MountSnapshot) -> Bool {
         snapshot.summary.generation >= need.generation
             && (step == nil
-                ? snapshot.summary.covers(need.writes) : need.writes.allSatisfy { snapshot.continues($0.id) })
+                ? snapshot.summary.covers(need.writes) : need.writes.allSatisfy { snapshot.continues($0) })
     }
 }
 
@@ -61,8 +61,12 @@ package final class HostCacheMounts: Sendable {
     /// Steps that need the same cache fetch it one after the other: the second often finds it there.
     private let fetches = SingleFlight<CacheMountKey>()
 
-    package init(store: Store, peers: (any CacheMountPeers)? = nil) {
-        records = SnapshotRecords(store: store)
+    /// Only a node has `peers`, a `witness` and `refreshes`.
+    package init(
+        store: Store, peers: (any CacheMountPeers)? = nil, witness: (any StepSigner)? = nil,
+        refreshes: RefreshLog? = nil
+    ) {
+        records = SnapshotRecords(store: store, witness: witness, refreshes: refreshes)
         self.peers = peers
     }
 
@@ -72,7 +76,8 @@ package final class HostCacheMounts: Sendable {
 
     /// The snapshots that the scope would start from count as its own.
     package func answer(_ query: CacheMountQuery, for scope: StepScope) -> CacheMountReport {
-        var report = answer(query, for: scope.mountPartition)
+        var report = CacheMountReport()
+        for partition in scope.own { report.add(answer(query, for: partition)) }
         MountSeeds(for: scope, on: self).add(to: &report, for: query)
         return report
     }
@@ -85,10 +90,14 @@ package final class HostCacheMounts: Sendable {
             // The user of the host has no class in the directory's name.
             let directory = histories.read(key.digest)?.directory ?? (partition.isEmpty ? item.cache : nil)
             guard records.store.cacheFolder.hasRecord(key.digest) || directory.map(histories.hasCache) == true else {
+                let generation = records.generation(of: key, atLeast: item.generation)
+                if generation > 0 {
+                    report.items.append(.init(cache: item.cache, generation: generation, snapshots: []))
+                }
                 continue
             }
             try? records.update(key, directory: directory) { snapshots in
-                report.items.append(snapshots.answer(item))
+                report.items.append(snapshots.answer(item, isPersonal: CachePartition(name: partition).isPersonal))
                 if !snapshots.isWarm { superseded.insert(item.cache) }
             }
         }

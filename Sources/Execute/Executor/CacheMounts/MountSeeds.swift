@@ -1,12 +1,13 @@
-// Starts a review's cache mounts from those of its repository's protected refs (Scopes.md#cache-mounts).
+// Starts a review's cache mounts from those of its protected refs, and a client's personal ones from those of its class
+// (Scopes.md#cache-mounts).
 import BlobStore
 import Digests
 import Mirroring
 import Sandbox
 import Stages
 
-/// `MountSeeds` links the files of protected snapshots into a review's own. Nothing that a review sends changes a protected
-/// snapshot.
+/// `MountSeeds` links the files of another partition's snapshots into the scope's own. Nothing that a review sends changes a
+/// protected snapshot.
 struct MountSeeds {
     private let scope: StepScope
     private let host: HostCacheMounts
@@ -16,10 +17,16 @@ struct MountSeeds {
         self.host = host
     }
 
-    /// The partitions to seed from, best first. Classes without logins share no mounts.
+    /// The partitions that the scope may only read, best first. Classes without logins share no mounts.
     private var partitions: [String] {
         CachePartition(name: scope.partition).isScoped ? scope.trusted + scope.protected : []
     }
+
+    /// The partitions to copy from, best first.
+    var sources: [String] { scope.own.dropFirst() + partitions }
+
+    /// Says for the log where a seed came from.
+    var origin: String { scope.common == nil ? "the protected refs" : "the class's mount" }
 
     private func permits(hasSecrets: Bool, of partition: String) -> Bool {
         !hasSecrets || scope.trusted.contains(partition)
@@ -30,15 +37,7 @@ struct MountSeeds {
         for partition in partitions {
             let items = query.items.filter { isOpen($0.cache, of: partition) }
                 .map { CacheMountQuery.Item(cache: $0.cache, writes: $0.writes) }
-            let seeds = host.answer(CacheMountQuery(uses: query.uses, items: items), for: partition)
-            report.warmth.merge(seeds.warmth) { own, _ in own }
-            for seed in seeds.items {
-                let own = report.items.firstIndex { $0.cache == seed.cache }.map { report.items.remove(at: $0) }
-                report.items.append(
-                    CacheMountReport.Item(
-                        cache: seed.cache, generation: max(own?.generation ?? 0, seed.generation),
-                        snapshots: (own?.snapshots ?? []) + seed.snapshots))
-            }
+            report.add(host.answer(CacheMountQuery(uses: query.uses, items: items), for: partition))
         }
     }
 
@@ -49,16 +48,16 @@ struct MountSeeds {
         return permits(hasSecrets: hasSecrets, of: partition)
     }
 
-    /// Gives the scope a snapshot for `request`, unless it has one. False if it has one, or no protected snapshot fits.
+    /// Gives the scope a snapshot for `request`, unless it has one. False if it has one, or no seed fits.
     ///
     /// - Parameters:
     ///   - mount: with the ID that all partitions share.
-    ///   - remote: asked for a protected snapshot that no node has.
+    ///   - remote: asked for a seed that no node has.
     func seed(
         _ request: CacheMountRequest, of mount: CacheMounts.Request, for step: BlobDigest,
         remote: (any RemoteCacheMounts)?
     ) async throws -> Bool {
-        for partition in partitions where !host.has(request) {
+        for partition in sources where !host.has(request) {
             let source = CacheMountRequest(
                 partition: partition, directory: mount.named(in: partition).directory, need: request.need,
                 step: request.step)

@@ -21,6 +21,7 @@ final class MountedSnapshot {
         let hasSecrets: Bool
         /// Stands for the remote caches that may get the step's files; nil for none.
         let audience: BlobDigest?
+        var actors = MountSnapshot.Actors()
     }
 
     let start: WarmStart
@@ -110,6 +111,7 @@ final class MountedSnapshot {
             snapshot.audiences = parent.audiences.filter { $0 == outcome.audience }
         }
         snapshot.step = request.step
+        snapshot.actors.formUnion(outcome.actors)
         snapshot.unconfirmed = try verdict.get().unused
         snapshot.firstWriter = snapshot.firstWriter ?? outcome.use.step
         snapshot.hasSecrets = snapshot.hasSecrets || outcome.hasSecrets

@@ -28,6 +28,8 @@ package struct MountUse: Sendable {
     package let step: BlobDigest
     /// Further steps that it is offered to.
     package var otherSteps: [BlobDigest] = []
+    /// The partitions that the step's mount may have been copied from.
+    package var seeds: [String] = []
     /// `--no-cache` made the step begin with an empty directory.
     package var wasEmptied = false
     /// The step began with a snapshot from a remote cache.

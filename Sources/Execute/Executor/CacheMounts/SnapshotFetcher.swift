@@ -4,7 +4,7 @@ import Reports
 import Sandbox
 import Stages
 
-/// `SnapshotFetcher` asks peers, then a remote cache, then the protected refs. It fails only if the snapshot of the step's
+/// `SnapshotFetcher` asks peers, then a remote cache, then `MountSeeds`. It fails only if the snapshot of the step's
 /// writers can't be had.
 struct SnapshotFetcher {
     /// `Arrival` says where a snapshot came from.
@@ -21,17 +21,19 @@ struct SnapshotFetcher {
     let use: CacheMountUse
 
     /// Returns nil if nothing was fetched.
-    func fetch(_ request: CacheMountRequest, isWritable: Bool) async throws -> Arrival? {
+    ///
+    /// - Parameter isCold: the step gets only what its writers left.
+    func fetch(_ request: CacheMountRequest, isWritable: Bool, isCold: Bool) async throws -> Arrival? {
         guard !request.need.writes.isEmpty else {
-            return isWritable || !host.has(request) ? try await warm(request) : nil
+            return !isCold && (isWritable || !host.has(request)) ? try await warm(request) : nil
         }
         var written = request
         written.step = nil
         let arrival = try await bring(written)
         // What continues a snapshot of this host is on this host too, or the scheduler has preferred a cold start.
-        guard isWritable, let base = try host.local(written), base.isForeign else { return arrival }
+        guard isWritable, !isCold, let base = try host.local(written), base.isForeign else { return arrival }
         var continued = request
-        continued.need.writes = [CacheMountWrite(id: base.id)]
+        continued.need.writes = [base.id]
         let later = try await warm(continued)
         return arrival ?? later
     }
@@ -50,9 +52,10 @@ struct SnapshotFetcher {
         if let remote, let (name, bytes) = try await host.restore(request, for: use.step, from: remote) {
             return Arrival(text: "restored from \(name) (\(ReadableNumber.bytes(bytes)))", isRestored: true)
         }
-        // The request's holders may have only a protected snapshot.
-        if try await MountSeeds(for: scope, on: host).seed(request, of: mount, for: use.step, remote: remote) {
-            return Arrival(text: "copied from the protected refs")
+        // The request's holders may have only a seed.
+        let seeds = MountSeeds(for: scope, on: host)
+        if try await seeds.seed(request, of: mount, for: use.step, remote: remote) {
+            return Arrival(text: "copied from \(seeds.origin)")
         }
         if let failure { throw failure }
         return nil

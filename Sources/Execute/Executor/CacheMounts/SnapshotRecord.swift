@@ -52,7 +52,7 @@ struct SnapshotRecord: Equatable {
 /// layers, and its record of inputs.
 package struct SnapshotHeader {
     /// The headers of copies begin with the digest of a directory.
-    private static let mark = BlobDigest(of: Array("weft-snapshot 1".utf8))
+    private static let mark = BlobDigest(of: Array("weft-snapshot 2".utf8))
 
     var snapshot: MountSnapshot
     var inputs: [UInt8] = []
@@ -67,9 +67,7 @@ package struct SnapshotHeader {
     package init(encoded bytes: [UInt8]) throws {
         var reader = ByteReader(bytes[...], varints: .canonical)
         guard bytes.starts(with: Self.mark.rawBytes) else {
-            var copy = try StoredCopy(from: &reader)
-            if !reader.isAtEnd { try copy.readLog(reader.bytes()) }
-            self.init(copy.snapshot, inputs: [])
+            self.init(try StoredCopy(from: &reader).snapshot, inputs: [])
             return
         }
         _ = try reader.digest()
@@ -94,10 +92,12 @@ extension MountSnapshot {
             bytes.append(list: ids) { $0 += $1.rawBytes }
         }
         for number in [summary.generation, usedAt] { bytes.append(signed: number) }
-        for time in [summary.untrackedUntil, newest] {
-            bytes.append(list: [time].compactMap(\.self)) { $0.append(varint: $1.zigzag) }
+        bytes.append(list: [newest].compactMap(\.self)) { $0.append(varint: $1.zigzag) }
+        bytes.append(
+            (hasSecrets ? 1 : 0) | (isForeign ? 2 : 0) | (unconfirmed.isEmpty ? 0 : 4) | (actors.all.isEmpty ? 0 : 8))
+        for names in [actors.clients, actors.nodes] where !actors.all.isEmpty {
+            bytes.append(lengthPrefixed: names.joined(separator: ",").utf8)
         }
-        bytes.append((hasSecrets ? 1 : 0) | (isForeign ? 2 : 0) | (unconfirmed.isEmpty ? 0 : 4))
         if !unconfirmed.isEmpty {
             bytes.append(list: unconfirmed.sorted { $0.lexicographicallyPrecedes($1) }) {
                 $0.append(lengthPrefixed: $1)
@@ -125,11 +125,16 @@ extension MountSnapshot {
         firstWriter = try reader.digests().first
         summary.generation = try reader.signed()
         usedAt = try reader.signed()
-        summary.untrackedUntil = try reader.list { Int64(zigzag: try $0.varint()) }.first
         newest = try reader.list { Int64(zigzag: try $0.varint()) }.first
         let flags = try reader.byte()
         hasSecrets = flags & 1 != 0
         isForeign = flags & 2 != 0
+        if flags & 8 != 0 {
+            func names() throws -> [String] {
+                try reader.bytes().split(separator: UInt8(ascii: ",")).map { String(decoding: $0, as: UTF8.self) }
+            }
+            actors = Actors(clients: try names(), nodes: try names())
+        }
         if flags & 4 != 0 { unconfirmed = Set(try reader.list { try $0.bytes() }) }
         bases = try reader.list { Base(id: try $0.digest(), step: try $0.digests().first) }
         layers = try reader.list {

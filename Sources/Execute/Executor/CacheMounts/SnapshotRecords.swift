@@ -4,9 +4,11 @@ import Digests
 import Stages
 
 /// `SnapshotRecords` may be used by several processes at once. A record changes only under its lock, and lists no snapshot
-/// that was evicted or may have been lost in a crash.
+/// that was evicted, may have been lost in a crash, or has writes of a revoked certificate.
 struct SnapshotRecords: Sendable {
     let store: Store
+    let witness: (any StepSigner)?
+    let refreshes: RefreshLog?
 
     private var folder: CacheMountDirectory { store.cacheFolder }
 
@@ -32,11 +34,22 @@ struct SnapshotRecords: Sendable {
                 stored = record.snapshots.all.isEmpty ? nil : record
             }
             removeLost(from: &record.snapshots)
+            record.snapshots.remove(where: isRevoked)
+            record.snapshots.generation = max(record.snapshots.generation, generation(of: key, atLeast: 0))
             let value = try body(&record.snapshots)
+            _ = generation(of: key, atLeast: record.snapshots.generation)
             try write(record, replacing: stored)
             return value
         }
     }
+
+    /// Tells the mesh of a generation of the cache, and returns the newest one that it knows; 0 without a mesh.
+    func generation(of key: CacheMountKey, atLeast known: Int64) -> Int64 {
+        refreshes?.note([RefreshLog.Entry(key: key.digest, time: known)])
+        return refreshes?.time(of: key.digest) ?? 0
+    }
+
+    func isRevoked(_ snapshot: MountSnapshot) -> Bool { witness?.revoked(among: snapshot.actors.all) != nil }
 
     private func write(_ record: SnapshotRecord, replacing stored: SnapshotRecord?) throws {
         guard record != stored, stored != nil || !record.snapshots.all.isEmpty else { return }

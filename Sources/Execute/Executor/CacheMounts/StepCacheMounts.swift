@@ -17,6 +17,7 @@ struct StepCacheMounts {
         /// The mount, with the ID that all partitions share.
         let mount: CacheMounts.Request
         let request: CacheMountRequest
+        let isTemporary: Bool
         var isWritable = false
         var arrival: SnapshotFetcher.Arrival?
         var mounted: MountedSnapshot?
@@ -46,14 +47,18 @@ struct StepCacheMounts {
     private var sorted: [(key: String, value: Cache)] { caches.sorted { $0.key < $1.key } }
 
     mutating func add(_ mount: RunMount, as request: CacheMounts.Request) {
-        guard case .cache(_, _, _, let target, _, _, _, _, _) = mount, let cache = MountedCache(mount, of: order.title)
+        guard case .cache(_, _, _, let target, let sharing, _, _, _, _) = mount,
+            let cache = MountedCache(mount, of: order.title)
         else { return }
-        let partition = scope.mountPartition
+        let partition = scope.partition
         let wanted = CacheMountRequest(
             partition: partition, directory: request.named(in: partition).directory,
             need: order.cacheNeeds.first { $0.cache == cache.id } ?? CacheMountNeed(cache: cache.id),
             step: BlobDigest(of: Array((work.stableName ?? order.title.description).utf8)))
-        var entry = caches[request.id] ?? Cache(use: cache.use, target: target, mount: request, request: wanted)
+        var entry =
+            caches[request.id]
+            ?? Cache(
+                use: cache.use, target: target, mount: request, request: wanted, isTemporary: sharing == .temporary)
         if cache.isWritable { entry.isWritable = true }
         caches[request.id] = entry
     }
@@ -61,18 +66,33 @@ struct StepCacheMounts {
     mutating func mount(in place: StagePlace, report: (BuildEvent) -> Void) async throws {
         let remote = order.ignoresCache || order.skipsRemoteCache ? nil : remote
         for (id, cache) in sorted {
-            let fetcher = SnapshotFetcher(host: host, scope: scope, remote: remote, mount: cache.mount, use: cache.use)
-            caches[id]?.arrival = try await fetcher.fetch(cache.request, isWritable: cache.isWritable)
+            let fetcher = SnapshotFetcher(
+                host: host, scope: scope, remote: cache.isTemporary ? nil : remote, mount: cache.mount, use: cache.use)
+            let isCold = isCold(cache)
+            caches[id]?.arrival = try await fetcher.fetch(cache.request, isWritable: cache.isWritable, isCold: isCold)
         }
         for (id, cache) in sorted {
             let mounted = try await MountedSnapshot(
                 cache.mount, of: SnapshotStore(for: cache.request, host.records), isWritable: cache.isWritable,
-                isCold: order.coldCaches.contains(cache.request.need.cache), in: place)
+                isCold: isCold(cache), in: place)
             caches[id]?.mounted = mounted
             let line = "weft: cache mount \(cache.target): \(mounted.start.text(after: cache.arrival))"
             report(.stageOutput(order.title, line: line, isError: false))
         }
     }
+
+    /// Whether the step gets only what its writers left.
+    private func isCold(_ cache: Cache) -> Bool {
+        cache.isTemporary || order.coldCaches.contains(cache.request.need.cache)
+    }
+
+    /// The actors of the snapshots that the step has mounted.
+    private var actors: MountSnapshot.Actors {
+        sorted.compactMap(\.value.mounted?.start.files).reduce(into: .init()) { $0.formUnion($1.snapshot.actors) }
+    }
+
+    /// The clients whose writes the step may read. Its record leaves the nodes out, since a large mesh has too many.
+    var clients: [String] { actors.clients }
 
     func root(of request: CacheMounts.Request) -> RootDirectory? { caches[request.id]?.mounted?.root }
 
@@ -121,16 +141,25 @@ struct StepCacheMounts {
     func commit(duration: Duration?) throws {
         // The step may have copied from one of its mounts to another.
         let hasSecrets =
-            CachePartition(name: scope.mountPartition).isProtected && order.taint.audience == .scope
+            CachePartition(name: scope.partition).isProtected && order.taint.audience == .scope
             || host.hasSecrets(for: order, in: scope)
         let audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
+        var actors = actors
+        let isScoped = CachePartition(name: scope.partition).isScoped
+        actors.formUnion(
+            .init(clients: isScoped ? [] : order.taint.actors, nodes: [host.records.witness?.actor].compactMap(\.self)))
         for (_, cache) in sorted {
             let outcome = MountedSnapshot.Outcome(
                 write: (duration == nil ? nil : order.cacheWrite) ?? .random(), use: cache.use,
-                hasSucceeded: duration != nil, hasSecrets: hasSecrets, audience: audience)
+                hasSucceeded: duration != nil, hasSecrets: hasSecrets, audience: cache.isTemporary ? nil : audience,
+                actors: actors)
             let result = try cache.mounted?.commit(step, outcome)
+            guard !cache.isTemporary else { continue }
             if result != nil { host.noteRun(of: cache.use, cache.request, duration: duration) }
-            if duration != nil { for use in uses(of: cache, result) { remote?.note(use) } }
+            for var use in uses(of: cache, result) where duration != nil {
+                use.seeds = MountSeeds(for: scope, on: host).sources
+                remote?.note(use)
+            }
         }
     }
 

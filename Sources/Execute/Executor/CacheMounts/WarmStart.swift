@@ -47,18 +47,20 @@ struct WarmStart {
         // Steps that start at once take turns, so that the first merges for all.
         let merged = try store.store.cacheFolder.withLock(request.directory) { try mergeTips(in: store) }
         guard var latest = merged, latest.leases.count < Self.layersMax else { return }
+        var restored: [LayerDelta.Restored] = []
         if let written {
             guard let delta = try Self.attempt({ try store.apply(.restore, of: written, to: &latest) }) else { return }
+            restored = delta.restored
             if delta.count > 0 { latest.noteMerge(of: written, since: nil) }
-            latest.snapshot.unconfirmed.formUnion(delta.restored.map(\.path))
-            // The step may run again because a reader has misused a file that was put back for it.
-            guard !request.need.isRerun || latest.snapshot.unconfirmed.isEmpty else {
-                mergedCount = 0
-                return
-            }
-            restoredCount = delta.count
-            unobservable = Set(delta.restored.filter { !$0.differsOnlyInside }.map(\.path))
+            latest.snapshot.unconfirmed.formUnion(restored.map(\.path))
         }
+        // The step may run again because a later one has used an unconfirmed file of its snapshot.
+        guard !request.need.isRerun || latest.snapshot.unconfirmed.isEmpty else {
+            mergedCount = 0
+            return
+        }
+        restoredCount = restored.count
+        unobservable = Set(restored.filter { !$0.differsOnlyInside }.map(\.path))
         files = latest
     }
 

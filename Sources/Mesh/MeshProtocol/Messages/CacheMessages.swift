@@ -60,21 +60,10 @@ private struct WarmCacheMount: Message {
 
 // MARK: Snapshots
 
-extension CacheMountWrite: Message {
-    package func write(to fields: inout FieldWriter) {
-        fields.digest(1, id)
-        fields.count(2, present: untrackedAt)
-    }
-
-    package init(from fields: inout FieldReader) throws(MessageError) {
-        self.init(id: try fields.blobDigest(1, "id"), untrackedAt: try fields.optionalCount(2, "untrackedAt"))
-    }
-}
-
 extension CacheMountNeed: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digest(1, cache)
-        fields.messages(2, writes)
+        fields.digests(2, writes)
         fields.count(3, generation)
         fields.texts(4, holders)
         fields.count(5, saving)
@@ -84,7 +73,8 @@ extension CacheMountNeed: Message {
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
-            cache: try fields.blobDigest(1, "cache"), writes: try fields.messages(2, "writes", max: Self.countMax),
+            cache: try fields.blobDigest(1, "cache"),
+            writes: Array(try fields.blobDigests(2, "writes").prefix(Self.countMax)),
             generation: try fields.count(3, "generation"))
         holders = Array(try fields.texts(4, "holders").prefix(Self.holdersMax))
         saving = try fields.count(5, "saving")
@@ -130,16 +120,16 @@ extension SnapshotSummary: Message {
         fields.digests(1, writes)
         fields.digests(2, needed)
         fields.count(3, generation)
-        fields.count(4, present: untrackedUntil)
         fields.count(5, moveTime)
+        fields.flag(6, isPersonal)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             writes: try fields.blobDigests(1, "writes"), needed: try fields.blobDigests(2, "needed"),
             generation: try fields.count(3, "generation"))
-        untrackedUntil = try fields.optionalCount(4, "untrackedUntil")
         moveTime = try fields.count(5, "moveTime")
+        isPersonal = try fields.flag(6, "isPersonal")
     }
 }
 

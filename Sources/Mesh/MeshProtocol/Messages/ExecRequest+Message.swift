@@ -18,7 +18,6 @@ extension ExecRequest: Message {
         fields.message(8, origins)
         fields.messages(9, awaited)
         fields.flag(10, ignoresCache)
-        fields.texts(11, existingDirectories)
         fields.count(12, introspection?.rawValue ?? 0)
         fields.messages(13, cacheNeeds)
         fields.digest(14, cacheSalt)
@@ -50,7 +49,6 @@ extension ExecRequest: Message {
             isRemembered: try fields.flag(7, "isRemembered"), origins: try fields.optionalMessage(8, "origins"),
             awaited: try fields.messages(9, "awaited", max: Manifest.layersMax))
         ignoresCache = try fields.flag(10, "ignoresCache")
-        existingDirectories = try fields.texts(11, "existingDirectories")
         introspection = Introspection(rawValue: try fields.count(12, "introspection"))
         cacheNeeds = try fields.messages(13, "cacheNeeds", max: CacheMountNeed.countMax)
         cacheSalt = try fields.optionalBlobDigest(14, "cacheSalt")

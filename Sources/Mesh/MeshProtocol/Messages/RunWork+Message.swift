@@ -115,11 +115,6 @@ extension RunMount: Message {
                 fields.count(6, uid)
                 fields.count(7, gid)
             }
-        case .temporary(let id, let target):
-            fields.group(5) { fields in
-                fields.text(1, id)
-                fields.text(2, target)
-            }
         // The path stays with the client, and the reader rejects the case.
         case .hostPath: fields.group(6) { _ in }
         case .ssh(let agent, let target, let mode, let uid, let gid):
@@ -144,10 +139,6 @@ extension RunMount: Message {
                     readOnly: try fields.flag(3, "readOnly"))
             }
         case 4: self = try fields.group(4, "secret", Self.secret)
-        case 5:
-            self = try fields.group(5, "temporary") { fields throws(MessageError) in
-                .temporary(id: try fields.text(1, "id"), target: try fields.text(2, "target"))
-            }
         case 6: throw MessageError("hostPath", .invalid("is not allowed: a node never mounts its own files"))
         case 7: self = try fields.group(7, "ssh", Self.ssh)
         case let tag: throw MessageError("", .unknownCase(tag))

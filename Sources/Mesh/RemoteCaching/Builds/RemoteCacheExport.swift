@@ -119,7 +119,7 @@ package final class RemoteCacheExport: Sendable {
         -> [String]
     {
         guard let local, let audience = local.mountAudience else { return [] }
-        let export = MountExport(cache: cache, caches: local.caches, audience: audience)
+        let export = MountExport(cache: cache, caches: local.caches, audience: audience, sources: imports.sources)
         var problems: [String] = []
         for (id, mounts) in Dictionary(grouping: used.mounts, by: \.id) {
             let own = local.mounts.filter {

@@ -10,7 +10,7 @@ import Stages
 
 // Safety: buffers are passed on for the length of a call only.
 
-/// An export reuses the packs of the mount's last entries, and uploads the remaining contents as one new pack. It never
+/// An export reuses the packs of the mount's last entries and of those that it may have started from, and uploads the remaining contents as one new pack. It never
 /// exports the files of a snapshot that is not cleared for the cache's audience.
 struct MountExport: Sendable {
     /// Once there are this many packs, all but the first are merged.
@@ -19,6 +19,8 @@ struct MountExport: Sendable {
     let cache: RemoteCacheEndpoint
     let caches: HostCacheMounts
     let audience: BlobDigest
+    /// The build's `--cache-from`.
+    var sources: [NamedRemoteCache] = []
 
     static func audience(of caches: [RemoteCacheEndpoint]) -> BlobDigest {
         let places = Set(caches.map(\.storage.readers)).sorted()
@@ -58,10 +60,13 @@ struct MountExport: Sendable {
             return
         }
         // An emptied mount must leave none of the old files in the cache.
-        var packs = use.wasEmptied ? [] : packs(of: own, index)
-        if !use.wasEmptied, latest != own {
-            packs += self.packs(of: latest, await self.index(of: latest)).filter { new in
-                !packs.contains { $0.1 == new.1 }
+        var packs: [(ContentPack, RemoteCacheBlob)] = []
+        if !use.wasEmptied {
+            packs = self.packs(of: own, index)
+            for entry in await [latest].compactMap(\.self) + origins(of: use, since: since) where entry != own {
+                packs += self.packs(of: entry, await self.index(of: entry)).filter { new in
+                    !packs.contains { $0.1 == new.1 }
+                }
             }
         }
         guard let (measured, blobs, added) = try await snapshot(use, summary, earlier: own?.mount, packs) else {
@@ -74,6 +79,18 @@ struct MountExport: Sendable {
             throw error
         }
         for blob in added { host.note(blob, isDamaged: false) }
+    }
+
+    /// Returns the entries that the mount may have started from, in other logs beside the same blobs: those of a review's
+    /// protected refs, of a client's class, and of another tag.
+    private func origins(of use: MountUse, since: ContinuousClock.Instant) async -> [RemoteCacheEntry] {
+        let tags = sources.filter { $0.endpoint !== cache && $0.endpoint.storage.readers == cache.storage.readers }
+        var entries: [RemoteCacheEntry] = []
+        for (cache, partition) in use.seeds.map({ (cache, $0) }) + tags.map({ ($0.endpoint, $0.partition) }) {
+            entries += await MountImport(cache: cache, partition: partition, since: since).entries(
+                of: use.request.need.cache, for: [use.step])
+        }
+        return entries
     }
 
     private func index(of entry: RemoteCacheEntry?) async -> MountIndex? {

@@ -11,7 +11,7 @@ import Wire
 struct MountIndex: Equatable, Sendable {
     private static let bytesMax = TreeListing.bytesMax
 
-    /// `FrozenCopy.header`.
+    /// An encoded `SnapshotHeader`.
     let header: [UInt8]
     /// An encoded `CacheMountHistory`.
     let history: [UInt8]

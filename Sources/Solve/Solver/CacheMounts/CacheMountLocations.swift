@@ -1,18 +1,8 @@
 // Tracks which nodes have which writes to cache mounts.
 import Digests
+import Reports
 import Scheduling
 import Stages
-
-/// This is a write to a cache mount that a step needs, as the solver looks for it.
-struct NeededWrite: Sendable {
-    let id: BlobDigest
-    /// For a writer that may have recorded nothing: the one host whose snapshot is taken to have its files, and when it ran.
-    var untracked: (node: Scheduler.NodeID, at: Int64)?
-
-    func write(for node: Scheduler.NodeID) -> CacheMountWrite {
-        CacheMountWrite(id: id, untrackedAt: untracked?.node == node ? untracked?.at : nil)
-    }
-}
 
 /// The table holds what nodes have reported, and what the build's own steps have written. It may be out of date, so the
 /// node that runs a step checks again.
@@ -25,6 +15,8 @@ struct CacheMountLocations: Sendable {
         var senders: [Scheduler.NodeID] = []
         /// Milliseconds.
         var moveTime: Int64 = 0
+        /// As `SnapshotSummary.isPersonal`, on all of them.
+        var isPersonal = false
     }
 
     private struct Known: Sendable {
@@ -68,8 +60,9 @@ struct CacheMountLocations: Sendable {
             var doubted: Set<BlobDigest> = []
             known[item.cache]?.removeAll { known in
                 let ids = known.summary.writes
-                let isAffected = ids.contains(where: item.writes.contains) || known.summary.untrackedUntil != nil
-                guard writers.nodes[known.node] == nil || isAffected else { return false }
+                guard writers.nodes[known.node] == nil || ids.contains(where: item.writes.contains) else {
+                    return false
+                }
                 doubted.formUnion(ids)
                 return true
             }
@@ -78,33 +71,37 @@ struct CacheMountLocations: Sendable {
     }
 
     /// A step ran on `node`, which has the snapshot that covers `need` and the step's own.
-    mutating func noteRun(on node: Scheduler.NodeID, _ need: CacheMountNeed, wrote write: BlobDigest?, moveTime: Int64)
-    {
-        let base = known[need.cache]?.first { $0.summary.covers(need.writes) }?.summary
+    mutating func noteRun(
+        on node: Scheduler.NodeID, _ need: CacheMountNeed, wrote write: BlobDigest?, _ result: StageResult
+    ) {
+        let isPersonal = result.statement.map { CachePartition(name: $0.partition).isPersonal } ?? false
+        var base = known[need.cache]?.first { $0.summary.covers(need.writes) }?.summary
         var own = write.map {
-            SnapshotSummary(writes: [$0], needed: need.writes.map(\.id), generation: need.generation)
+            SnapshotSummary(writes: [$0], needed: need.writes, generation: need.generation)
         }
-        own?.moveTime = moveTime
+        own?.moveTime = result.cacheMoveTime
+        own?.isPersonal = isPersonal
+        base?.isPersonal = isPersonal
         known[need.cache, default: []] += [base, own].compactMap(\.self).map { Known(node: node, summary: $0) }
     }
 
     /// Nil when the nodes must be asked: they never were, or those that had the data have left and may have handed it over.
-    func holders(of writes: [NeededWrite], in cache: BlobDigest, generation: Int64, _ writers: CacheMountWriters)
+    func holders(of writes: [BlobDigest], in cache: BlobDigest, generation: Int64, _ writers: CacheMountWriters)
         -> Holders?
     {
         let covering = (known[cache] ?? []).filter { known in
-            known.summary.generation >= generation && known.summary.covers(writes.map { $0.write(for: known.node) })
+            known.summary.generation >= generation && known.summary.covers(writes)
         }
-        let exact = writes.map { CacheMountWrite(id: $0.id) }
-        func sends(_ known: Known) -> Bool { writers.movesSnapshots(known.node) && known.summary.covers(exact) }
+        func sends(_ known: Known) -> Bool { writers.movesSnapshots(known.node) }
         let present = covering.filter { writers.nodes[$0.node] != nil }
         let usable = present.filter { sends($0) || writers.hasSlots($0.node) }
-        let isAsked = asked[cache]?.contains { $0.isSuperset(of: exact.map(\.id)) } ?? false
+        let isAsked = asked[cache]?.contains { $0.isSuperset(of: writes) } ?? false
         guard !usable.isEmpty || isAsked && present.count == covering.count else { return nil }
         func nodes(_ all: [Known]) -> [Scheduler.NodeID] { Set(all.map(\.node)).sorted { $0.raw < $1.raw } }
         return Holders(
             nodes: nodes(usable), senders: nodes(usable.filter(sends)),
-            moveTime: min(max(usable.map(\.summary.moveTime).max() ?? 0, 0), Self.moveTimeMax))
+            moveTime: min(max(usable.map(\.summary.moveTime).max() ?? 0, 0), Self.moveTimeMax),
+            isPersonal: !usable.isEmpty && usable.allSatisfy(\.summary.isPersonal))
     }
 
     /// It never becomes false during a round, so a choice that follows it does not go back and forth.

@@ -31,9 +31,8 @@ struct CacheMountPlan: Sendable {
     )
         -> CacheMountQuery?
     {
-        table.note(reports, now: writers.now)
         locations.note(reports, for: query)
-        guard renewals.note(reports, for: query) else { return nil }
+        guard renewals.note(reports, for: query, now: writers.now) else { return nil }
         var next = query
         for index in next.items.indices {
             next.items[index].generation = renewals.generation(of: next.items[index].cache)
@@ -89,7 +88,7 @@ struct CacheMountPlan: Sendable {
         for need in needs(of: order.stage, writers) {
             let writes = need.isMissing && !need.canRerun ? [] : need.writes.prefix(CacheMountNeed.countMax)
             var stated = CacheMountNeed(
-                cache: need.cache.id, writes: writes.map { $0.write(for: job.node) },
+                cache: need.cache.id, writes: Array(writes),
                 generation: renewals.generation(of: need.cache.id))
             stated.platform = writers.images[order.stage.image].target.platform.description
             stated.isRerun = writers[order.stage].stage.rerunAt != nil
@@ -98,6 +97,8 @@ struct CacheMountPlan: Sendable {
             } else if !need.isMissing, !placement.offerWrites(to: &stated, of: need, on: job.node) {
                 misplaced.insert(job)
             }
+            // A secret may have touched the files, also if their writer is no input of the step.
+            if !writes.isEmpty, need.holders?.isPersonal == true { order.taint.audience = .scope }
             order.cacheNeeds.append(stated)
         }
         if let salt = resolver(writers).salt(of: order.stage) { order.cacheSalt = salt }
@@ -120,13 +121,13 @@ struct CacheMountPlan: Sendable {
         for need in needs where !result.isCached {
             let lineage = writers.lineage(below: index, need.cache)
             let before = locations.holders(
-                of: need.writes.map { NeededWrite(id: $0.id) }, in: need.cache, generation: need.generation, writers)
+                of: need.writes, in: need.cache, generation: need.generation, writers)
             if before?.nodes.contains(job.node) != true {
                 affected.formUnion(readers.dependents(of: writers.digests(of: lineage.latest)))
             }
             let isWriter = writers.images[index.image].cacheGraph.writes(index.number, to: need.cache)
             let write = isWriter ? result.cacheWrite ?? CacheMountWriteTable.placeholder(digest) : nil
-            locations.noteRun(on: job.node, need, wrote: write, moveTime: result.cacheMoveTime)
+            locations.noteRun(on: job.node, need, wrote: write, result)
         }
         return readers.waiting(among: affected)
     }
@@ -172,6 +173,6 @@ extension CacheMountWriters {
 
 extension CacheMountQuery {
     init(refreshing needs: [CacheMountNeed]) {
-        self.init(items: needs.filter { !$0.writes.isEmpty }.map { Item(cache: $0.cache, writes: $0.writes.map(\.id)) })
+        self.init(items: needs.filter { !$0.writes.isEmpty }.map { Item(cache: $0.cache, writes: $0.writes) })
     }
 }

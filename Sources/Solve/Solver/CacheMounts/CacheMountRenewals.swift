@@ -71,14 +71,16 @@ struct CacheMountRenewals: Sendable {
     /// True when a cache has begun a new generation, which the nodes must be told.
     ///
     /// A generation is taken once in a build: another build's reset must not take this one's writes from its next steps.
-    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery) -> Bool {
+    mutating func note(_ reports: [Scheduler.NodeID: CacheMountReport], for query: CacheMountQuery, now: Int64) -> Bool
+    {
         var isRenewed = false
         for cache in query.items.map(\.cache) where generations[cache] == nil || resets[cache] == false {
             let reported = reports.values.flatMap(\.items).filter { $0.cache == cache }.map(\.generation)
             let newest = min(max(reported.max() ?? 0, generation(of: cache)), Self.generationMax)
             generations[cache] = newest
             guard resets[cache] == false else { continue }
-            generations[cache] = reset?.commonGeneration.flatMap { $0 >= newest ? $0 : nil } ?? newest + 1
+            // The time puts it above the generation of a node that is away.
+            generations[cache] = reset?.commonGeneration.flatMap { $0 >= newest ? $0 : nil } ?? max(newest + 1, now)
             resets[cache] = true
             isRenewed = true
         }

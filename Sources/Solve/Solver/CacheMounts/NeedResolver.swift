@@ -8,7 +8,7 @@ import Stages
 struct MountNeed {
     let cache: MountedCache
     let lineage: CacheMountWriters.Lineage
-    let writes: [NeededWrite]
+    let writes: [BlobDigest]
     /// Nil while a writer has yet to run, and when the nodes must be asked.
     let holders: CacheMountLocations.Holders?
 
@@ -46,7 +46,7 @@ struct NeedResolver {
             let lineage = resolved(writers.lineage(below: index, cache.id, with: partners), cache.id)
             var writes = lineage.latest.compactMap { write(of: $0, in: cache.id) }
             let isKnown = writes.count == lineage.latest.count
-            writes += lineage.bases.map { NeededWrite(id: $0.id) }
+            writes += lineage.bases.map(\.id)
             let holders =
                 isLost
                 ? CacheMountLocations.Holders()
@@ -60,7 +60,7 @@ struct NeedResolver {
         var lineage = need.lineage
         lineage.all.removeAll { writer in
             !need.lineage.latest.contains(writer)
-                && write(of: writer, in: need.cache.id).map { isReported($0.id, in: need.cache.id) } == true
+                && write(of: writer, in: need.cache.id).map { isReported($0, in: need.cache.id) } == true
         }
         return lineage
     }
@@ -109,7 +109,7 @@ struct NeedResolver {
         let mounted = writers[index].stage.collectsSteps ? Array(graph.caches.joined()) : graph.caches(of: index.number)
         let items = Set(mounted.filter(\.isWritable).map(\.id)).sorted().compactMap { cache -> CacheMountQuery.Item? in
             let lineage = resolved(writers.lineage(upTo: index, cache), cache)
-            let writes = lineage.latest.compactMap { write(of: $0, in: cache)?.id }
+            let writes = lineage.latest.compactMap { write(of: $0, in: cache) }
             return writes.isEmpty ? nil : CacheMountQuery.Item(cache: cache, writes: writes, alias: id)
         }
         return items.isEmpty ? nil : CacheMountQuery(items: Array(items.prefix(CacheMountNeed.countMax)))
@@ -122,7 +122,7 @@ struct NeedResolver {
         return CacheMountWriters.Lineage(bases: [base])
     }
 
-    private func write(of index: StageIndex, in cache: BlobDigest) -> NeededWrite? {
+    private func write(of index: StageIndex, in cache: BlobDigest) -> BlobDigest? {
         table.write(of: index, in: cache, writers) { isReported($0, in: cache) }
     }
 
@@ -134,7 +134,7 @@ struct NeedResolver {
     private func name(of writer: StageIndex, in cache: BlobDigest) -> String {
         let (stage, state) = writers[writer]
         guard stage.publicity == .published, stage.linkedImage == nil else {
-            return write(of: writer, in: cache)?.id.hex ?? ""
+            return write(of: writer, in: cache)?.hex ?? ""
         }
         return (state.digest?.hex ?? "") + (stage.selection.inputs?.hex ?? "")
     }

@@ -15,7 +15,7 @@ import Testing
         #expect(options.warnings == [])
     }
 
-    @Test(arguments: [("", false, false), (",mode=max", true, true), (",mode=max,mounts=false", true, false)])
+    @Test(arguments: [("", false, false), (",mode=max", true, false), (",mounts=true", false, true)])
     func `export all steps and mounts only when asked`(more: String, hasAllSteps: Bool, hasMounts: Bool) throws {
         let address = try #require(try RemoteCacheOptions(to: ["type=local,dest=d" + more]).exports.first)
         #expect(address.hasAllSteps == hasAllSteps)

@@ -153,7 +153,7 @@ import Wire
         let pack = try packed().pack
         try shell(edit)
         let listing = try scan("source")
-        #expect(ContentPack.areMostlyUsed([pack], by: listing) == [isKept])
+        #expect(ContentPack.areMostlyUsed([pack, pack], by: listing) == [isKept, false])
     }
 
     @Test func `reads the index of a pack only when it is whole`() throws {

@@ -94,7 +94,7 @@ import Testing
 
     private static func request(_ writes: [String] = [], generation: Int64 = 0) -> CacheMountRequest {
         var need = CacheMountNeed(
-            cache: cache, writes: writes.map { CacheMountWrite(id: id($0)) }, generation: generation)
+            cache: cache, writes: writes.map { id($0) }, generation: generation)
         need.holders = ["a"]
         return CacheMountRequest(partition: "", directory: cache, need: need)
     }
@@ -252,16 +252,11 @@ import Testing
         withExtendedLifetime(running) {}
     }
 
-    @Test func `adopt a directory that was never tracked, with only the writes from before`() async throws {
+    @Test func `adopt a directory that was never tracked, for steps without writers`() async throws {
         let folder = URL(filePath: try a.records.store.prepareCaches().appending(Self.cache.hex).string)
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         try Data("1".utf8).write(to: folder.appending(path: "old"))
-        var request = Self.request(["old"])
-        request.need.writes[0].untrackedAt = 1 << 60
-        let later = request
-        await #expect(throws: CacheMountUnavailable.self) { _ = try await start("r1", later) }
-        request.need.writes[0].untrackedAt = 0
-        #expect(try await start("r1", request).files == "old=1")
+        #expect(try await run("w1", "") == "old=1")
     }
 
     @Test func `are recorded as they were written`() async throws {
@@ -270,9 +265,11 @@ import Testing
         var record = SnapshotRecord(key: CacheMountKey(cache: Self.cache, partition: "ci"))
         record.snapshots = try a.records.update(Self.request().key) { $0 }
         record.snapshots.generation = 2
-        record.snapshots.all[1].summary.untrackedUntil = 3
         record.snapshots.all[1].audiences = [Self.cache]
         record.snapshots.all[1].hasSecrets = true
+        record.snapshots.all[1].actors = .init(clients: ["ann:1", "bob:2"], nodes: ["a:3"])
+        record.snapshots.all[0].actors = .init(nodes: ["a:3"])
+        record.snapshots.all[0].unconfirmed = [Array("./a".utf8), [46, 47, 255]]
         record.snapshots.all[0].isForeign = true
         #expect(try SnapshotRecord(encoded: record.encoded) == record)
         for count in record.encoded.indices {

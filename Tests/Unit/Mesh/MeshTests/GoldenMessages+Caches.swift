@@ -8,7 +8,7 @@ import Stages
 extension GoldenMessages {
     static var caches: [(String, any Message)] {
         let other = BlobDigest(of: [2])
-        var need = CacheMountNeed(cache: blob, writes: [CacheMountWrite(id: other, untrackedAt: 0)], generation: 1)
+        var need = CacheMountNeed(cache: blob, writes: [other], generation: 1)
         need.holders = ["a"]
         need.saving = 3
         need.platform = "linux/amd64"
@@ -20,8 +20,8 @@ extension GoldenMessages {
         order.cacheNeeds = [need]
         order.cacheSalt = other
         var summary = SnapshotSummary(writes: [blob], needed: [other], generation: 1)
-        summary.untrackedUntil = 2
         summary.moveTime = 3
+        summary.isPersonal = true
         var step = StepRecord(layer: nil, on: .anything)
         step.cacheWrite = blob
         var result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)

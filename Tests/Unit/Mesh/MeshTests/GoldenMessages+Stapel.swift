@@ -3,6 +3,12 @@ import MeshProtocol
 import Stages
 
 extension GoldenMessages {
+    static func temporary(_ id: String) -> RunMount {
+        .cache(
+            id: id, from: nil, source: "/", target: "/m", sharing: .temporary, readOnly: false, mode: nil, uid: nil,
+            gid: nil)
+    }
+
     static var stapel: StapelWork {
         var git = GitFiles(
             context: .sources(["k"]), directory: "/app", isSingleFile: true,
@@ -15,7 +21,7 @@ extension GoldenMessages {
             to: "/t", owner: "1", group: "2")
         let commands = StapelCommands(
             language: .bash, items: ["true"], environment: ["A=b"],
-            mounts: [.temporary(id: "t", target: "/m"), .ssh(agent: "s", target: "/s", mode: 0o600, uid: 1, gid: 2)],
+            mounts: [temporary("t"), .ssh(agent: "s", target: "/s", mode: 0o600, uid: 1, gid: 2)],
             network: .none, wantsHostNetwork: true)
         return StapelWork(emptied: ["/m"], git: [git], imports: [imported], commands: commands)
     }

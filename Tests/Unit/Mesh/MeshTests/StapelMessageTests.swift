@@ -48,13 +48,6 @@ import Testing
         #expect(try GitFiles(encoded: files.encoded).removed.elementsEqual(removed))
     }
 
-    @Test func `names the directories that must exist`() throws {
-        var pinned = order(changed { _ in })
-        pinned.existingDirectories = ["t"]
-        #expect(pinned.encoded == order(pinned.work).encoded + [0x5a, 1, UInt8(ascii: "t")])
-        #expect(try ExecRequest(encoded: pinned.encoded).existingDirectories == ["t"])
-    }
-
     @Test func `goes to no node that claims to be the client`() throws {
         var card = Drawn.card
         card.interpreters = [.bash, .client]
@@ -71,7 +64,7 @@ import Testing
             { $0.imports[0].source = StageIndex(image: 1, number: 3) }, { $0.commands = nil },
             { $0.commands?.language = .ansible }, { $0.commands?.items = ["tr", "ue"] },
             { $0.commands?.environment = [] }, { $0.commands?.network = .host },
-            { $0.commands?.mounts[0] = .temporary(id: "other", target: "/m") },
+            { $0.commands?.mounts[0] = GoldenMessages.temporary("other") },
             { $0.commands?.mounts[0] = .hostPath(path: "/p", target: "/m", build: "one") },
             { $0.commands?.mounts[0] = .hostPath(path: "/p", target: "/m", build: "two") },
             { $0.commands?.mounts[1] = .ssh(agent: "other", target: "/s", mode: 0o600, uid: 1, gid: 2) },

@@ -73,6 +73,7 @@ private func row(of route: PeerRoute) -> Row {
                 == .ok
         }
     case .caches: .nodes { try await $0.status(.post, PeerPath.caches) != .forbidden }
+    case .refreshes: .nodes { try await $0.status(.post, PeerPath.refreshes) != .forbidden }
     case .registry: .nodes { try await $0.status(.get, PeerPath.registry + "app/blobs/\(digest)") != .forbidden }
     }
 }

@@ -122,9 +122,10 @@ import Testing
         #expect(
             try admitted([secret]) == scope
                 && admitted([.ssh(agent: "a", target: "/s", mode: 0, uid: 0, gid: 0)]) == scope)
-        #expect(
-            try admitted(proxies: ["http_proxy=x"]) == repository
-                && admitted([.temporary(id: "a", target: "/t")]) == repository)
+        let cache = RunMount.cache(
+            id: "a", from: nil, source: "/", target: "/t", sharing: .shared, readOnly: false, mode: nil, uid: nil,
+            gid: nil)
+        #expect(try admitted(proxies: ["http_proxy=x"]) == repository && admitted([cache]) == repository)
         #expect(try admitted { $0.ignoresCache = true } == repository && admitted { $0.refreshedAt = 1 } == repository)
     }
 

@@ -1,13 +1,14 @@
 // A node passes records on with their producers' signatures, and drops them when a producer is revoked.
 import BlobStore
 import Digests
-import Executor
 import MeshProtocol
 import RPC
 import Stages
+import SystemPackage
 import TestSupport
 import Testing
 
+@testable import Executor
 @testable import RemoteExecution
 
 @Suite(.tags(.io)) struct `Results in a node's store` {
@@ -84,6 +85,8 @@ import Testing
         }
 
         func signer(of statement: StepSignature) -> String? { nil }
+        func revoked(among actors: [String]) -> String? { nil }
+        var actor: String? { nil }
     }
 
     @Test func `may be evicted during a lookup`() throws {
@@ -118,6 +121,22 @@ import Testing
         try steps.save(StepRecord(layer: lost, on: .anything, refreshedAt: 5), as: Self.digest, by: .owner)
         #expect(given(steps, to: .owner) == nil)
         #expect(StepChoice(steps.candidates(for: [Self.digest], by: .owner)).refreshedAt == 5)
+    }
+
+    @Test func `are outdated by a refresh that the mesh knows under any of their keys`() throws {
+        let log = RefreshLog(at: temporary.store.root.appending("refreshes"))
+        let steps = StepStore(store: temporary.store, witness: makers.verdicts(nil), refreshes: log)
+        var (old, refresh) = (signed, StepRecord(layer: nil, on: .anything, refreshedAt: 5))
+        old.keys = [Self.digest, StageDigest(of: ["content"])]
+        refresh.keys = [StageDigest(of: ["another commit"]), old.keys[1]]
+        try steps.save(old, as: Self.digest, by: Self.ci)
+        steps.noteRefresh(by: refresh, in: Self.release)
+        #expect(given(steps, to: Self.ci) == old && given(steps, to: Self.release) == nil)
+        steps.noteRefresh(by: refresh, in: Self.ci)
+        #expect(given(steps, to: Self.ci) == nil)
+        old.refreshedAt = StepChoice(steps.candidates(for: [Self.digest], by: Self.ci)).refreshedAt
+        try steps.save(old, as: Self.digest, by: Self.ci)
+        #expect(given(steps, to: Self.ci)?.refreshedAt == 5)
     }
 
     @Test func `of a reused class do not hide a refresh whose layer is lost`() throws {

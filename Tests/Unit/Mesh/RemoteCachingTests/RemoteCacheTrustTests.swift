@@ -17,6 +17,8 @@ private struct PlainWitness: StepSigner {
 
     func stillBelieves(_ record: StepRecord) -> Bool { true }
     func signer(of statement: StepSignature) -> String? { nil }
+    func revoked(among actors: [String]) -> String? { nil }
+    var actor: String? { nil }
 }
 
 @Suite struct `Trust in a remote cache` {

@@ -1,4 +1,4 @@
-// Where the stages of an image with a `tmp_dir` run, and what happens when they cannot.
+// Where stages run that need an interpreter, and what happens when no node has it.
 import Digests
 import Images
 import MeshSimulation
@@ -63,7 +63,7 @@ private struct ShellBuild {
 
     private static func expansion(_ number: Int) -> Expansion {
         let (index, name) = (StageIndex(image: 0, number: number), ["install", "beforeSetup", "setup"][number])
-        let commands = StapelCommands(language: .bash, items: [name], mounts: [.temporary(id: "t", target: "/t")])
+        let commands = StapelCommands(language: .bash, items: [name])
         let stage = Stage(
             title: StageTitle(image: "app", name: name, text: name, place: ""), publicity: .published,
             parent: number == 0 ? nil : StageIndex(image: 0, number: number - 1),
@@ -72,83 +72,12 @@ private struct ShellBuild {
     }
 }
 
-@Suite struct `Stages with a tmp_dir` {
-    private let first = Scheduler.NodeID(1)
-
-    /// The first stage has run on node 1, the second runs there, and node 2 is idle.
-    private func begun() -> ShellBuild {
-        var build = ShellBuild(ShellBuild.node(1))
+@Suite struct `Shell stages` {
+    @Test func `run only on nodes with their interpreter`() {
+        var build = ShellBuild(ShellBuild.node(1, .ansible))
         build.send(.nodeJoined(ShellBuild.node(2)))
-        build.finishStage()
-        return build
-    }
-
-    @Test func `stay on the node that has it, while another is idle`() {
-        var build = begun()
-        build.finishStage()
-        #expect(build.runs.map(\.job.node) == [first, first, first])
-        #expect(build.runs.map(\.order.existingDirectories) == [[], ["t"], ["t"]])
-    }
-
-    @Test func `wait for a drained node when there is no other`() {
-        var build = ShellBuild(ShellBuild.node(1))
-        build.send(.nodeLeft(first, .draining, reason: "it is draining"))
-        build.finishStage()
-        build.wait(10)
-        build.send(.nodeJoined(ShellBuild.node(1)), at: 10)
-        #expect(build.runs.map(\.order.existingDirectories) == [[], ["t"]])
-    }
-
-    @Test func `finish on a drained node when the last has begun`() {
-        var build = begun()
-        build.finishStage()
-        build.send(.nodeLeft(first, .draining, reason: "it is draining"))
-        build.wait(10)
-        build.finishStage()
-        build.wait(20)
-        #expect(build.runs.count == 3)
-    }
-
-    @Test(arguments: [Scheduler.Departure.lost, .draining])
-    func `start again elsewhere, without the cache, when that node is gone`(departure: Scheduler.Departure) {
-        var build = begun()
-        build.send(.nodeLeft(first, departure, reason: "a reason"))
-        build.finishStage()
-        build.send(.tick)
         for _ in 0..<2 { build.finishStage() }
-        #expect(build.runs.map(\.job.node.raw) == [1, 1, 2, 2, 2])
-        #expect(build.runs.map(\.order.existingDirectories) == [[], ["t"], [], ["t"], ["t"]])
-        #expect(build.runs.map(\.order.ignoresCache) == [false, false, true, true, true])
-    }
-
-    @Test func `start again on an untried node after a failed attempt, a limited number of times`() throws {
-        var build = begun()
-        for node: UInt32 in 3...5 { build.send(.nodeJoined(ShellBuild.node(node))) }
-        for _ in 0..<BuildMachine.attemptsMax {
-            #expect(build.outcome == nil)
-            build.send(.jobFailed(try #require(build.runs.last).job, message: "no space", .retryable))
-            build.finishStage()
-        }
-        #expect(Set(build.runs.map(\.job.node)).count == BuildMachine.attemptsMax)
-        #expect(build.outcome?.failure?.contains("failed there (no space). The image was started 4 times") == true)
-    }
-
-    @Test(arguments: [100, 200] as [Int64])
-    func `start again after running out of memory only if a node has more`(memory: Int64) throws {
-        var (build, other) = (begun(), ShellBuild.node(2))
-        other.capacity.memory = memory
-        build.send(.nodeJoined(other))
-        build.send(.jobFailed(try #require(build.runs.last).job, message: "out of memory", .outOfMemory(100)))
-        #expect(build.runs.map(\.job.node.raw) == (memory > 100 ? [1, 1, 2] : [1, 1]))
-        #expect((build.outcome == nil) == (memory > 100))
-    }
-
-    @Test func `go elsewhere when the node is lost during the first`() {
-        var build = ShellBuild(ShellBuild.node(1))
-        build.send(.nodeJoined(ShellBuild.node(2)))
-        build.send(.nodeLeft(first, .lost, reason: "a reason"))
-        build.finishStage()
-        #expect(build.runs.map(\.job.node.raw) == [1, 2, 2])
+        #expect(build.runs.map(\.job.node.raw) == [2, 2, 2])
     }
 
     @Test func `name the package that no node has`() {

@@ -10,7 +10,7 @@ import Testing
     private static func id(_ name: some StringProtocol) -> BlobDigest { BlobDigest(of: Array(name.utf8)) }
 
     private static func need(_ writes: [String]) -> CacheMountNeed {
-        CacheMountNeed(cache: cache, writes: writes.map { CacheMountWrite(id: id($0)) })
+        CacheMountNeed(cache: cache, writes: writes.map { id($0) })
     }
 
     private func tips(_ step: String, needing writes: String...) -> [BlobDigest] {
