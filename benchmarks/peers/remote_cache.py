@@ -140,7 +140,7 @@ class Bench:
         if case != 'cold':
             cache = f'type=registry,ref={self.link.host}/shop:buildcache'
             read, write = ('--cache-from', '--cache-to') if self.engine == 'weft' else ('--import-cache', '--export-cache')
-            flags += [f'{read}={cache}', f'{write}={cache},mode=max,{gzip}']
+            flags += [f'{read}={cache}', f'{write}={cache},mode=max,{gzip}' + ',mounts=true' * (self.engine == 'weft')]
         if self.engine == 'weft':
             home = self.world.path(case, 'home')
             yield self.world.command('docker', 'build', '--network=host', *flags, str(context), store=store, home=home)
