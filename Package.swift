@@ -35,7 +35,7 @@ let modules: [Target] = [
         "Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", "Wire", .system]),
     module("Mirroring", in: .content, uses: ["Digests", "Layers", "Linux", "Wire", .system]),
     module("InputTimes", in: .content, uses: ["Digests", "GoCompat", "Layers", "Linux", "Mirroring", "Wire"]),
-    module("BlobStore", in: .content, uses: ["CLinux", "Digests", "GoCompat", "Layers", "Linux", "Wire", .system]),
+    module("BlobStore", in: .content, uses: ["Digests", "GoCompat", "Layers", "Linux", "Wire", .system]),
 
     // Network: TLS, HTTP, RPC and the registry client.
     module("HTTPMessages", in: .network, uses: ["GoCompat", .httpTypes]),

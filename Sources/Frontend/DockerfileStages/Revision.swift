@@ -13,7 +13,7 @@ enum Revision {
         case .add(let add): hasEmptyGroup(add.owner) || changesWork(of: add)
         case .workdir: hasEmptyGroup(user)
         case .run(let run):
-            run.mounts.contains { $0.kind == .cache } || hostname != nil
+            hasCacheMount(run) || hostname != nil
                 || scope.flatMap { LocalProxy.name(in: $0.variables.entries) } != nil
         default: false
         }
@@ -64,6 +64,12 @@ enum Revision {
             case .repository: false
             }
         }
+    }
+
+    /// The texts count too, since the hash of an unstaged image must not depend on whether its variables can be expanded.
+    private static func hasCacheMount(_ run: RunInstruction) -> Bool {
+        run.mounts.contains { $0.kind == .cache }
+            || run.mountTexts.contains { $0.lowercased().utf8.firstRange(of: "type=cache".utf8) != nil }
     }
 
     private static func hasEmptyGroup(_ owner: String?) -> Bool { owner?.utf8.last == UInt8(ascii: ":") }

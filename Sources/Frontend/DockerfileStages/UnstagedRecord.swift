@@ -101,8 +101,7 @@ package struct UnstagedRecord {
         var instruction = located.instruction
         switch instruction {
         case .copy(let copy) where copy.owner == nil && !copy.keepsParents: break
-        case .run(let run) where run.mountTexts.isEmpty: break
-        case .copy, .add, .run:
+        case .copy, .add:
             instruction = (try? located.expanded(with: expander, scope?.environment ?? [:]))?.instruction ?? instruction
         default: break
         }

@@ -58,6 +58,13 @@ def test_revised_instructions_keep_only_the_digest_of_werf(world):
         assert same == [True, False, False, False], (lines, same)
 
 
+def test_a_run_with_a_cache_mount_keeps_only_the_digest_of_werf(world):
+    """The beginnings are those that 1ecaf56f gives, which hashes such a step as 0.4.0 does."""
+    [found] = keys(world, ['COPY --chmod=755 true /\nRUN --mount=type=cache,target=/c ["/true"]']).values()
+    same = [new == old for new, old in zip(found.split(), '1c0c1ef2 3f75f679 74b88ab3 dfeae6bd'.split(), strict=True)]
+    assert same == [True, False, False, False], found
+
+
 def check_stage_without_a_record(world, staged):
     shop = Shop(world, 'COPY --parents a/f /', {'app/a/f': ''}, staged=staged)
     first = shop.build()

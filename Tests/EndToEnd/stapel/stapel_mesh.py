@@ -4,7 +4,6 @@ import subprocess
 
 from images import diff_ids, files
 from mesh_world import Mesh
-from services import wait_until
 from support.docker_world import NEVER
 from support.stapel_world import (
     ALLOWED,
@@ -20,7 +19,7 @@ from support.stapel_world import (
     tag,
 )
 from tiers import long, slow
-from world import finish, image, need, werf
+from world import image, need, werf
 
 SECRET = 'a-long-token'
 

@@ -21,7 +21,7 @@ from support.stapel_world import (
     tag,
 )
 from tiers import quick
-from world import busybox, finish, image, werf
+from world import busybox, image, werf
 
 
 @quick

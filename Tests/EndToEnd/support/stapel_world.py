@@ -1,5 +1,4 @@
 """What the tests of Stapel images share: projects, edits, mounts and checks."""
-import glob
 import hashlib
 import json
 import os

@@ -12,7 +12,7 @@ import Testing
         "HTTP2.HTTP2Session": 349,
         "Registry.RegistryClient": 1012,
         "Scheduling.Scheduler": 1024,
-        "Solver.BuildMachine": 1_737,
+        "Solver.BuildMachine": 1_668,
         "Templates.TemplateEvaluator": 401,
         "Templates.TemplateParser": 308,
         "VoterSupervisor.NodeLedger": 491,
