@@ -121,7 +121,9 @@ package struct InputComparison: Sendable {
         let second = min(limit.second, end)
         if !step.declared.isEmpty {
             guard !step.declared.matches(entry.file.path) else { return }
-            renewContexts(Limit(second: second, cause: limit.cause == .earlierRun ? .earlierRun : .undeclared(index)))
+            guard limit.cause != .earlierRun else { return renewContexts(Limit(second: second, cause: .earlierRun)) }
+            // The same build may have made outputs from another context's file at this path.
+            renewContexts(Limit(second: entry.isOfContext ? limit.second : second, cause: .undeclared(index)))
         } else if entry.file.modified.seconds > limit.second {
             return
         } else if entry.isOfContext {

@@ -177,6 +177,19 @@ def test_only_changed_files_are_new_if_they_are_declared(world):
         check_edit_and_revert(Pipeline(builder, way=way, declared=DECLARED).job)
 
 
+def test_an_undeclared_file_that_differs_between_two_stages_of_one_build_makes_all_files_new(world):
+    """Both have the same source at the same path, and no rule lists `flags`."""
+    make = f'{RUN} [ /kept/out -nt /src/main.c ] || cp /src/flags /kept/out; cp /kept/out /out\n'
+    builder = Builder(world)
+    directory = builder.directory(
+        f'FROM BASE AS one\nCOPY one /src\n{make}FROM BASE\nCOPY --from=one /out /first\nCOPY two /src\n{make}',
+        {f'{name}/{file}': text for name in ('one', 'two') for file, text in (('main.c', ''), ('flags', name))})
+    for name in 'one', 'two':
+        os.utime(directory.path(f'{name}/main.c'), (OLD_TIME, OLD_TIME))
+    run, found = build(builder, directory, f'--build-arg=WEFT_DECLARED_INPUTS={DECLARED}')
+    assert (found['/first'].data, found['/out'].data) == (b'one', b'two'), run
+
+
 def test_a_change_that_is_not_declared_makes_all_files_new(world):
     """No rule lists the makefile, and make links again only if an object is newer than the program."""
     pipeline = Pipeline(Builder(world), declared=DECLARED)
