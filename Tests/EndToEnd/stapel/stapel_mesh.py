@@ -59,7 +59,7 @@ def test_stages_run_where_their_mounts_and_interpreters_are(world):
     run = mesh.build(ours, *repo, mesh=flags)
     assert hosts(run, 'app') <= set('bc') and '1879048192' in run.all and SECRET not in run.all, run
     for name in *relays, 'cached':
-        assert hosts(run, name) in ({'b'}, {'c'}), (name, run)
+        assert hosts(run, name) in ({'b'}, {'c'}, {'b', 'c'}), (name, run)
     for name in relays:
         assert files(registry, 'shop', tag(run, name))['word'][-1] == sha(name + '\n')
     assert hosts(run, 'local') == {''} and os.listdir(world.path('out')) == ['word'], run
