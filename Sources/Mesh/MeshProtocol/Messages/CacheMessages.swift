@@ -74,7 +74,7 @@ extension CacheMountNeed: Message {
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             cache: try fields.blobDigest(1, "cache"),
-            writes: Array(try fields.blobDigests(2, "writes").prefix(Self.countMax)),
+            writes: try fields.blobDigests(2, "writes", max: Self.countMax),
             generation: try fields.count(3, "generation"))
         holders = Array(try fields.texts(4, "holders").prefix(Self.holdersMax))
         saving = try fields.count(5, "saving")

@@ -31,12 +31,12 @@ extension FieldReader {
         return digest
     }
 
-    mutating func blobDigests(_ tag: Int, _ name: String) throws(MessageError) -> [BlobDigest] {
+    mutating func blobDigests(_ tag: Int, _ name: String, max: Int = MessageLimits.elementsMax) throws(MessageError)
+        -> [BlobDigest]
+    {
         var digests: [BlobDigest] = []
         while let range = try element(at: tag, name, max: Self.blobDigestBytes) {
-            guard digests.count < MessageLimits.elementsMax else {
-                throw MessageError(name, .tooMany(max: MessageLimits.elementsMax))
-            }
+            guard digests.count < max else { throw MessageError(name, .tooMany(max: max)) }
             digests.append(try blobDigest(range, name))
         }
         return digests

@@ -48,6 +48,12 @@ import Testing
         #expect(try GitFiles(encoded: files.encoded).removed.elementsEqual(removed))
     }
 
+    @Test func `may need no more writes of a cache mount than the limit`() {
+        let writes = Array(repeating: GoldenMessages.blob, count: CacheMountNeed.countMax + 1)
+        let need = CacheMountNeed(cache: GoldenMessages.blob, writes: writes)
+        #expect(throws: MessageError.self) { try CacheMountNeed(encoded: need.encoded) }
+    }
+
     @Test func `goes to no node that claims to be the client`() throws {
         var card = Drawn.card
         card.interpreters = [.bash, .client]
