@@ -82,8 +82,9 @@ package final class RefreshLog: Sendable {
         self.path = path
         self.keptCount = keptCount
         guard let stored = try? Kernel.readAll(.open(path: path.string), limit: Self.bytesMax) else { return }
+        let entries = state.withLock { $0.add(Entry.all(in: stored)) }
         // Nothing may be appended to an entry that is cut off.
-        state.withLock { rewrite($0.add(Entry.all(in: stored))) }
+        if Entry.encoded(entries) != stored { rewrite(entries) }
     }
 
     /// Returns 0 for a key without an entry.

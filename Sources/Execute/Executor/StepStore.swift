@@ -57,28 +57,14 @@ package struct StepStore: StepSource {
                 onUse(found[index].record, found[index].key, scope)
             }
         }
+        guard let refreshes else { return found }
         let records = Dictionary(grouping: found, by: \.key)
-        return found + keys.flatMap { knownRefreshes(of: $0, with: records[$0]?.map(\.record) ?? [], by: scope) }
-    }
-
-    /// Returns what the mesh knows of refreshes under the key, or under another key of its records.
-    private func knownRefreshes(of key: StageDigest, with records: [StepRecord], by scope: StepScope) -> [StepCandidate]
-    {
-        guard let refreshes else { return [] }
-        let keys = Set([key] + records.flatMap(\.keys))
-        return scope.partitions.compactMap { partition in
-            let time = keys.map { refreshes.time(of: Self.refreshKey($0, partition)) }.max() ?? 0
-            return time > 0 ? StepCandidate(refreshAt: time, as: key, isReused: !scope.own.contains(partition)) : nil
-        }
+        return found + keys.flatMap { refreshes.candidates(for: $0, with: records[$0]?.map(\.record) ?? [], by: scope) }
     }
 
     /// Tells the mesh that the record outdates all earlier ones, so that this holds while the node is away.
     func noteRefresh(by record: StepRecord, in scope: StepScope) {
-        refreshes?.note(record.keys.map { .init(key: Self.refreshKey($0, scope.partition), time: record.refreshedAt) })
-    }
-
-    private static func refreshKey(_ key: StageDigest, _ partition: String) -> BlobDigest {
-        BlobDigest(of: Array("step \(key.hex) \(partition)".utf8))
+        refreshes?.note(record.keys.map { .init(key: RefreshLog.key($0, scope.partition), time: record.refreshedAt) })
     }
 
     /// Saves a record with the signature that it came with.
@@ -146,4 +132,21 @@ package struct StepStore: StepSource {
 
     /// A record is evicted by its own age, so it must count as used as long as its layer does.
     private func noteUse(_ storeKeys: [StageDigest]) { store.pins.noteUse(storeKeys.map { ItemName(.step, $0.hex) }) }
+}
+
+extension RefreshLog {
+    fileprivate static func key(_ key: StageDigest, _ partition: String) -> BlobDigest {
+        BlobDigest(of: Array("step \(key.hex) \(partition)".utf8))
+    }
+
+    /// Returns what the mesh knows of refreshes under the key, or under another key of its records.
+    fileprivate func candidates(for key: StageDigest, with records: [StepRecord], by scope: StepScope)
+        -> [StepCandidate]
+    {
+        let keys = Set([key] + records.flatMap(\.keys))
+        return scope.partitions.compactMap { partition in
+            let time = keys.map { self.time(of: Self.key($0, partition)) }.max() ?? 0
+            return time > 0 ? StepCandidate(refreshAt: time, as: key, isReused: !scope.own.contains(partition)) : nil
+        }
+    }
 }

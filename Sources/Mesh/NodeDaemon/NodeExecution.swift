@@ -29,8 +29,8 @@ import SystemPackage
 import Transport
 import VoterSupervisor
 
-/// `NodeExecution` owns a node's `NodeHost`, with its runner, and the exchanges of cache mounts and refreshes. A drain that was in force
-/// before the start is restored before the first RPC can arrive.
+/// `NodeExecution` owns a node's `NodeHost`, with its runner, and the exchanges of cache mounts and refreshes. A drain
+/// that was in force before the start is restored before the first RPC can arrive.
 struct NodeExecution {
     let host: NodeHost
     let caches: CacheMountExchange

@@ -93,16 +93,9 @@ extension MountSnapshot {
         }
         for number in [summary.generation, usedAt] { bytes.append(signed: number) }
         bytes.append(list: [newest].compactMap(\.self)) { $0.append(varint: $1.zigzag) }
-        bytes.append(
-            (hasSecrets ? 1 : 0) | (isForeign ? 2 : 0) | (unconfirmed.isEmpty ? 0 : 4) | (actors.all.isEmpty ? 0 : 8))
-        for names in [actors.clients, actors.nodes] where !actors.all.isEmpty {
-            bytes.append(lengthPrefixed: names.joined(separator: ",").utf8)
-        }
-        if !unconfirmed.isEmpty {
-            bytes.append(list: unconfirmed.sorted { $0.lexicographicallyPrecedes($1) }) {
-                $0.append(lengthPrefixed: $1)
-            }
-        }
+        bytes.append((hasSecrets ? 1 : 0) | (isForeign ? 2 : 0))
+        for names in [actors.clients, actors.nodes] { bytes.append(list: names) { $0.append(lengthPrefixed: $1.utf8) } }
+        bytes.append(list: unconfirmed.sorted { $0.lexicographicallyPrecedes($1) }) { $0.append(lengthPrefixed: $1) }
         bytes.append(list: bases) { bytes, base in
             bytes += base.id.rawBytes
             bytes.append(list: [base.step].compactMap(\.self)) { $0 += $1.rawBytes }
@@ -129,13 +122,8 @@ extension MountSnapshot {
         let flags = try reader.byte()
         hasSecrets = flags & 1 != 0
         isForeign = flags & 2 != 0
-        if flags & 8 != 0 {
-            func names() throws -> [String] {
-                try reader.bytes().split(separator: UInt8(ascii: ",")).map { String(decoding: $0, as: UTF8.self) }
-            }
-            actors = Actors(clients: try names(), nodes: try names())
-        }
-        if flags & 4 != 0 { unconfirmed = Set(try reader.list { try $0.bytes() }) }
+        actors = Actors(clients: try reader.texts(), nodes: try reader.texts())
+        unconfirmed = Set(try reader.list { try $0.bytes() })
         bases = try reader.list { Base(id: try $0.digest(), step: try $0.digests().first) }
         layers = try reader.list {
             Layer(
@@ -147,4 +135,8 @@ extension MountSnapshot {
 
 extension ByteReader {
     mutating func digests() throws -> [BlobDigest] { try list { try $0.digest() } }
+
+    fileprivate mutating func texts() throws -> [String] {
+        try list { String(decoding: try $0.bytes(), as: UTF8.self) }
+    }
 }

@@ -35,18 +35,21 @@ struct SnapshotRecords: Sendable {
             }
             removeLost(from: &record.snapshots)
             record.snapshots.remove(where: isRevoked)
-            record.snapshots.generation = max(record.snapshots.generation, generation(of: key, atLeast: 0))
+            record.snapshots.generation = generation(of: key, atLeast: record.snapshots.generation)
+            let known = record.snapshots.generation
             let value = try body(&record.snapshots)
-            _ = generation(of: key, atLeast: record.snapshots.generation)
+            if record.snapshots.generation > known { _ = generation(of: key, atLeast: record.snapshots.generation) }
             try write(record, replacing: stored)
             return value
         }
     }
 
-    /// Tells the mesh of a generation of the cache, and returns the newest one that it knows; 0 without a mesh.
+    /// Tells the mesh of a generation of the cache, and returns the newest one that is known.
     func generation(of key: CacheMountKey, atLeast known: Int64) -> Int64 {
-        refreshes?.note([RefreshLog.Entry(key: key.digest, time: known)])
-        return refreshes?.time(of: key.digest) ?? 0
+        guard let refreshes else { return known }
+        let digest = key.digest
+        refreshes.note([RefreshLog.Entry(key: digest, time: known)])
+        return max(known, refreshes.time(of: digest))
     }
 
     func isRevoked(_ snapshot: MountSnapshot) -> Bool { witness?.revoked(among: snapshot.actors.all) != nil }

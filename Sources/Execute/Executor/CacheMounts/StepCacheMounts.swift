@@ -144,6 +144,7 @@ struct StepCacheMounts {
             CachePartition(name: scope.partition).isProtected && order.taint.audience == .scope
             || host.hasSecrets(for: order, in: scope)
         let audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
+        let seeds = MountSeeds(for: scope, on: host).sources
         var actors = actors
         let isScoped = CachePartition(name: scope.partition).isScoped
         actors.formUnion(
@@ -157,7 +158,7 @@ struct StepCacheMounts {
             guard !cache.isTemporary else { continue }
             if result != nil { host.noteRun(of: cache.use, cache.request, duration: duration) }
             for var use in uses(of: cache, result) where duration != nil {
-                use.seeds = MountSeeds(for: scope, on: host).sources
+                use.seeds = seeds
                 remote?.note(use)
             }
         }

@@ -5,7 +5,7 @@ import Stages
 import Wire
 
 /// A copy was a directory that steps changed in place. It becomes one snapshot that warms steps without writers. No
-/// step needs its writes, since those that made them have other keys now.
+/// step needs its writes, since those that made them have other keys (Digests.md#revised-instructions).
 struct StoredCopy {
     /// These were listed among a copy's writes.
     private static let privateMark = BlobDigest(of: Array("weft-private-write".utf8))

@@ -10,8 +10,9 @@ import Stages
 
 // Safety: buffers are passed on for the length of a call only.
 
-/// An export reuses the packs of the mount's last entries and of those that it may have started from, and uploads the remaining contents as one new pack. It never
-/// exports the files of a snapshot that is not cleared for the cache's audience.
+/// An export reuses the packs of the mount's last entries and of those that it may have started from, and uploads the
+/// remaining contents as one new pack. It never exports the files of a snapshot that is not cleared for the cache's
+/// audience.
 struct MountExport: Sendable {
     /// Once there are this many packs, all but the first are merged.
     private static let packsMax = 16
