@@ -14,7 +14,15 @@ package struct LayerDelta {
         case restore
         /// It takes what the source has changed since a common ancestor. A directory in which both have changed an entry
         /// differently stays as it is, with all below it: a database must keep its own journal.
-        case merge(ancestor: MergedDirectory)
+        ///
+        /// What it takes elsewhere, such as a stamp, may vouch for the changes that it leaves out. So it fails if that
+        /// directory has an entry of the ancestor which only the source has updated. A strict merge fails at any conflict.
+        case merge(ancestor: MergedDirectory, isStrict: Bool)
+
+        fileprivate func child(_ name: [UInt8]) throws -> Rule {
+            guard case .merge(let ancestor, let isStrict) = self else { return self }
+            return .merge(ancestor: try ancestor.child(name), isStrict: isStrict)
+        }
     }
 
     /// This is an entry that `restore` has brought back.
@@ -54,7 +62,7 @@ package struct LayerDelta {
     package private(set) var count = 0
     /// A directory that comes back whole stands for all below it.
     package private(set) var restored: [Restored] = []
-    /// False if a merge has found a conflict in the root directory, and so has taken nothing.
+    /// False if a merge has failed, as it also does at a conflict in the root directory. The layer must not be used then.
     package private(set) var isMerged = true
     private let buffer = FileBuffer()
 
@@ -62,26 +70,25 @@ package struct LayerDelta {
     package init(_ rule: Rule, of source: MergedDirectory, over stack: MergedDirectory, into layer: Directory) throws {
         let root = Draft(at: [UInt8(ascii: ".")]) { layer }
         try root.open()
-        isMerged = try write(rule, of: source, over: stack, into: root, depth: 0)
+        try write(rule, of: source, over: stack, into: root, depth: 0)
     }
 
-    /// Returns false after a conflict.
-    @discardableResult
     private mutating func write(
         _ rule: Rule, of source: MergedDirectory, over stack: MergedDirectory, into draft: Draft, depth: Int
-    ) throws -> Bool {
-        guard depth < TreeListing.depthMax else {
-            throw MirrorError("it has more than \(TreeListing.depthMax) levels of directories")
-        }
-        let ancestor: MergedDirectory? = if case .merge(let ancestor) = rule { ancestor } else { nil }
+    ) throws {
+        try Self.require(depth: depth)
+        let ancestor: MergedDirectory? = if case .merge(let ancestor, _) = rule { ancestor } else { nil }
         var actions: [(name: [UInt8], action: Action)] = []
         for name in try source.names(differingFrom: ancestor ?? stack) {
             try Task.checkCancellation()
             let action = try action(rule, for: name, of: source, over: stack)
-            guard action != .conflict else { return false }
+            if action == .conflict, case .merge(let ancestor, let isStrict) = rule {
+                isMerged = try depth > 0 && !isStrict && !updates(source, stack, since: ancestor, depth: depth)
+                return
+            }
             if action != .keep { actions.append((name, action)) }
         }
-        for (name, action) in actions {
+        for (name, action) in actions where isMerged {
             let entry = try source.entry(name)
             if action == .take { count += 1 }
             if action == .take, case .restore = rule, let entry {
@@ -102,11 +109,32 @@ package struct LayerDelta {
             }
             if action == .take { try child.open() }
             // A directory that is taken comes whole.
-            let inner = action == .take ? .all : try ancestor.map { Rule.merge(ancestor: try $0.child(name)) } ?? rule
+            let inner = action == .take ? .all : try rule.child(name)
             try write(inner, of: source.child(name), over: stack.child(name), into: child, depth: depth + 1)
         }
         try finish(draft, rule, source: source.top, stack: stack.top)
-        return true
+    }
+
+    private static func require(depth: Int) throws {
+        guard depth < TreeListing.depthMax else {
+            throw MirrorError("it has more than \(TreeListing.depthMax) levels of directories")
+        }
+    }
+
+    /// Whether the source has changed or removed an entry that the stack still has as the ancestor had it.
+    private func updates(
+        _ source: MergedDirectory, _ stack: MergedDirectory, since ancestor: MergedDirectory, depth: Int
+    ) throws -> Bool {
+        try Self.require(depth: depth)
+        return try source.names(differingFrom: ancestor).contains { name in
+            try Task.checkCancellation()
+            guard let earlier = try ancestor.entry(name), try areEqual(stack.entry(name), earlier, name) else {
+                return false
+            }
+            return try !areEqual(source.entry(name), earlier, name)
+                || earlier.isDirectory
+                    && updates(source.child(name), stack.child(name), since: ancestor.child(name), depth: depth + 1)
+        }
     }
 
     private func action(_ rule: Rule, for name: [UInt8], of source: MergedDirectory, over stack: MergedDirectory) throws
@@ -118,7 +146,7 @@ package struct LayerDelta {
         switch rule {
         case .all: return wanted?.status.identity == present?.status.identity ? .keep : .take
         case .restore: return try wanted == nil || areEqual(wanted, present, name) ? .keep : .take
-        case .merge(let ancestor):
+        case .merge(let ancestor, _):
             let earlier = try ancestor.entry(name)
             if try areEqual(wanted, earlier, name) || areEqual(wanted, present, name) { return .keep }
             let isUntouched =

@@ -26,8 +26,8 @@ package struct NodeRunner: StageRunner {
     /// The remote caches that running steps are looked up in.
     package var stepSources: [any StepSource] = []
     package var remoteMounts: (any RemoteCacheMounts)?
-    /// It is called with the clients whose writes a step finds in its cache mounts.
-    var noteActors: @Sendable ([String]) -> Void = { _ in }
+    /// It is called with the taint of the files that a step finds in its cache mounts.
+    var noteMountTaint: @Sendable (StepTaint) -> Void = { _ in }
     package let hostCaches: HostCacheMounts
     let threads: BlockingThreads
     let stateRoot: String
@@ -120,8 +120,8 @@ package struct NodeRunner: StageRunner {
         let start = ContinuousClock.now
         let order = order.withCacheWrite
         var runner = self
-        runner.noteActors = cache.add(actors:)
-        var made: Built
+        runner.noteMountTaint = cache.add(taint:)
+        let made: Built
         do {
             made = try await withTaskExecutorPreference(threads) { [runner] in
                 try await StepAttempts.run(order, report: report) {
@@ -135,7 +135,6 @@ package struct NodeRunner: StageRunner {
             let text = order.title.place.isEmpty ? "\(error)" : "\(order.title.place): \(error)"
             throw TransientStageError(error, text) ?? BuildingError(text)
         }
-        if hostCaches.hasSecrets(for: order, in: scope) { made.record.taint.audience = .scope }
         let record = try steps.saveOwn(made.record, as: made.keys, by: scope)
         if order.ignoresCache { steps.noteRefresh(by: record, in: scope) }
         if !made.isCached { cache.share(record) }

@@ -30,7 +30,7 @@ package final class StepCache: Sendable {
     let scope: StepScope
     private let requestedAt = FileTime.present.unixMilliseconds
     private let state: Mutex<(sources: [any StepSource], seen: [StepCandidate])>
-    private let mountActors = Mutex<[String]>([])
+    private let mountTaint = Mutex(StepTaint.clean)
     /// Lookups prefer the result of the node that held the claim.
     package let holder = ClaimHolder()
 
@@ -108,13 +108,13 @@ package final class StepCache: Sendable {
         _ = try? store.saveOwn(shared, as: shared.keys, by: StepScope(partition: partition))
     }
 
-    /// Adds actors to the taint of the step's result.
-    @Sendable func add(actors: [String]) { mountActors.withLock { $0 += actors } }
+    /// Adds to the taint of the step's result.
+    @Sendable func add(taint: StepTaint) { mountTaint.withLock { $0.formUnion(taint) } }
 
     var taint: StepTaint {
         guard scope != .owner else { return StepTaint() }
         var taint = order.taint
-        taint.add(mountActors.withLock { $0 })
+        taint.formUnion(mountTaint.withLock { $0 })
         return taint
     }
 

@@ -82,7 +82,7 @@ struct StepMountBuilder {
         try await caches.mount(in: place, report: report)
         let shown = caches.times(of: sources.tree)
         set.caches = caches
-        runner.noteActors(caches.clients)
+        runner.noteMountTaint(caches.taint)
         if let cause = shown.cause {
             let count = shown.renewedCount == 1 ? "1 input is" : "\(shown.renewedCount) inputs are"
             let line = "weft: \(count) shown as new, because \(cause.text(in: sources.tree))"
@@ -111,7 +111,7 @@ struct StepMountBuilder {
             let id = mount.cacheID
         else { return nil }
         var request = CacheMounts.Request(
-            id: id, sharing: sharing == .locked ? .locked : .shared, owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0),
+            id: id, sharing: .init(sharing), owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0),
             mode: mode ?? 0o755,
             source: source == "/" ? "" : String(source.dropFirst()))
         if let from { try await seed(&request, from, source) }
@@ -162,5 +162,15 @@ struct StepMountBuilder {
         let opened = try root.openFile("/").handle
         set.files.append(opened)
         set.mounts.append(.bind(opened.descriptor, at: "/dev/pipes", readOnly: true))
+    }
+}
+
+extension CacheMounts.Sharing {
+    fileprivate init(_ sharing: CacheMountSharing) {
+        switch sharing {
+        case .shared, .temporary: self = .shared
+        case .private: self = .private
+        case .locked: self = .locked
+        }
     }
 }

@@ -69,6 +69,13 @@ package struct MountSnapshots: Hashable, Sendable {
         return known.last { !contained.contains($0.id) }
     }
 
+    /// Whether the two forked at a snapshot that this host does not have. What they have both inherited from it then
+    /// looks like a change by each.
+    package func lacksFork(of one: MountSnapshot, _ other: MountSnapshot) -> Bool {
+        !ancestors(of: one).intersection(ancestors(of: other))
+            .isSubset(of: commonAncestor(one, other).map(ancestors(of:)) ?? [])
+    }
+
     /// They include the snapshot itself.
     private func ancestors(of snapshot: MountSnapshot) -> Set<BlobDigest> {
         let parents = Dictionary(all.map { ($0.id, $0.parents) }) { $1 }

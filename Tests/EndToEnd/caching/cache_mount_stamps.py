@@ -1,7 +1,10 @@
 """A step that skips its change to a writer's file, because of a stamp from an earlier run, still gives a clean build's image."""
+import concurrent.futures
+import threading
+
 from mesh_world import Mesh
 from support.cache_mount_world import RERUN, RUN, SERIALS, build, only
-from support.docker_world import Builder, contents, on_nodes
+from support.docker_world import Builder, WebServer, contents, on_nodes
 from support.remote_cache_world import RegistryCache, ran
 from tiers import quick, slow
 
@@ -78,6 +81,34 @@ def test_many_opens_beside_the_file_hide_nothing_and_cause_no_second_run(world):
     builder, change = Builder(world), f'{PATCH}; touch dir/one dir/two'
     assert AGAIN not in jobs(builder, stamped(change, f'{opens}; echo done > /found'), 2)[0].all
     assert AGAIN in jobs(builder, stamped(change, f'{opens}; {COPY_OUT}'), 2, '--build-arg=BUILDKIT_CACHE_MOUNT_NS=used')[0].all
+
+
+def check_overlapping_installs(world, options, is_warm):
+    """Two jobs install a package each into one directory, both append to its log, and their stamps lie elsewhere."""
+    builder, barrier = Builder(world), threading.Barrier(2)
+    server = WebServer(world, {'both': lambda: barrier.wait(60) and b'' or b'', 'alone': b''})
+
+    def install(name, version, page):
+        steps = (f'COPY notes /\n{RUN}{options} --network=host busybox wget -qO- {server.url}/{page} && cd /kept'
+                 f' && mkdir -p stamps packages && {{ [ -e stamps/{name}{version} ] || {{ echo {version} > packages/{name};'
+                 f' echo {name} >> packages/log; touch stamps/{name}{version}; }}; }} && cp packages/{name} /found\n')
+        run, image = build(builder, builder.directory(steps, {'notes': str(next(SERIALS))}), '--allow=network.host')
+        assert image['/found'].data == f'{version}\n'.encode(), run
+
+    for name in 'ab' * is_warm:
+        install(name, 1, 'alone')
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        list(pool.map(lambda name: install(name, 2, 'both'), 'ab'))
+    for name in 'ab':
+        install(name, 2, 'alone')
+
+
+def test_a_merge_keeps_no_stamp_of_an_update_that_it_leaves_out(world):
+    check_overlapping_installs(world, '', is_warm=True)
+
+
+def test_a_merge_of_a_private_mount_keeps_no_stamp_of_a_file_that_it_leaves_out(world):
+    check_overlapping_installs(world, ',sharing=private', is_warm=False)
 
 
 @slow

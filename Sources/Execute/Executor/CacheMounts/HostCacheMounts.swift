@@ -124,17 +124,6 @@ package final class HostCacheMounts: Sendable {
 
     package func has(_ request: CacheMountRequest) -> Bool { (try? local(request)) != nil }
 
-    /// Whether a secret has touched a snapshot of a cache that the step of a protected ref mounts.
-    func hasSecrets(for order: ExecRequest, in scope: StepScope) -> Bool {
-        guard CachePartition(name: scope.partition).isProtected else { return false }
-        return MountedCache.all(in: order.work.mounts, of: order.title).contains { cache in
-            // An unreadable record may hide a secret.
-            do { return try hasSecrets(CacheMountKey(cache: cache.id, partition: scope.partition)) ?? false } catch {
-                return true
-            }
-        }
-    }
-
     /// Whether a secret has touched a snapshot since the cache was last emptied. Nil for a cache that this host does not have.
     func hasSecrets(_ key: CacheMountKey) throws -> Bool? {
         guard records.store.cacheFolder.hasRecord(key.digest) else { return nil }

@@ -48,7 +48,8 @@ final class MountedSnapshot {
             return snapshots.generation
         }
         // A step that only reads has no results of its own to continue.
-        let start = try WarmStart(in: store, isCold: isCold || !isWritable && !need.writes.isEmpty)
+        let start = try WarmStart(
+            in: store, sharing: mount.sharing, isCold: isCold || !isWritable && !need.writes.isEmpty)
         let lower = start.files?.paths.map(\.string) ?? []
         var upper: LayerLease?
         if let top = start.files?.leases.first {

@@ -80,7 +80,7 @@ struct SnapshotStore: Sendable {
     func apply(_ rule: LayerDelta.Rule, of source: OpenSnapshot, to stack: inout OpenSnapshot) throws -> LayerDelta {
         let layer = try layers.create()
         let delta = try LayerDelta(rule, of: source.files(), over: stack.files(), into: Directory(layer.path))
-        if delta.count > 0 || stack.leases.isEmpty { stack.add(try layers.seal(layer.name), layer) }
+        if delta.isMerged, delta.count > 0 || stack.leases.isEmpty { stack.add(try layers.seal(layer.name), layer) }
         return delta
     }
 

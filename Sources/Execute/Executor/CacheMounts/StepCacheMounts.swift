@@ -86,13 +86,18 @@ struct StepCacheMounts {
         cache.isTemporary || order.coldCaches.contains(cache.request.need.cache)
     }
 
-    /// The actors of the snapshots that the step has mounted.
-    private var actors: MountSnapshot.Actors {
-        sorted.compactMap(\.value.mounted?.start.files).reduce(into: .init()) { $0.formUnion($1.snapshot.actors) }
-    }
+    private var snapshots: [MountSnapshot] { sorted.compactMap(\.value.mounted?.start.files?.snapshot) }
 
-    /// The clients whose writes the step may read. Its record leaves the nodes out, since a large mesh has too many.
-    var clients: [String] { actors.clients }
+    private var actors: MountSnapshot.Actors { snapshots.reduce(into: .init()) { $0.formUnion($1.actors) } }
+
+    private var isProtected: Bool { CachePartition(name: scope.partition).isProtected }
+
+    /// The step's result inherits this from the snapshots that it has mounted. Their nodes are left out, since a large
+    /// mesh has too many.
+    var taint: StepTaint {
+        let hasSecrets = isProtected && snapshots.contains(where: \.hasSecrets)
+        return StepTaint(audience: hasSecrets ? .scope : .repository, actors: actors.clients)
+    }
 
     func root(of request: CacheMounts.Request) -> RootDirectory? { caches[request.id]?.mounted?.root }
 
@@ -140,9 +145,7 @@ struct StepCacheMounts {
     /// - Parameter duration: nil for a command that failed.
     func commit(duration: Duration?) throws {
         // The step may have copied from one of its mounts to another.
-        let hasSecrets =
-            CachePartition(name: scope.partition).isProtected && order.taint.audience == .scope
-            || host.hasSecrets(for: order, in: scope)
+        let hasSecrets = isProtected && min(order.taint.audience, taint.audience) == .scope
         let audience = order.work.hasSecrets || !order.work.sshAgents.isEmpty ? nil : remote?.mountAudience
         let seeds = MountSeeds(for: scope, on: host).sources
         var actors = actors

@@ -3,6 +3,7 @@ import BlobStore
 import Digests
 import InputTimes
 import Mirroring
+import Sandbox
 import Stages
 
 /// `WarmStart` has every file of the step's writers as they left it. Beyond those, it has as much as possible of what
@@ -27,8 +28,12 @@ struct WarmStart {
     /// The paths of the entries that were put back, for this step or for an earlier one.
     var unconfirmed: Set<[UInt8]> { files?.snapshot.unconfirmed ?? [] }
 
+    /// Only the programs of a shared mount expect that another run has overwritten some of their files.
+    private let isShared: Bool
+
     /// - Parameter isCold: the step gets only what its writers left.
-    init(in store: SnapshotStore, isCold: Bool) throws {
+    init(in store: SnapshotStore, sharing: CacheMounts.Sharing, isCold: Bool) throws {
+        isShared = sharing == .shared
         let request = store.request
         var written: OpenSnapshot?
         if !request.need.writes.isEmpty {
@@ -83,14 +88,16 @@ struct WarmStart {
         return latest
     }
 
-    /// Nil if the two conflict at the root. The other one then stays a tip, for the steps whose last run it has.
+    /// Nil if the two can't be merged. The other one then stays a tip, for the steps whose last run it has.
     private func merge(_ id: BlobDigest, into own: OpenSnapshot, in store: SnapshotStore) throws -> OpenSnapshot? {
         guard let other = try store.open({ $0[id] }) else { return nil }
         let ancestor = try store.open { $0.commonAncestor(own.snapshot, other.snapshot) }
         defer { withExtendedLifetime(ancestor) {} }
         var merged = own
         merged.snapshot = MountSnapshot(id: .random(), from: own.snapshot, continuing: base, by: nil)
-        let delta = try store.apply(.merge(ancestor: ancestor?.files() ?? MergedDirectory()), of: other, to: &merged)
+        let isStrict = try !isShared || store.update { $0.lacksFork(of: own.snapshot, other.snapshot) }
+        let rule = LayerDelta.Rule.merge(ancestor: try ancestor?.files() ?? MergedDirectory(), isStrict: isStrict)
+        let delta = try store.apply(rule, of: other, to: &merged)
         guard delta.isMerged else { return nil }
         guard delta.count > 0 else {
             var same = own

@@ -11,6 +11,8 @@ package struct CacheMounts: Sendable {
     package enum Sharing: Sendable {
         /// Steps may run at once, each on its own layer.
         case shared
+        /// Steps may run at once too, but their programs do not expect each other's changes.
+        case `private`
         /// A step waits while another one with a locked mount runs.
         case locked
     }

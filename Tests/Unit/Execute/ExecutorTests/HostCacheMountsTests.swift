@@ -174,6 +174,42 @@ import Testing
         #expect(try await overlap(own, other) == merged)
     }
 
+    @Test(arguments: ["db/old=b", "db/old!", "db/sub/old=b", "db/sub!"])
+    func `merge nothing if the directory with the conflict would stay outdated`(update: String) async throws {
+        try await run("c1", "db/file=0 db/old=0 db/sub/old=0")
+        #expect(
+            try await overlap("db/file=a", "db/file=b a/stamp=b z=b \(update)") == "db/file=a db/old=0 db/sub/old=0")
+        let own = try await run("b2", "")
+        #expect(own.hasPrefix("a/stamp=b db/file=b") && own != "a/stamp=b db/file=b db/old=0 db/sub/old=0 z=b")
+    }
+
+    @Test(
+        arguments: [CacheMounts.Sharing.private, .locked],
+        [("db/file=b", "db/file=a"), ("db/more=b", "db/file=a db/more=b stamp=b")])
+    func `that are not shared are merged whole or not at all`(
+        sharing: CacheMounts.Sharing, runs: (other: String, merged: String)
+    ) async throws {
+        let steps = [try await start("a1"), try await start("b1")]
+        for (step, words) in zip(steps, ["db/file=a", "\(runs.other) stamp=b"]) {
+            try step.write(words)
+            try step.commit()
+        }
+        #expect(try await start("a2", sharing: sharing).files == runs.merged)
+    }
+
+    @Test(arguments: [false, true])
+    func `tolerate a conflict only while the snapshot of the fork is there`(isLost: Bool) async throws {
+        try await run("c0", "first=0")
+        try await run("c1", "db/file=0")
+        let steps = [try await start("a1"), try await start("b1")]
+        for (step, words) in zip(steps, ["db/file=a", "db/file=b stamp=b"]) {
+            try step.write(words)
+            try step.commit()
+        }
+        if isLost { try a.records.update(Self.request().key) { $0.remove { $0.id == Self.id("c1") } } }
+        #expect(try await run("a2", "") == "db/file=a first=0" + (isLost ? "" : " stamp=b"))
+    }
+
     @Test func `leave each step its own files after a conflict at the root`() async throws {
         #expect(try await overlap("file=a", "file=b") == "file=a")
         #expect(try await run("b2", "") == "file=b")
