@@ -15,8 +15,8 @@ package struct LayerDelta {
         /// It takes what the source has changed since a common ancestor. A directory in which both have changed an entry
         /// differently stays as it is, with all below it: a database must keep its own journal.
         ///
-        /// What it takes elsewhere, such as a stamp, may vouch for the changes that it leaves out. So it fails if that
-        /// directory has an entry of the ancestor which only the source has updated. A strict merge fails at any conflict.
+        /// What it takes elsewhere, such as a stamp, may vouch for a change that it leaves out. So it fails if that directory
+        /// has an entry which only the source has changed. A strict merge fails at any conflict.
         case merge(ancestor: MergedDirectory, isStrict: Bool)
 
         fileprivate func child(_ name: [UInt8]) throws -> Rule {
@@ -83,7 +83,7 @@ package struct LayerDelta {
             try Task.checkCancellation()
             let action = try action(rule, for: name, of: source, over: stack)
             if action == .conflict, case .merge(let ancestor, let isStrict) = rule {
-                isMerged = try depth > 0 && !isStrict && !updates(source, stack, since: ancestor, depth: depth)
+                isMerged = try depth > 0 && !isStrict && !hasOwnChange(source, stack, since: ancestor, depth: depth)
                 return
             }
             if action != .keep { actions.append((name, action)) }
@@ -121,19 +121,19 @@ package struct LayerDelta {
         }
     }
 
-    /// Whether the source has changed or removed an entry that the stack still has as the ancestor had it.
-    private func updates(
+    /// Whether the source has added, changed or removed an entry that the stack has left alone.
+    private func hasOwnChange(
         _ source: MergedDirectory, _ stack: MergedDirectory, since ancestor: MergedDirectory, depth: Int
     ) throws -> Bool {
         try Self.require(depth: depth)
         return try source.names(differingFrom: ancestor).contains { name in
             try Task.checkCancellation()
-            guard let earlier = try ancestor.entry(name), try areEqual(stack.entry(name), earlier, name) else {
-                return false
+            let (wanted, present, earlier) = (try source.entry(name), try stack.entry(name), try ancestor.entry(name))
+            guard wanted?.isDirectory == true, present?.isDirectory == true else {
+                return try areEqual(present, earlier, name) && !areEqual(wanted, earlier, name)
             }
-            return try !areEqual(source.entry(name), earlier, name)
-                || earlier.isDirectory
-                    && updates(source.child(name), stack.child(name), since: ancestor.child(name), depth: depth + 1)
+            return try hasOwnChange(
+                source.child(name), stack.child(name), since: ancestor.child(name), depth: depth + 1)
         }
     }
 

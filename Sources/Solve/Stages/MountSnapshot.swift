@@ -74,6 +74,8 @@ package struct MountSnapshot: Hashable, Sendable {
     package var bases: [Base] = []
     /// Snapshots whose changes it contains.
     package var parents: [BlobDigest] = []
+    /// Tips that could not be merged into it or an ancestor. A conflict lasts, and each try may read many files.
+    package var refused: [BlobDigest] = []
     /// Top first.
     package var layers: [Layer] = []
     /// The latest modification time in it, in Unix nanoseconds; nil if it has no files.
@@ -106,6 +108,7 @@ package struct MountSnapshot: Hashable, Sendable {
         // Independent writers run on each other's snapshots, so an earlier run of the step may be among the bases.
         bases = base.map { [Base(id: $0.id, step: $0.step)] + $0.bases.prefix { step == nil || $0.step != step } } ?? []
         parents = [parent.id] + parent.parents.prefix(Self.inheritedParentsMax)
+        refused = parent.refused
         layers = parent.layers
         newest = parent.newest
         unconfirmed = parent.unconfirmed

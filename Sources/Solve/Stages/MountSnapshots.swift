@@ -69,6 +69,11 @@ package struct MountSnapshots: Hashable, Sendable {
         return known.last { !contained.contains($0.id) }
     }
 
+    /// Whether a merge of their ancestors has failed.
+    package func areKnownToConflict(_ one: MountSnapshot, _ other: MountSnapshot) -> Bool {
+        [(one, other), (other, one)].contains { !$0.refused.isEmpty && !ancestors(of: $1).isDisjoint(with: $0.refused) }
+    }
+
     /// Whether the two forked at a snapshot that this host does not have. What they have both inherited from it then
     /// looks like a change by each.
     package func lacksFork(of one: MountSnapshot, _ other: MountSnapshot) -> Bool {

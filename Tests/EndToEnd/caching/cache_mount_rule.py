@@ -98,13 +98,12 @@ def test_the_files_of_steps_that_overlap_are_merged(world):
     builder, barrier = Builder(world), threading.Barrier(3)
     server = WebServer(world, {'page': lambda: barrier.wait(60) and b'' or b''})
     steps = (f'COPY name /\n{RUN} --network=host busybox wget -qO- {server.url}/page && cd /kept && n=$(cat /name)'
-             ' && mkdir db && cp /name $n && cp /name db/main && cp /name db/journal-$n\n')
+             ' && mkdir db && cp /name $n && cp /name db/main && cp /name db/journal\n')
     with concurrent.futures.ThreadPoolExecutor(3) as pool:
         list(pool.map(lambda name: builder.build(builder.directory(steps, {'name': name}), '--allow=network.host'), 'abc'))
     run, found = build(builder, builder.directory(f'{RUN} cp -r /kept /found\n'))
     files = contents(found, '/found')
-    winner = files['db/main'].decode()
-    assert set(files) == {'a', 'b', 'c', 'db', 'db/main', f'db/journal-{winner}'}, run
+    assert set(files) == {'a', 'b', 'c', 'db', 'db/main', 'db/journal'} and files['db/main'] == files['db/journal'], run
     assert 'merged with 2 overlapping runs' in run.all, run
 
 

@@ -83,13 +83,13 @@ def test_many_opens_beside_the_file_hide_nothing_and_cause_no_second_run(world):
     assert AGAIN in jobs(builder, stamped(change, f'{opens}; {COPY_OUT}'), 2, '--build-arg=BUILDKIT_CACHE_MOUNT_NS=used')[0].all
 
 
-def check_overlapping_installs(world, options, is_warm):
+def check_overlapping_installs(world, is_warm):
     """Two jobs install a package each into one directory, both append to its log, and their stamps lie elsewhere."""
     builder, barrier = Builder(world), threading.Barrier(2)
     server = WebServer(world, {'both': lambda: barrier.wait(60) and b'' or b'', 'alone': b''})
 
     def install(name, version, page):
-        steps = (f'COPY notes /\n{RUN}{options} --network=host busybox wget -qO- {server.url}/{page} && cd /kept'
+        steps = (f'COPY notes /\n{RUN} --network=host busybox wget -qO- {server.url}/{page} && cd /kept'
                  f' && mkdir -p stamps packages && {{ [ -e stamps/{name}{version} ] || {{ echo {version} > packages/{name};'
                  f' echo {name} >> packages/log; touch stamps/{name}{version}; }}; }} && cp packages/{name} /found\n')
         run, image = build(builder, builder.directory(steps, {'notes': str(next(SERIALS))}), '--allow=network.host')
@@ -104,11 +104,11 @@ def check_overlapping_installs(world, options, is_warm):
 
 
 def test_a_merge_keeps_no_stamp_of_an_update_that_it_leaves_out(world):
-    check_overlapping_installs(world, '', is_warm=True)
+    check_overlapping_installs(world, is_warm=True)
 
 
-def test_a_merge_of_a_private_mount_keeps_no_stamp_of_a_file_that_it_leaves_out(world):
-    check_overlapping_installs(world, ',sharing=private', is_warm=False)
+def test_a_merge_keeps_no_stamp_of_a_file_that_it_leaves_out(world):
+    check_overlapping_installs(world, is_warm=False)
 
 
 @slow

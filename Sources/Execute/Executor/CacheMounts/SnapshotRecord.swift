@@ -52,7 +52,7 @@ struct SnapshotRecord: Equatable {
 /// layers, and its record of inputs.
 package struct SnapshotHeader {
     /// The headers of copies begin with the digest of a directory.
-    private static let mark = BlobDigest(of: Array("weft-snapshot 2".utf8))
+    private static let mark = BlobDigest(of: Array("weft-snapshot 3".utf8))
 
     var snapshot: MountSnapshot
     var inputs: [UInt8] = []
@@ -88,7 +88,7 @@ extension MountSnapshot {
     fileprivate var encoded: [UInt8] {
         var bytes = id.rawBytes + directory.rawBytes
         let optionals = [step, firstWriter].map { [$0].compactMap(\.self) }
-        for ids in [summary.writes, summary.needed, parents, audiences.sorted()] + optionals {
+        for ids in [summary.writes, summary.needed, parents, refused, audiences.sorted()] + optionals {
             bytes.append(list: ids) { $0 += $1.rawBytes }
         }
         for number in [summary.generation, usedAt] { bytes.append(signed: number) }
@@ -113,6 +113,7 @@ extension MountSnapshot {
         summary.writes = try reader.digests()
         summary.needed = try reader.digests()
         parents = try reader.digests()
+        refused = try reader.digests()
         audiences = Set(try reader.digests())
         step = try reader.digests().first
         firstWriter = try reader.digests().first

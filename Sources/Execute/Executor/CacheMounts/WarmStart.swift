@@ -78,19 +78,26 @@ struct WarmStart {
             return tips.first
         }
         guard var latest = first else { return nil }
+        var refused: [BlobDigest] = []
         for id in others {
-            guard let merged = try Self.attempt({ try merge(id, into: latest, in: store) }) ?? nil else { continue }
+            guard let outcome = try Self.attempt({ try merge(id, into: latest, in: store) }) else { continue }
+            guard let merged = outcome else {
+                refused.append(id)
+                continue
+            }
             if merged.snapshot.id != latest.snapshot.id { mergedCount += 1 }
             latest = merged
             try store.add(latest)
         }
+        latest.snapshot.refused = refused
         if try Self.attempt({ try store.squash(&latest) }) == true { try store.add(latest) }
         return latest
     }
 
     /// Nil if the two can't be merged. The other one then stays a tip, for the steps whose last run it has.
     private func merge(_ id: BlobDigest, into own: OpenSnapshot, in store: SnapshotStore) throws -> OpenSnapshot? {
-        guard let other = try store.open({ $0[id] }) else { return nil }
+        let other = try store.open { all in all[id].flatMap { all.areKnownToConflict(own.snapshot, $0) ? nil : $0 } }
+        guard let other else { return nil }
         let ancestor = try store.open { $0.commonAncestor(own.snapshot, other.snapshot) }
         defer { withExtendedLifetime(ancestor) {} }
         var merged = own

@@ -163,7 +163,10 @@ import Testing
     @Test(arguments: [
         ("one=a", "two=b", "db/file=0 old=0 one=a two=b"),
         ("new/one=a new/same=x", "new/two=b new/same=x old!", "db/file=0 new/one=a new/same=x new/two=b"),
-        ("db/file=a", "db/file=b db/journal=b db/sub/file=b two=b", "db/file=a old=0 two=b"),
+        (
+            "db/file=a db/journal=a db/own=a", "db/file=b db/journal=b two=b",
+            "db/file=a db/journal=a db/own=a old=0 two=b"
+        ),
         ("db/journal=a", "db! two=b", "db/file=0 db/journal=a old=0"),
         ("old=a", "old=b db/two=b", "db/file=0 old=a"),
     ])
@@ -174,8 +177,10 @@ import Testing
         #expect(try await overlap(own, other) == merged)
     }
 
-    @Test(arguments: ["db/old=b", "db/old!", "db/sub/old=b", "db/sub!"])
-    func `merge nothing if the directory with the conflict would stay outdated`(update: String) async throws {
+    @Test(arguments: [
+        "db/old=b", "db/old!", "db/sub/old=b", "db/sub!", "db/journal=b", "db/sub/new=b", "db/new/file=b",
+    ])
+    func `merge nothing if that would leave out a change that only one run has made`(update: String) async throws {
         try await run("c1", "db/file=0 db/old=0 db/sub/old=0")
         #expect(
             try await overlap("db/file=a", "db/file=b a/stamp=b z=b \(update)") == "db/file=a db/old=0 db/sub/old=0")
@@ -195,6 +200,22 @@ import Testing
             try step.commit()
         }
         #expect(try await start("a2", sharing: sharing).files == runs.merged)
+    }
+
+    @Test func `try no merge again that has failed, however far both sides go on`() async throws {
+        _ = try await overlap("db/file=a", "db/file=b db/more=b stamp=b")
+        // From now on a try would succeed.
+        try await run("b2", "db/file=a")
+        for number in 3...30 {
+            #expect(try await run("a\(number)", "") == "db/file=a")
+            try await run("b\(number)", "")
+        }
+        let steps = [try await start("a31"), try await start("a32")]
+        for (step, words) in zip(steps, ["one=1", "two=2"]) {
+            try step.write(words)
+            try step.commit()
+        }
+        #expect(try await run("a33", "") == "db/file=a one=1 two=2")
     }
 
     @Test(arguments: [false, true])
@@ -303,6 +324,7 @@ import Testing
         record.snapshots.generation = 2
         record.snapshots.all[1].audiences = [Self.cache]
         record.snapshots.all[1].hasSecrets = true
+        record.snapshots.all[1].refused = [Self.id("b1")]
         record.snapshots.all[1].actors = .init(clients: ["ann:1", "bob:2"], nodes: ["a:3"])
         record.snapshots.all[0].actors = .init(nodes: ["a:3"])
         record.snapshots.all[0].unconfirmed = [Array("./a".utf8), [46, 47, 255]]
