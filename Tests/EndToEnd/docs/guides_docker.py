@@ -52,3 +52,8 @@ def test_rebuilds(world):
 
 def test_troubleshooting(world):
     run_in_hello_project(world, 'Troubleshooting.md')
+
+
+def test_secrets(world):
+    outputs = run_guide(world, (MANUAL / 'Secrets.md').read_text())
+    assert 'correct-horse' not in ''.join(outputs), outputs
