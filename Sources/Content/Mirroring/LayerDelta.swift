@@ -128,8 +128,10 @@ package struct LayerDelta {
         try Self.require(depth: depth)
         return try source.names(differingFrom: ancestor).contains { name in
             try Task.checkCancellation()
-            let (wanted, present, earlier) = (try source.entry(name), try stack.entry(name), try ancestor.entry(name))
+            let wanted = try source.entry(name)
+            let present = try stack.entry(name)
             guard wanted?.isDirectory == true, present?.isDirectory == true else {
+                let earlier = try ancestor.entry(name)
                 return try areEqual(present, earlier, name) && !areEqual(wanted, earlier, name)
             }
             return try hasOwnChange(
