@@ -76,7 +76,7 @@ package struct LayerDelta {
     private mutating func write(
         _ rule: Rule, of source: MergedDirectory, over stack: MergedDirectory, into draft: Draft, depth: Int
     ) throws {
-        try Self.require(depth: depth)
+        try TreeListing.require(depth: depth)
         let ancestor: MergedDirectory? = if case .merge(let ancestor, _) = rule { ancestor } else { nil }
         var actions: [(name: [UInt8], action: Action)] = []
         for name in try source.names(differingFrom: ancestor ?? stack) {
@@ -115,17 +115,11 @@ package struct LayerDelta {
         try finish(draft, rule, source: source.top, stack: stack.top)
     }
 
-    private static func require(depth: Int) throws {
-        guard depth < TreeListing.depthMax else {
-            throw MirrorError("it has more than \(TreeListing.depthMax) levels of directories")
-        }
-    }
-
     /// Whether the source has added, changed or removed an entry that the stack has left alone.
     private func hasOwnChange(
         _ source: MergedDirectory, _ stack: MergedDirectory, since ancestor: MergedDirectory, depth: Int
     ) throws -> Bool {
-        try Self.require(depth: depth)
+        try TreeListing.require(depth: depth)
         return try source.names(differingFrom: ancestor).contains { name in
             try Task.checkCancellation()
             let wanted = try source.entry(name)

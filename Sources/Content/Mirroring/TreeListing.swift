@@ -35,6 +35,11 @@ package struct TreeListing: Sendable {
     /// Each level holds a descriptor.
     static let depthMax = 256
 
+    /// Throws if a walk may not enter a directory at this depth.
+    static func require(depth: Int) throws {
+        guard depth < depthMax else { throw MirrorError("it has more than \(depthMax) levels of directories") }
+    }
+
     let entries: [Entry]
 
     package var digest: BlobDigest { BlobDigest(of: encoded) }

@@ -20,9 +20,7 @@ package struct TreeScan {
     }
 
     private mutating func add(_ directory: Directory, named name: [UInt8], in parent: Int, depth: Int) throws {
-        guard depth < TreeListing.depthMax else {
-            throw MirrorError("it has more than \(TreeListing.depthMax) levels of directories")
-        }
+        try TreeListing.require(depth: depth)
         let own = entries.count
         try append(.directory, name, in: parent, try directory.status(), try directory.file().carriedAttributes())
         for name in try directory.names().sorted(by: { $0.precedes($1) }) {

@@ -111,7 +111,7 @@ struct StepMountBuilder {
             let id = mount.cacheID
         else { return nil }
         var request = CacheMounts.Request(
-            id: id, sharing: .init(sharing), owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0),
+            id: id, sharing: sharing, owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0),
             mode: mode ?? 0o755,
             source: source == "/" ? "" : String(source.dropFirst()))
         if let from { try await seed(&request, from, source) }
@@ -162,15 +162,5 @@ struct StepMountBuilder {
         let opened = try root.openFile("/").handle
         set.files.append(opened)
         set.mounts.append(.bind(opened.descriptor, at: "/dev/pipes", readOnly: true))
-    }
-}
-
-extension CacheMounts.Sharing {
-    fileprivate init(_ sharing: CacheMountSharing) {
-        switch sharing {
-        case .shared, .temporary: self = .shared
-        case .private: self = .private
-        case .locked: self = .locked
-        }
     }
 }

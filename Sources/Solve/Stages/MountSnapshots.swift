@@ -61,24 +61,19 @@ package struct MountSnapshots: Hashable, Sendable {
         return tips
     }
 
-    /// Returns the latest snapshot that both contain.
-    package func commonAncestor(_ one: MountSnapshot, _ other: MountSnapshot) -> MountSnapshot? {
+    /// Returns the latest snapshot that both contain, and whether they forked at a later one that this host does not have.
+    /// What they have both inherited from that one then looks like a change by each.
+    package func fork(of one: MountSnapshot, _ other: MountSnapshot) -> (ancestor: MountSnapshot?, isLost: Bool) {
         let common = ancestors(of: one).intersection(ancestors(of: other))
         let known = all.filter { common.contains($0.id) }
         let contained = Set(known.flatMap(\.parents))
-        return known.last { !contained.contains($0.id) }
+        let ancestor = known.last { !contained.contains($0.id) }
+        return (ancestor, !common.isSubset(of: ancestor.map(ancestors(of:)) ?? []))
     }
 
     /// Whether a merge of their ancestors has failed.
     package func areKnownToConflict(_ one: MountSnapshot, _ other: MountSnapshot) -> Bool {
         [(one, other), (other, one)].contains { !$0.refused.isEmpty && !ancestors(of: $1).isDisjoint(with: $0.refused) }
-    }
-
-    /// Whether the two forked at a snapshot that this host does not have. What they have both inherited from it then
-    /// looks like a change by each.
-    package func lacksFork(of one: MountSnapshot, _ other: MountSnapshot) -> Bool {
-        !ancestors(of: one).intersection(ancestors(of: other))
-            .isSubset(of: commonAncestor(one, other).map(ancestors(of:)) ?? [])
     }
 
     /// They include the snapshot itself.

@@ -147,8 +147,11 @@ package enum RunNetwork: String, Sendable {
 }
 
 package enum CacheMountSharing: String, Sendable {
+    /// Steps may run at once, each on its own layer.
     case shared
+    /// Steps may run at once too, but their programs do not expect each other's changes.
     case `private`
+    /// A step waits while another one with a locked mount runs on its host.
     case locked
     /// Stapel's `tmp_dir`: a step finds only what its writers left, and no remote cache gets that.
     case temporary

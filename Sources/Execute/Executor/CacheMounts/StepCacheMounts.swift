@@ -17,10 +17,11 @@ struct StepCacheMounts {
         /// The mount, with the ID that all partitions share.
         let mount: CacheMounts.Request
         let request: CacheMountRequest
-        let isTemporary: Bool
         var isWritable = false
         var arrival: SnapshotFetcher.Arrival?
         var mounted: MountedSnapshot?
+
+        var isTemporary: Bool { mount.sharing == .temporary }
     }
 
     private let host: HostCacheMounts
@@ -47,7 +48,7 @@ struct StepCacheMounts {
     private var sorted: [(key: String, value: Cache)] { caches.sorted { $0.key < $1.key } }
 
     mutating func add(_ mount: RunMount, as request: CacheMounts.Request) {
-        guard case .cache(_, _, _, let target, let sharing, _, _, _, _) = mount,
+        guard case .cache(_, _, _, let target, _, _, _, _, _) = mount,
             let cache = MountedCache(mount, of: order.title)
         else { return }
         let partition = scope.partition
@@ -58,7 +59,7 @@ struct StepCacheMounts {
         var entry =
             caches[request.id]
             ?? Cache(
-                use: cache.use, target: target, mount: request, request: wanted, isTemporary: sharing == .temporary)
+                use: cache.use, target: target, mount: request, request: wanted)
         if cache.isWritable { entry.isWritable = true }
         caches[request.id] = entry
     }

@@ -3,7 +3,6 @@ import BlobStore
 import Digests
 import InputTimes
 import Mirroring
-import Sandbox
 import Stages
 
 /// `WarmStart` has every file of the step's writers as they left it. Beyond those, it has as much as possible of what
@@ -32,7 +31,7 @@ struct WarmStart {
     private let isShared: Bool
 
     /// - Parameter isCold: the step gets only what its writers left.
-    init(in store: SnapshotStore, sharing: CacheMounts.Sharing, isCold: Bool) throws {
+    init(in store: SnapshotStore, sharing: CacheMountSharing, isCold: Bool) throws {
         isShared = sharing == .shared
         let request = store.request
         var written: OpenSnapshot?
@@ -98,11 +97,15 @@ struct WarmStart {
     private func merge(_ id: BlobDigest, into own: OpenSnapshot, in store: SnapshotStore) throws -> OpenSnapshot? {
         let other = try store.open { all in all[id].flatMap { all.areKnownToConflict(own.snapshot, $0) ? nil : $0 } }
         guard let other else { return nil }
-        let ancestor = try store.open { $0.commonAncestor(own.snapshot, other.snapshot) }
+        var isStrict = !isShared
+        let ancestor = try store.open { snapshots in
+            let fork = snapshots.fork(of: own.snapshot, other.snapshot)
+            isStrict = isStrict || fork.isLost
+            return fork.ancestor
+        }
         defer { withExtendedLifetime(ancestor) {} }
         var merged = own
         merged.snapshot = MountSnapshot(id: .random(), from: own.snapshot, continuing: base, by: nil)
-        let isStrict = try !isShared || store.update { $0.lacksFork(of: own.snapshot, other.snapshot) }
         let rule = LayerDelta.Rule.merge(ancestor: try ancestor?.files() ?? MergedDirectory(), isStrict: isStrict)
         let delta = try store.apply(rule, of: other, to: &merged)
         guard delta.isMerged else { return nil }

@@ -2,25 +2,17 @@
 package import Digests
 import Glibc
 package import Linux
+package import Stages
 import SystemPackage
 
 // Safety: names are passed to system calls for the length of the call only.
 
 /// The cache directories below one folder of this host.
 package struct CacheMounts: Sendable {
-    package enum Sharing: Sendable {
-        /// Steps may run at once, each on its own layer.
-        case shared
-        /// Steps may run at once too, but their programs do not expect each other's changes.
-        case `private`
-        /// A step waits while another one with a locked mount runs.
-        case locked
-    }
-
     package struct Request: Sendable {
         /// Any text; build class and the like belong in it, so that strangers do not meet in one cache.
         package var id: String
-        package var sharing: Sharing
+        package var sharing: CacheMountSharing
         /// Owner and mode of a directory that is made now.
         package var owner: FileOwner
         package var mode: UInt32
@@ -30,7 +22,8 @@ package struct CacheMounts: Sendable {
         package var seed: RootDirectory?
 
         package init(
-            id: String, sharing: Sharing = .shared, owner: FileOwner = .root, mode: UInt32 = 0o755, source: String = ""
+            id: String, sharing: CacheMountSharing = .shared, owner: FileOwner = .root, mode: UInt32 = 0o755,
+            source: String = ""
         ) {
             self.id = id
             self.sharing = sharing

@@ -102,7 +102,7 @@ import Testing
     /// Starts a run. The first letter of its name is its step.
     private func start(
         _ name: String, _ request: CacheMountRequest = request(), on host: HostCacheMounts? = nil,
-        sharing: CacheMounts.Sharing = .shared
+        sharing: CacheMountSharing = .shared
     ) async throws -> Step {
         let records = (host ?? a).records
         var request = request
@@ -126,13 +126,18 @@ import Testing
         return found
     }
 
-    /// Both start from the same snapshot. Returns what the first one's step finds afterwards.
-    private func overlap(_ own: String, _ other: String) async throws -> String {
-        let steps = [try await start("a1"), try await start("b1")]
+    /// Both runs start from the same snapshot.
+    private func runAtOnce(_ own: String, _ other: String, as names: [String] = ["a1", "b1"]) async throws {
+        let steps = [try await start(names[0]), try await start(names[1])]
         for (step, words) in zip(steps, [own, other]) {
             try step.write(words)
             try step.commit()
         }
+    }
+
+    /// Returns what the first run's step finds afterwards.
+    private func overlap(_ own: String, _ other: String) async throws -> String {
+        try await runAtOnce(own, other)
         return try await run("a2", "")
     }
 
@@ -189,16 +194,12 @@ import Testing
     }
 
     @Test(
-        arguments: [CacheMounts.Sharing.private, .locked],
+        arguments: [CacheMountSharing.private, .locked],
         [("db/file=b", "db/file=a"), ("db/more=b", "db/file=a db/more=b stamp=b")])
     func `that are not shared are merged whole or not at all`(
-        sharing: CacheMounts.Sharing, runs: (other: String, merged: String)
+        sharing: CacheMountSharing, runs: (other: String, merged: String)
     ) async throws {
-        let steps = [try await start("a1"), try await start("b1")]
-        for (step, words) in zip(steps, ["db/file=a", "\(runs.other) stamp=b"]) {
-            try step.write(words)
-            try step.commit()
-        }
+        try await runAtOnce("db/file=a", "\(runs.other) stamp=b")
         #expect(try await start("a2", sharing: sharing).files == runs.merged)
     }
 
@@ -210,11 +211,7 @@ import Testing
             #expect(try await run("a\(number)", "") == "db/file=a")
             try await run("b\(number)", "")
         }
-        let steps = [try await start("a31"), try await start("a32")]
-        for (step, words) in zip(steps, ["one=1", "two=2"]) {
-            try step.write(words)
-            try step.commit()
-        }
+        try await runAtOnce("one=1", "two=2", as: ["a31", "a32"])
         #expect(try await run("a33", "") == "db/file=a one=1 two=2")
     }
 
@@ -222,11 +219,7 @@ import Testing
     func `tolerate a conflict only while the snapshot of the fork is there`(isLost: Bool) async throws {
         try await run("c0", "first=0")
         try await run("c1", "db/file=0")
-        let steps = [try await start("a1"), try await start("b1")]
-        for (step, words) in zip(steps, ["db/file=a", "db/file=b stamp=b"]) {
-            try step.write(words)
-            try step.commit()
-        }
+        try await runAtOnce("db/file=a", "db/file=b stamp=b")
         if isLost { try a.records.update(Self.request().key) { $0.remove { $0.id == Self.id("c1") } } }
         #expect(try await run("a2", "") == "db/file=a first=0" + (isLost ? "" : " stamp=b"))
     }

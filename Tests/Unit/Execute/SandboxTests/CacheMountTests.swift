@@ -3,6 +3,7 @@ import Digests
 import Foundation
 import Glibc
 import Linux
+import Stages
 import TestSupport
 import Testing
 

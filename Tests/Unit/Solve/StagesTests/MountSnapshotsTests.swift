@@ -53,7 +53,7 @@ import Testing
         run("d1", on: "b1")
         #expect(tips("b") == ["d1", "c1", "a2"].map(Self.id) && tips("a") == ["a2", "d1", "c1"].map(Self.id))
         let (one, other) = (snapshots.all[1], snapshots.all[4])
-        #expect(snapshots.commonAncestor(one, other)?.id == Self.id("a1"))
+        #expect(snapshots.fork(of: one, other).ancestor?.id == Self.id("a1"))
     }
 
     @Test mutating func `cover independent writers only if one ran directly on the other`() {
