@@ -121,7 +121,7 @@ package struct ProjectRepository {
         options.projectDirectory = repository.projectDirectory.string
         options.pathInRepository = repository.projectPath
         options.limits = flags.configLimits
-        options.statedWerfVersion = flags.werfVersion
+        options.werfVersion = flags.werfVersion
         // A file is read more than once.
         options.warn = DistinctWarnings { Failure.note("Warning: \($0)") }.warn
         if flags.debugTemplates { options.debug = { Failure.note($0) } }

@@ -11,16 +11,10 @@ package struct ImageSpecs: Sendable {
         var seen: Set<String> = []
         for (number, image) in images.enumerated() {
             guard let spec = image.imageSpec else { continue }
-            guard !image.isStaged else {
-                let cure = "set `staged: false`, or make the changes in its Dockerfile"
-                guard image.dockerfile?.werfVersion == .two, image.dockerfile?.isWerfVersionStated == true else {
-                    throw spec.location.error(
-                        "weft can't apply imageSpec to the staged image \(image.displayName).",
-                        hint: "Either \(cure). With --werf-version 2 it is ignored, as in werf 2.")
-                }
+            guard !image.isStaged || image.dockerfile?.werfVersion.appliesSpecToStagedImages == true else {
                 warnings.append(
-                    "\(spec.location): imageSpec is ignored for the staged image \(image.displayName), as in werf 2: \(cure)"
-                )
+                    "\(spec.location): imageSpec is ignored for the staged image \(image.displayName), as in werf 2: "
+                        + "set `staged: false`, or make the changes in its Dockerfile")
                 continue
             }
             let plan = try SpecPlan(spec, image: image.name, project: project)

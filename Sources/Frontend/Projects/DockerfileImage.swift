@@ -31,10 +31,9 @@ package struct DockerfileImage: Sendable, Equatable {
     package var dependencies: [Dependency] = []
     /// Merged with the project's; nil with `--skip-image-spec-stage`.
     package var imageSpec: ImageSpec?
-    /// Decides which ignore files count.
+    /// The image's own, or else the project's.
+    package var compression: ImageCompression?
     package var werfVersion = WerfVersion.two
-    /// Only then may a part that werf 2 ignores be ignored.
-    package var isWerfVersionStated = false
     /// Set for an image of `weft docker build`, which has Docker's rules and no digest of werf's.
     package var docker: DockerInputs?
     package var location: ConfigLocation
@@ -57,8 +56,14 @@ package struct DockerfileImage: Sendable, Equatable {
 
     /// From the project's root. The first that exists is the image's ignore file.
     package func ignoreFilePaths(in version: WerfVersion) -> [String] {
-        let names = version == .two ? [".dockerignore"] : [".dockerignore", ".containerignore"]
+        let names = version.ignoreFileSuffixes
         return names.map { dockerfilePath + $0 } + names.map { RelativePath.join(context, $0) }
+    }
+
+    /// Returns werf 3's ignore file where werf 2 has another or none.
+    package func containerignore(in files: any ProjectFiles) throws -> String? {
+        let path = try ignoreFilePaths(in: .three).first(where: files.isAnywhere)
+        return path.flatMap { ignoreFilePaths(in: .two).contains($0) ? nil : $0 }
     }
 }
 

@@ -22,6 +22,8 @@ package struct ImageSpec: Sendable, Equatable {
     package var location: ConfigLocation
     package var author = ""
     package var clearHistory = false
+    /// `manifest.annotations`
+    package var annotations: [String: String] = [:]
     /// Nil keeps the inherited value, and an empty list clears it. So do `entrypoint` and `expose`.
     package var cmd: [String]?
     package var entrypoint: [String]?

@@ -18,6 +18,13 @@ package struct Project: Sendable, Equatable {
     package let configPath: String
     /// Whether giterminism allows `--use-custom-tag`.
     package internal(set) var allowsCustomTags = false
+    package internal(set) var werfVersion = WerfVersion.undecided
+    /// A flag, a variable or the comment in werf.yaml names the version.
+    package internal(set) var isWerfVersionStated = false
+    /// The first key that only werf 2 accepts.
+    package internal(set) var keyOfWerf2: VersionKey?
+    /// The differences that reading found; `versionDifference` adds those of Dockerfile images.
+    var differences: [VersionDifference] = []
     /// In `images`, by name; the first of equal names.
     private let places: [String: Int]
 
@@ -53,6 +60,8 @@ package struct ProjectMeta: Sendable, Equatable {
     package var staged = false
     /// `build.imageSpec`; it is already merged into the images.
     package var imageSpec: ImageSpec?
+    /// `build.compression`: the default of images that have none.
+    package var compression: ImageCompression?
     /// `cleanup.disable`
     package var cleanupDisabled = false
     /// `cleanup.disableGitHistoryBasedPolicy`: true also stops the publishing of commit metadata tags.

@@ -48,6 +48,13 @@ package enum ProjectImage: Sendable, Equatable {
         }
     }
 
+    package var compression: ImageCompression? {
+        switch self {
+        case .dockerfile(let image): image.compression
+        case .stapel(let image): image.compression
+        }
+    }
+
     package var secrets: [Secret] {
         switch self {
         case .dockerfile(let image): image.secrets

@@ -25,10 +25,8 @@ package struct ProjectOptions: Sendable {
     package var forceStaged = false
     /// `--skip-image-spec-stage`: `imageSpec` is checked, and no image gets one.
     package var skipsImageSpec = false
-    /// `--werf-version`
-    /// Nil where the user has named none, which means 2 except where the two would give another image.
-    package var statedWerfVersion: WerfVersion?
-    package var werfVersion: WerfVersion { statedWerfVersion ?? .two }
+    /// `--werf-version`, which overrides the comment in werf.yaml.
+    package var werfVersion: WerfVersion?
     /// `--config-limit-factor`
     package var limits = ConfigLimits()
     /// The project's root from the top of its repository, "" for the top itself: `.Files` may climb that far.

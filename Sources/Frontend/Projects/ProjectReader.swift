@@ -10,16 +10,32 @@ package enum ProjectReader {
     ) throws(ConfigError) -> Project {
         let (path, text) = try findConfig(options, files)
         let giterminism = try readGiterminism(options, files.others)
-        let rendering = ConfigRendering(
-            files: files, options: options, giterminism: giterminism, environment: environment, commit: commit)
-        let (rendered, source) = try rendering.render(path, text)
-        do throws(ConfigError) {
-            return try read(rendered, from: source, options: options, giterminism: giterminism)
-        } catch {
-            var mistake = error
-            mistake.renderedText = rendered
-            throw mistake
+        let stated: WerfVersion? =
+            if let given = options.werfVersion { given } else { try VersionComment.version(in: text, file: path) }
+        func read(renderedFor version: WerfVersion) throws(ConfigError) -> (Project, VersionDifference?) {
+            let rendering = ConfigRendering(
+                files: files, options: options, giterminism: giterminism, environment: environment, commit: commit,
+                version: version)
+            let (rendered, source, difference) = try rendering.render(path, text)
+            do throws(ConfigError) {
+                var project = try Self.read(
+                    rendered, from: source, options: options, giterminism: giterminism, stated: stated)
+                if let difference { project.differences.append(difference) }
+                return (project, difference)
+            } catch {
+                var mistake = error
+                mistake.renderedText = rendered
+                throw mistake
+            }
         }
+        let (first, difference) = try read(renderedFor: stated ?? .undecided)
+        // The keys are known only after the templates, which may have seen what werf 2 does not.
+        let isOutdated = stated == nil && first.werfVersion == .two && difference != nil
+        let project = try isOutdated ? read(renderedFor: .two).0 : first
+        if project.werfVersion == .three, let key = project.keyOfWerf2 {
+            options.warn?("\(key.location): werf 3 rejects \(key.text), so it can't deploy this project.")
+        }
+        return project
     }
 
     /// werf-giterminism.yaml, or what `--giterminism-config` names; as in werf nothing is allowed when there is no such file.
@@ -68,7 +84,8 @@ package enum ProjectReader {
     // MARK: Documents
 
     private static func read(
-        _ rendered: String, from source: ConfigSource, options: ProjectOptions, giterminism: Giterminism
+        _ rendered: String, from source: ConfigSource, options: ProjectOptions, giterminism: Giterminism,
+        stated: WerfVersion?
     ) throws(ConfigError) -> Project {
         var meta: (document: MetaDocument, line: Int)?
         var list: ImageList?
@@ -90,10 +107,10 @@ package enum ProjectReader {
                 }
                 let read = try MetaDocument(node, in: source, options: options)
                 meta = (read, node.line)
-                list = ImageList(
+                list = try ImageList(
                     context: DocumentContext(
                         source: source, options: options, giterminism: giterminism, meta: read.meta,
-                        forcedPlatforms: try Platform.forced(options)))
+                        forcedPlatforms: try Platform.forced(options)), meta: fields)
             } else if fields.has("dockerfile") || StapelDocument.ownKeys.contains(where: fields.has) {
                 waiting.append((fields, document.text))
             } else {
@@ -108,8 +125,15 @@ package enum ProjectReader {
                 1, "there is no meta section.",
                 hint: "Begin the file with `configVersion: 1`, `project: NAME` and `---`.")
         }
+        try list.resolve()
+        let version = stated ?? list.keys.version
         var project = Project(
-            name: meta.name, meta: meta.meta, images: try list.resolved(), rendered: rendered, configPath: source.file)
+            name: meta.name, meta: meta.meta, images: try list.images(for: version), rendered: rendered,
+            configPath: source.file)
+        project.werfVersion = version
+        project.isWerfVersionStated = stated != nil
+        project.keyOfWerf2 = list.keys.ofTwo
+        if stated == nil, version != .three { project.differences = try list.differences() }
         project.sections = list.sections
         project.allowsCustomTags = options.looseGiterminism || giterminism.allowsCustomTags
         return project

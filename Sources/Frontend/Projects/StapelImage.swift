@@ -42,6 +42,9 @@ package struct StapelImage: Sendable, Equatable {
     package var secrets: [Secret] = []
     /// Merged with the project's; nil with `--skip-image-spec-stage`.
     package var imageSpec: ImageSpec?
+    /// The image's own, or else the project's.
+    package var compression: ImageCompression?
+    package var werfVersion = WerfVersion.two
     package var location: ConfigLocation
 
     package init(name: String, base: Base, location: ConfigLocation) {

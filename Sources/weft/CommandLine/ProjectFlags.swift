@@ -41,10 +41,11 @@ struct ProjectFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Version of werf that the project is written for (default: 2). Variable: WEFT_WERF_VERSION.",
+            "Version of werf that the project is written for (default: the comment `# werf-version: N` in werf.yaml). "
+                + "Variable: WEFT_WERF_VERSION.",
             valueName: "2|3"), completion: .list(["2", "3"]),
         transform: { (text: String) throws -> WerfVersion in
-            guard let version = WerfVersion(rawValue: text) else { throw ValidationError("expected 2 or 3") }
+            guard let version = WerfVersion(number: text) else { throw ValidationError("expected 2 or 3") }
             return version
         })
     var werfVersion: WerfVersion?

@@ -6,7 +6,7 @@ struct ImageDocument {
 
     static let keys = [
         "image", "dockerfile", "context", "contextAddFile", "contextAddFiles", "target", "args", "addHost", "network",
-        "staged", "final", "cacheVersion", "platform", "secrets", "dependencies", "imageSpec", "ssh",
+        "staged", "final", "cacheVersion", "platform", "secrets", "dependencies", "imageSpec", "ssh", "compression",
     ]
 
     init(_ node: YAMLNode, context: DocumentContext) throws(ConfigError) {
@@ -20,8 +20,6 @@ struct ImageDocument {
         var image = DockerfileImage(
             name: "", dockerfile: try dockerfile(from: directory), location: context.source.location(fields.node))
         image.context = directory
-        image.werfVersion = context.options.werfVersion
-        image.isWerfVersionStated = context.options.statedWerfVersion != nil
         try readBuild(into: &image)
         try readAddedFiles(into: &image)
         image.secrets = try SecretList(fields, context: context).secrets
@@ -59,6 +57,7 @@ struct ImageDocument {
         if context.options.forceStaged { image.staged = true }
         image.addHost = try hosts()
         image.args = try arguments()
+        image.compression = try ImageCompression(fields) ?? context.meta.compression
         image.platforms = try context.platforms(of: fields)
     }
 

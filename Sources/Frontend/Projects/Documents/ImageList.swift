@@ -6,11 +6,11 @@ struct ImageList {
     private(set) var sections: [ImageSection] = []
     /// Of each Stapel image, with its index in `images`.
     private var bases: [(index: Int, reference: BaseReference)] = []
-    private var excludes: AutomaticExcludes
+    private(set) var keys = VersionKeys()
 
-    init(context: DocumentContext) {
+    init(context: DocumentContext, meta: FieldReader) throws(ConfigError) {
         self.context = context
-        excludes = AutomaticExcludes(limits: context.options.limits, version: context.options.werfVersion)
+        try keys.add(meta: meta)
     }
 
     mutating func add(_ fields: FieldReader, text: String) throws(ConfigError) {
@@ -18,11 +18,12 @@ struct ImageList {
         if fields.has("dockerfile") {
             images += try ImageDocument(fields.node, context: context).images().map(ProjectImage.dockerfile)
         } else {
-            for (image, base) in try StapelDocument(fields.node, context: context).images(&excludes) {
+            for (image, base) in try StapelDocument(fields.node, context: context).images() {
                 bases.append((images.count, base))
                 images.append(.stapel(image))
             }
         }
+        try keys.add(section: fields)
         sections.append(ImageSection(names: images[start...].map(\.name), text: text))
         let limits = context.options.limits
         guard images.count <= limits.images else {
@@ -31,7 +32,8 @@ struct ImageList {
         }
     }
 
-    mutating func resolved() throws(ConfigError) -> [ProjectImage] {
+    /// Resolves the bases, after which `keys` is complete.
+    mutating func resolve() throws(ConfigError) {
         let names = Set(images.map(\.name))
         for (index, reference) in bases {
             guard var image = images[index].stapel else { continue }
@@ -39,6 +41,31 @@ struct ImageList {
             images[index] = .stapel(image)
         }
         try ImageRelations(images: images).check()
-        return images
+        for image in images { keys.add(image) }
+        keys.add(context.giterminism)
+    }
+
+    /// Returns the images by the rules of `version`.
+    func images(for version: WerfVersion) throws(ConfigError) -> [ProjectImage] {
+        var excludes = AutomaticExcludes(limits: context.options.limits, version: version)
+        return try images.map { (image) throws(ConfigError) in
+            switch image {
+            case .dockerfile(var image):
+                image.werfVersion = version
+                return .dockerfile(image)
+            case .stapel(var image):
+                image.werfVersion = version
+                image.completeStageDependencies(for: version)
+                try excludes.add(to: &image)
+                return .stapel(image)
+            }
+        }
+    }
+
+    func differences() throws(ConfigError) -> [VersionDifference] {
+        try zip(images(for: .two), images(for: .three)).compactMap { two, three in
+            guard case .stapel(let two) = two, case .stapel(let three) = three else { return nil }
+            return VersionDifference.first(between: two, and: three)
+        }
     }
 }

@@ -15,10 +15,15 @@ enum ImageSpecSection {
         guard let fields = try parent.fields("imageSpec"), let key = parent.pair("imageSpec") else { return nil }
         let source = fields.source
         try refuse(projectKeys + imageOnlyKeys, in: fields, hint: "Move it under `config`.")
-        try fields.allow(["author", "clearHistory", "config"])
+        if isOfProject { try refuse(["manifest"], in: fields, hint: "Move it to the `imageSpec` of an image.") }
+        try fields.allow(["author", "clearHistory", "config"] + (isOfProject ? [] : ["manifest"]))
         var spec = ImageSpec(location: ConfigLocation(file: source.file, line: key.keyLine, rendered: source.rendered))
         spec.author = try fields.string("author") ?? ""
         spec.clearHistory = try fields.bool("clearHistory") ?? false
+        if let manifest = try fields.fields("manifest") {
+            try manifest.allow(["annotations"])
+            spec.annotations = try mapping("annotations", in: manifest).mapValues(\.text)
+        }
         guard let node = fields.node("config") else { return spec }
         let config = try FieldReader(
             node, in: source, section: isOfProject ? "`build.imageSpec.config`" : "`imageSpec.config`")

@@ -54,7 +54,8 @@ struct MetaDocument {
         _ meta: FieldReader, options: ProjectOptions, into result: inout ProjectMeta
     ) throws(ConfigError) {
         guard let build = try meta.fields("build") else { return }
-        try build.allow(["cacheVersion", "platform", "staged", "imageSpec"])
+        try build.allow(["cacheVersion", "platform", "staged", "imageSpec", "compression"])
+        result.compression = try ImageCompression(build)
         result.imageSpec = try ImageSpecSection.read(build, isOfProject: true)
         result.cacheVersion = try build.string("cacheVersion") ?? ""
         result.staged = try build.bool("staged") ?? false

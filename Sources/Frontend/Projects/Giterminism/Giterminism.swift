@@ -16,6 +16,8 @@ package struct Giterminism: Sendable {
 
     /// What the file holds and werf ignores: unknown keys, repeated keys and further documents.
     package private(set) var warnings: [ConfigError] = []
+    /// Where the first unknown key is, which werf 2 ignores and werf 3 rejects.
+    private(set) var unknownKey: ConfigLocation?
 
     private var environmentVariables = NameRules()
     private var secretEnvironmentVariables: Set<String> = []
@@ -93,7 +95,9 @@ package struct Giterminism: Sendable {
 
 extension Giterminism {
     private mutating func expect(_ fields: FieldReader, _ known: [String]) {
-        warnings += fields.unknownKeys(known, consequence: " is ignored")
+        let unknown = fields.unknownKeys(known, consequence: " is ignored")
+        warnings += unknown
+        unknownKey = unknownKey ?? unknown.first.map { ConfigLocation(file: $0.file, line: $0.line ?? 0) }
     }
 
     private mutating func read(_ config: FieldReader) throws(ConfigError) {

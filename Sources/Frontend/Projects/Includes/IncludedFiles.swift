@@ -13,7 +13,7 @@ package protocol IncludedFiles: Sendable {
     func glob(_ pattern: String) throws -> [String]
 }
 
-/// As in werf, `exists` and `isDirectory` see the project alone: a template that asks them must render the same.
+/// `exists` and `isDirectory` see the project alone, as in werf 2. `TemplateFiles` adds the includes for werf 3.
 struct OverlaidFiles: ProjectFiles {
     /// Nil: the includes alone.
     let project: (any ProjectFiles)?

@@ -8,9 +8,14 @@ struct ConfigRendering {
     let giterminism: Giterminism
     let environment: [String: String]
     let commit: CommitFacts
+    let version: WerfVersion
 
-    /// The rendered text, and where its lines stand.
-    func render(_ path: String, _ text: String) throws(ConfigError) -> (text: String, source: ConfigSource) {
+    /// Returns the rendered text, where its lines stand, and a lookup that the versions of werf answer differently.
+    func render(
+        _ path: String, _ text: String
+    ) throws(ConfigError) -> (text: String, source: ConfigSource, difference: VersionDifference?) {
+        let lookups = TemplateFiles(
+            files: files.templateFiles, includes: files.includes, options: options, version: version)
         var engine = TemplateEngine(limits: options.limits.templates)
         engine.debug = options.debug
         engine.host = options.templateHost
@@ -19,10 +24,14 @@ struct ConfigRendering {
         do {
             for (name, file, text) in try templates() { try engine.add(text, as: name, file: file) }
             try engine.add(text, as: path)
-            let rendered = try engine.render(path, data())
-            return (
-                rendered, ConfigSource(file: path, rendered: !Self.keepsLines(text, rendered), limits: options.limits)
-            )
+            let rendered = try engine.render(path, data(lookups))
+            let source = ConfigSource(file: path, rendered: !Self.keepsLines(text, rendered), limits: options.limits)
+            let difference = lookups.includedPath.map {
+                VersionDifference(
+                    image: nil, location: ConfigLocation(file: path, line: 0),
+                    text: "a template asks for \($0), which werf 3 finds in an include and werf 2 does not")
+            }
+            return (rendered, source, difference)
         } catch let error as TemplateError {
             throw Self.explain(error)
         } catch let error as ConfigError {
@@ -69,9 +78,9 @@ struct ConfigRendering {
             .around(templates, warn: options.warn)
     }
 
-    private func data() -> TemplateValue {
+    private func data(_ lookups: TemplateFiles) -> TemplateValue {
         .map(of: [
-            "Files": .object(TemplateFiles(files: files.templateFiles, includes: files.includes, options: options)),
+            "Files": .object(lookups),
             "Env": .string(options.environmentName),
             "Commit": .map(of: [
                 "Hash": .string(commit.hash),

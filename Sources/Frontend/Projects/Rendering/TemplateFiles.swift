@@ -20,8 +20,12 @@ final class TemplateFiles: TemplateObject {
     private var results: [Lookup: TemplateValue] = [:]
     private var contents: [[UInt8]: TemplateValue] = [:]
     private var contentBytes = 0
+    private let version: WerfVersion
+    /// The first path of `Exists` or `IsDir` that only an include has.
+    private(set) var includedPath: String?
 
-    init(files: any ProjectFiles, includes: [any IncludedFiles], options: ProjectOptions) {
+    init(files: any ProjectFiles, includes: [any IncludedFiles], options: ProjectOptions, version: WerfVersion) {
+        self.version = version
         self.files = files
         self.includes = includes
         self.options = options
@@ -59,20 +63,28 @@ final class TemplateFiles: TemplateObject {
             RelativePath.clean(RelativePath.join(options.pathInRepository, path)) != nil
         else { throw FunctionFailure("the path \(argument) is outside the repository.") }
         switch member {
-        case "Exists":
-            let exists = try files.exists(path)
-            if !exists, let include = includes.first(where: { $0.contains(path) }) {
-                options.warn?(
-                    "\(include.title(of: path)): .Files.Exists is false for an included file, as in werf. "
-                        + "Test the result of .Files.Glob instead.")
-            }
-            return .bool(exists)
-        case "IsDir": return .bool(try files.isDirectory(path))
+        case "Exists": return .bool(try files.exists(path) || isIncluded(path, member))
+        case "IsDir": return .bool(try files.isDirectory(path) || isIncluded(path, member))
         case "Glob": return .list(of: try files.glob(argument))
         default:
             guard let value = try content(path) else { throw FunctionFailure("the file \(argument) does not exist.") }
             return value
         }
+    }
+
+    private func isIncluded(_ path: String, _ member: String) -> Bool {
+        let prefix = (path + "/").utf8
+        let include = includes.first { include in
+            member == "Exists" && include.contains(path) || include.paths.contains { $0.utf8.starts(with: prefix) }
+        }
+        guard let include else { return false }
+        includedPath = includedPath ?? path
+        if !version.findsIncludedFiles {
+            options.warn?(
+                "\(include.title(of: path)): .Files.\(member) is false for an included file, as in werf 2. "
+                    + "Test the result of .Files.Glob instead.")
+        }
+        return version.findsIncludedFiles
     }
 
     private func content(_ path: String) throws -> TemplateValue? {

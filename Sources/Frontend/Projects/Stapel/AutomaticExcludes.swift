@@ -51,7 +51,7 @@ struct AutomaticExcludes {
         var targets = mappings.map { Target($0, $1) }
         let byDirectory = Dictionary(grouping: targets.indices) { targets[$0].to }
         // werf 3 compares no two imports. An image that werf 2 refuses has only that meaning.
-        let mergesImports = version == .three || Self.haveCommonPath(targets[image.git.count...])
+        let mergesImports = version.mergesImports || Self.haveCommonTarget(image.imports)
         let gitByDirectory = Dictionary(grouping: image.git.indices) { targets[$0].to }
         for inner in targets.indices {
             let candidates = mergesImports && inner >= image.git.count ? gitByDirectory : byDirectory
@@ -89,7 +89,9 @@ struct AutomaticExcludes {
     }
 
     /// Whether `exclude` would find a conflict between two of them.
-    private static func haveCommonPath(_ targets: ArraySlice<Target>) -> Bool {
+    static func haveCommonTarget(_ imports: [StapelImport]) -> Bool {
+        guard imports.count > 1 else { return false }
+        let targets = imports.map { Target($0.files, $0.location) }
         let paths = targets.flatMap { target -> [Path] in target.paths.isEmpty ? [target.to] : Array(target.included) }
         return Set(paths).count < paths.count
     }

@@ -19,9 +19,8 @@ enum GitMappingList {
                 location: context.source.location(node))
             if let dependencies = try fields.fields("stageDependencies") {
                 try dependencies.allow(stages.map(\.rawValue))
-                for stage in stages {
-                    let globs = try dependencies.relativeGlobs(stage.rawValue)
-                    if !globs.isEmpty { mapping.stageDependencies[stage] = globs }
+                for stage in stages where dependencies.node(stage.rawValue) != nil {
+                    mapping.stageDependencies[stage] = try dependencies.relativeGlobs(stage.rawValue)
                 }
             }
             mappings.append(mapping)

@@ -42,7 +42,7 @@ enum ImportList {
         return first
     }
 
-    private static func hasTagOrDigest(_ name: String) -> Bool {
+    static func hasTagOrDigest(_ name: String) -> Bool {
         guard name.utf8.contains(UInt8(ascii: ":")), let reference = try? ImageReference(name) else { return false }
         return reference.tag != nil || reference.digest != nil
     }

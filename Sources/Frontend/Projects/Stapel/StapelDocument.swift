@@ -7,7 +7,10 @@ struct StapelDocument {
         "git", "shell", "ansible", "mount", "import", "docker",
     ]
     private static let keys =
-        ownKeys + ["image", "final", "cacheVersion", "platform", "network", "secrets", "dependencies", "imageSpec"]
+        ownKeys + [
+            "image", "final", "cacheVersion", "platform", "network", "secrets", "dependencies", "imageSpec",
+            "compression",
+        ]
 
     private let fields: FieldReader
     private let context: DocumentContext
@@ -18,9 +21,7 @@ struct StapelDocument {
     }
 
     /// The base of each image is a placeholder until its `BaseReference` is resolved among all names of the file.
-    func images(
-        _ excludes: inout AutomaticExcludes
-    ) throws(ConfigError) -> [(image: StapelImage, base: BaseReference)] {
+    func images() throws(ConfigError) -> [(image: StapelImage, base: BaseReference)] {
         try fields.allow(Self.keys)
         // A secret's value and a task's JSON can hold any character.
         for pair in fields.node.pairs ?? [] where pair.key != "secrets" && pair.key != "ansible" {
@@ -35,12 +36,10 @@ struct StapelDocument {
         image.mounts = try MountList.read(fields, context: context)
         image.git = try GitMappingList.read(fields, context: context)
         image.imports = try ImportList.read(fields, context: context)
-        try excludes.add(to: &image)
         image.dependencies = try DependencyList.stapel(fields)
         image.secrets = try SecretList(fields, context: context).secrets
         try readConfig(into: &image)
-        warnOfUnusedStageDependencies(image)
-        if context.options.werfVersion == .three { addDefaultStageDependencies(to: &image) }
+        for unused in image.unusedStageDependencies { context.options.warn?(unused.description) }
         return names.map { name in
             image.name = name
             return (image, base)
@@ -75,6 +74,7 @@ struct StapelDocument {
             try context.requireLoose(node, "`fromLatest`", orSet: "config.stapel.allowFromLatest")
         }
         image.network = try fields.network()
+        image.compression = try ImageCompression(fields) ?? context.meta.compression
         image.platforms = try context.platforms(of: fields)
     }
 
@@ -101,29 +101,5 @@ struct StapelDocument {
         }
         guard hasNUL else { return }
         throw context.source.error(node, "`\(key)` contains a NUL character.", hint: "Remove it.")
-    }
-
-    /// A stage with only a cache version exists, and its patterns do rebuild it.
-    private func hasStage(_ stage: UserStage, in image: StapelImage) -> Bool {
-        image.scripts[stage] != nil || !image.builderCacheVersion.isEmpty
-    }
-
-    private func addDefaultStageDependencies(to image: inout StapelImage) {
-        for stage in GitMappingList.stages where hasStage(stage, in: image) {
-            for index in image.git.indices where image.git[index].stageDependencies[stage] == nil {
-                image.git[index].stageDependencies[stage] = ["**/*"]
-            }
-        }
-    }
-
-    private func warnOfUnusedStageDependencies(_ image: StapelImage) {
-        for mapping in image.git {
-            for stage in UserStage.allCases where mapping.stageDependencies[stage] != nil {
-                guard !hasStage(stage, in: image) else { continue }
-                context.options.warn?(
-                    "\(mapping.location): `stageDependencies.\(stage.rawValue)` has no effect, because the image has "
-                        + "no `\(stage.rawValue)` commands.")
-            }
-        }
     }
 }
