@@ -20,7 +20,7 @@ import Stages
 import Tasks
 
 package struct BuildSession {
-    package let opened: OpenedProject
+    package private(set) var opened: OpenedProject
     package let environment: BuildEnvironment
     package let flags: BuildOptions
     /// Whether each built stage is built a second time, to compare the files.
@@ -49,11 +49,25 @@ package struct BuildSession {
 
     /// Builds the images that `patterns` select and everything that they need.
     package func build(_ patterns: [String], delivering deliver: BuildDelivery) async throws -> BuildOutcome {
+        if !environment.repos.isLocal { try waitOutOutages(of: environment.repos.repository()) }
+        return try await withVersion(for: patterns).run(patterns, deliver)
+    }
+
+    /// Returns the session for the project as the version of werf that applies to it reads it.
+    private func withVersion(for patterns: [String]) async throws -> BuildSession {
+        var session = self
+        session.opened = try await VersionChoice(opened: opened, environment: environment).project {
+            let names = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly).needed
+            return try opened.requests(names, only: onlyPlatform).map(\.image)
+        }
+        return session
+    }
+
+    private func run(_ patterns: [String], _ deliver: BuildDelivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
         if environment.repos.isLocal { try reading.images.refuseImageDigests() }
         try reading.sources.check()
         try flags.introspection.check(reading.images.map(\.image))
-        if !environment.repos.isLocal { try waitOutOutages(of: environment.repos.repository()) }
         if let meta = environment.repos.others.meta { try waitOutOutages(of: meta) }
         let sshWarnings = flags.checkBuiltImages ? [] : reading.sources.prepareSSH()
         if opened.project.hasRepo { environment.report(.planned(sets: reading.sets, limit: flags.hostLimit)) }
@@ -93,6 +107,10 @@ package struct BuildSession {
 
     /// A dry run of the same machine on the same repos and nodes.
     package func plan(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
+        try await withVersion(for: patterns).dryRun(patterns, expandsAll: expandsAll)
+    }
+
+    private func dryRun(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
         let reading = try read(patterns)
         let mode = BuildRequest.Mode.plan(expandsAll: expandsAll)
         let outcome = try await withBackend(reading, mode) { backend in

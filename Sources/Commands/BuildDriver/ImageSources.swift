@@ -94,7 +94,8 @@ package struct ImageSources {
             images: dockerfiles,
             bases: try environment.repos.bases(of: project, isDryRun: isDryRun, check: environment.baseCheck),
             platforms: platforms,
-            hasFromStage: try opened.git != nil && BuildEnvironment.isSecondVersion(environment.variables),
+            hasFromStage: try opened.git != nil
+                && (project.werfVersion.hasFromStages || BuildEnvironment.isSecondVersion(environment.variables)),
             publisher: publisher, recordless: recordless, docker: opened.docker)
     }
 }

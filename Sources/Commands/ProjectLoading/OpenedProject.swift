@@ -11,7 +11,7 @@ package import SSH
 import SystemPackage
 
 package struct OpenedProject {
-    package let project: Project
+    package private(set) var project: Project
     /// Configuration, Dockerfiles and ignore files.
     package let files: ProjectFileSet
     /// The build contexts of `weft docker build`, by the names of `ContentSource.directory`.
@@ -23,7 +23,7 @@ package struct OpenedProject {
     package let remotes: CloneStore
     package let sshAgents: SSHAgents?
     /// Nil for `weft docker build`.
-    package let git: ProjectRepository?
+    package private(set) var git: ProjectRepository?
     /// Set in a Docker build.
     package var dockerIdentity: (@Sendable () -> ImageLineage)?
 
@@ -79,6 +79,13 @@ package struct OpenedProject {
     package static func read(_ flags: ProjectOpening, store: RepoOptions?) throws -> OpenedProject {
         let (git, files, project) = try ProjectRepository.read(flags, store: store)
         return OpenedProject(project, files, git)
+    }
+
+    /// Returns the project as if it stated `version`.
+    package func following(_ version: WerfVersion) throws -> OpenedProject {
+        var opened = self
+        opened.project = try opened.git?.project(following: version) ?? project
+        return opened
     }
 
     /// May run git.

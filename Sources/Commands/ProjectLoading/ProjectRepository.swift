@@ -23,12 +23,14 @@ package struct ProjectRepository {
     let committed: CommitFiles
     /// What is not in the commit.
     package let changes: SeenChanges
-    package let history: ProjectHistory
+    package private(set) var history: ProjectHistory
     let outputs: OutputFiles
     let isVirtualMerge: Bool
     let isDevelopment: Bool
     /// `changes`, where those in what images take are errors.
     let forbiddenChanges: SeenChanges?
+    /// Reads the same werf.yaml again, for a version of werf.
+    private let readAgain: @Sendable (WerfVersion) throws -> (Project, ProjectHistory)
 
     package var tree: ProjectTree { .commit(committed, in: repository, changes: forbiddenChanges) }
 
@@ -65,13 +67,29 @@ package struct ProjectRepository {
             let project = try ProjectReader.read(options, files: files, environment: environment, commit: facts)
             return (files, project)
         }
-        let history = ProjectHistory(
-            repository, head: committed, files: files, changes: changes, configPath: project.configPath,
-            options: options, environment: environment, cache: cache)
+        @Sendable func history(_ options: ProjectOptions) -> ProjectHistory {
+            ProjectHistory(
+                repository, head: committed, files: files, changes: changes, configPath: project.configPath,
+                options: options, environment: environment, cache: cache)
+        }
         let git = ProjectRepository(
-            repository: repository, committed: committed, changes: changes, history: history, outputs: outputs,
-            isVirtualMerge: flags.virtualMerge, isDevelopment: flags.dev, forbiddenChanges: isChecked ? changes : nil)
+            repository: repository, committed: committed, changes: changes, history: history(options), outputs: outputs,
+            isVirtualMerge: flags.virtualMerge, isDevelopment: flags.dev, forbiddenChanges: isChecked ? changes : nil
+        ) { version in
+            var options = options
+            options.werfVersion = version
+            let project = try changes.reading {
+                try ProjectReader.read(options, files: files, environment: environment, commit: facts)
+            }
+            return (project, history(options))
+        }
         return (git, files, project)
+    }
+
+    mutating func project(following version: WerfVersion) throws -> Project {
+        let (project, history) = try readAgain(version)
+        self.history = history
+        return project
     }
 
     /// From the top of the work tree. Nil for a store outside of it, and for one that holds the project, whose changes

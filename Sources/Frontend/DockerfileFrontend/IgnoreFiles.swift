@@ -12,6 +12,11 @@ struct IgnoreFiles {
 
     /// An ignore file that only the disk has is an error: without it, the files that it excludes would be copied.
     func patterns(of image: DockerfileImage) throws -> IgnorePatterns {
+        let patterns = try written(of: image)
+        return try image.werfVersion.keepsIgnoredDockerfile ? patterns.keepingDockerfile(of: image) : patterns
+    }
+
+    private func written(of image: DockerfileImage) throws -> IgnorePatterns {
         guard let path = try image.ignoreFilePaths(in: image.werfVersion).first(where: files.isAnywhere) else {
             return try IgnorePatterns([])
         }
@@ -23,8 +28,13 @@ struct IgnoreFiles {
         return try IgnorePatterns.parse(bytes, name: path)
     }
 
-    /// Whether the image reads an ignore file that werf 2 does not.
-    func usesContainerignore(_ image: DockerfileImage) -> Bool {
+    /// Whether werf 2 may give the image another context.
+    func differsFromWerf2(_ image: DockerfileImage) -> Bool {
+        usesContainerignore(image)
+            || image.werfVersion.keepsIgnoredDockerfile && (try? patterns(of: image)) != (try? written(of: image))
+    }
+
+    private func usesContainerignore(_ image: DockerfileImage) -> Bool {
         containerignore(of: image).map(image.ignoreFilePaths(in: image.werfVersion).contains) ?? false
     }
 
@@ -38,6 +48,14 @@ struct IgnoreFiles {
 
     /// `patterns` reports a failure that affects the build.
     private func containerignore(of image: DockerfileImage) -> String? { try? image.containerignore(in: files) }
+}
+
+extension IgnorePatterns {
+    /// Adds werf's exception for a Dockerfile that the patterns name.
+    func keepingDockerfile(of image: DockerfileImage) throws -> IgnorePatterns {
+        guard image.isDockerfileInContext, matchesOnlyEqualDepth(image.dockerfile) else { return self }
+        return try IgnorePatterns(texts + ["!" + image.dockerfile])
+    }
 }
 
 extension ContextSpec {

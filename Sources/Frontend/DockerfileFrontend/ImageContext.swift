@@ -21,11 +21,10 @@ final class ImageContext: ContextDigests, Sendable {
     private var tree: ProjectTree { context.tree }
     private var scope: PathBytes { context.scope }
 
-    /// Digests count a Dockerfile in the context even where it is ignored; the files for COPY leave it out then.
+    /// Digests count a Dockerfile in the context even where it is ignored; only werf 3 also copies it then.
     init(_ image: DockerfileImage, _ context: ContextTree) throws {
         let patterns = context.ignorePatterns
-        let isIgnored = image.isDockerfileInContext && patterns.matchesOnlyEqualDepth(image.dockerfile)
-        let counted = isIgnored ? try IgnorePatterns(patterns.texts + ["!" + image.dockerfile]) : patterns
+        let counted = try patterns.keepingDockerfile(of: image)
         self.context = context
         digestIgnore = IgnoreFile(
             isIgnored: { counted.matchesOnlyEqualDepth($0) },

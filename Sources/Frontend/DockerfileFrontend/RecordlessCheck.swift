@@ -58,7 +58,7 @@ package final class RecordlessCheck: Sendable {
     ) async -> Bool {
         guard let inputs = stage.selection.inputs else { return true }
         // A stage without a record was built by werf 2's rules, and an equal digest does not prove equal files.
-        if !recipe.image.isDockerfileInContext || table.ignoreFiles.usesContainerignore(recipe.image) { return false }
+        if !recipe.image.isDockerfileInContext || table.ignoreFiles.differsFromWerf2(recipe.image) { return false }
         if commit == history.head.id.hex, history.isHeadBuilt, !shared.hasSiblings(recipe.image) { return true }
         let keys = keys(inputs, recipe, commit)
         if stored.contains(keys.anywhere) || history.isHeadBuilt && stored.contains(keys.inContext) { return true }

@@ -148,11 +148,8 @@ extension DockerfileLowering {
     /// Adds a step for the target's pending changes, where no instruction has taken them.
     private mutating func finish(_ stage: BuildStage, _ walk: inout Walk) throws {
         guard !walk.hasStages || !walk.pending.isEmpty else { return }
-        guard !recipe.image.staged else {
-            throw StagingError(
-                place: stage.location.description,
-                reason: "a staged Dockerfile stage with nothing but FROM needs WERF_STAGED_DOCKERFILE_VERSION=v2")
-        }
+        // Without `hasFromStage`, werf 2 refuses a stage with nothing but FROM, so it has only werf 3's meaning.
+        guard !recipe.image.staged else { return appendFrom(stage, &walk) }
         guard walk.index == references.target, walk.last == nil || !walk.pending.isEmpty else { return }
         try appendFrom(stage, Built(history: ""), &walk)
     }

@@ -22,6 +22,7 @@ struct OpenedMapping: MappedFiles {
 
     var commit: MappingCommit { source.commit }
     var isFile: Bool { selection.isFile }
+    var sourceJSON: String { mapping.sourceJSON(at: source.files.commit) }
 
     init(
         _ mapping: GitMapping, _ selection: MappedSelection, in source: MappedCommit, contexts: GitContexts,

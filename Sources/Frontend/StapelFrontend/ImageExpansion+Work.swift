@@ -102,6 +102,10 @@ extension ImageExpansion {
         environment["WERF_COMMIT_HASH"] = settings.commit.hash
         environment["WERF_COMMIT_TIME_HUMAN"] = settings.commit.humanDate
         environment["WERF_COMMIT_TIME_UNIX"] = String(settings.commit.unixDate)
+        if !mappings.isEmpty {
+            let sources = mappings.map(\.files.sourceJSON).sortedByBytes
+            environment[Self.gitSourcesVariable] = "[" + sources.joined(separator: ",") + "]"
+        }
         // werf leaves it in the images that it builds.
         if environment["SSH_AUTH_SOCK"] == Self.agentSocket { environment["SSH_AUTH_SOCK"] = nil }
         // A mount point inside another one is mounted after it.

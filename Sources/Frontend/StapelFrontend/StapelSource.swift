@@ -18,7 +18,12 @@ package final class StapelSource: Frontend {
 
     /// Throws for a mistake that would otherwise show when the image is nearly built.
     package init(images: [Int: StapelImage], settings: StapelSettings, world: any StapelWorld) throws(ConfigError) {
-        for number in images.keys.sorted() { _ = try images[number]?.docker?.changes(of: ContainerConfig()) }
+        for (_, image) in images.sorted(by: { $0.key < $1.key }) {
+            _ = try image.docker?.changes(of: ContainerConfig())
+            if image.werfVersion.refusesUnusedStageDependencies, let unused = image.unusedStageDependencies.first {
+                throw unused
+            }
+        }
         self.images = images
         byName = Dictionary(images.values.map { ($0.name, $0) }) { first, _ in first }
         self.settings = settings

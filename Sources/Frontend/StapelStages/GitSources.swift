@@ -24,6 +24,8 @@ package protocol MappedFiles: Sendable {
     var commit: MappingCommit { get }
     /// `add` is a file.
     var isFile: Bool { get }
+    /// The mapping's JSON object in `WERF_GIT_SOURCES`.
+    var sourceJSON: String { get }
 
     /// Whether git-lfs replaces one of its files.
     func hasLFSFiles() async throws -> Bool

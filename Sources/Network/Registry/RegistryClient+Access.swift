@@ -17,7 +17,7 @@ extension RegistryClient {
     /// A token with which another host can push to `repository`. The registry must have challenged this client before.
     package func sharedToken(for repository: RepositoryName) async throws -> SharedToken {
         let asked = Asked(what: "get a token for \(repository)", host: repository.registry)
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         let login = try await pushingLogin(repository, endpoint, asked)
         return try await authorizer.sharedToken(
             endpoint, Scope(repository.path, .push), as: login, now: configuration.now() / 1_000, asked)

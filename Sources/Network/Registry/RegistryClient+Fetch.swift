@@ -46,7 +46,7 @@ extension RegistryClient {
     /// True when `repository` has the blob.
     package func blobExists(_ digest: BlobDigest, of repository: RepositoryName) async throws -> Bool {
         let asked = Asked(what: "check for the blob \(digest) of \(repository)", host: repository.registry)
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         return try await hasBlob(digest, repository, endpoint, Scope(repository.path, .pull), asked)
     }
 

@@ -50,7 +50,7 @@ extension RegistryClient {
         if case .digest(let wanted) = target, wanted != document.digest {
             throw RegistryError(.unusable, asked, reason: "the content has the digest \(document.digest)")
         }
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         var request = Request(.put, endpoint.api("\(repository.path)/manifests/\(target)"))
         request.headers[.contentType] = document.mediaType.name
         request.body = .bytes(document.bytes)

@@ -115,7 +115,7 @@ extension RegistryClient {
     package func manifestDigest(_ target: ManifestTarget, of repository: RepositoryName) async throws -> BlobDigest {
         let asked = Asked(what: "check for the manifest \(target) of \(repository)", host: repository.registry)
         try check(target, asked)
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         let answer = try await checkingDenial(of: target, in: repository, asked) {
             try await perform(
                 request(.head, target, repository, endpoint, MediaType.manifests), endpoint,
@@ -137,7 +137,7 @@ extension RegistryClient {
     /// Deletes by digest, and so every tag of it. Registries may refuse: Docker's does unless it is configured.
     package func deleteManifest(_ digest: BlobDigest, of repository: RepositoryName) async throws {
         let asked = Asked(what: "delete the manifest \(digest) of \(repository)", host: repository.registry)
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         let request = Request(.delete, endpoint.api("\(repository.path)/manifests/\(digest)"))
         await exchange.discard(try await perform(request, endpoint, Scope(repository.path, .delete), asked))
     }
@@ -149,7 +149,7 @@ extension RegistryClient {
     ) async throws {
         let asked = Asked(what: "delete the tag \(tag) of \(repository)", host: repository.registry)
         try check(.tag(tag), asked)
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         let request = Request(.delete, endpoint.api("\(repository.path)/\(route.rawValue)/\(tag)"))
         try await repeating(endpoint, asked) { () async throws -> Attempt<Void> in
             do {

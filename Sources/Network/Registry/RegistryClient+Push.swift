@@ -83,7 +83,7 @@ extension RegistryClient {
         guard (0...Descriptor.sizeMax).contains(size) else {
             throw RegistryError(.unusable, asked, reason: "invalid blob size \(size)")
         }
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         let origin = other.flatMap { $0.registry == repository.registry && $0 != repository ? $0.path : nil }
         let upload = BlobUpload(
             digest: digest, size: size, repository: repository, endpoint: endpoint,

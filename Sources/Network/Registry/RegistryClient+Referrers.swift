@@ -36,7 +36,7 @@ extension RegistryClient {
     private func listedReferrers(
         of subject: BlobDigest, _ repository: RepositoryName, _ asked: Asked
     ) async throws -> [Referrer] {
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         var request = Request(.get, endpoint.api("\(repository.path)/referrers/\(subject)"))
         request.headers[.accept] = MediaType.ociIndex.name
         var seen: Set<WebAddress> = []
@@ -53,7 +53,7 @@ extension RegistryClient {
                     .unusable, asked, status: answer.status, reason: "the response isn't an image index")
             }
             found += page
-            guard let next = try nextPage(answer, endpoint, asked) else { return found }
+            guard let next = try answer.nextPage(at: endpoint, asked) else { return found }
             guard !seen.contains(next) else {
                 throw RegistryError(.unusable, asked, reason: "its pagination loops")
             }

@@ -29,7 +29,7 @@ extension RegistryClient {
 
     package func tagPages(of repository: RepositoryName) async throws -> TagPages {
         let asked = Asked(what: "list the tags of \(repository)", host: repository.registry)
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         var pager = TagPager(endpoint.api("\(repository.path)/tags/list"))
         var address = pager.firstPage
         var pageCount = 0
@@ -72,7 +72,7 @@ extension RegistryClient {
     /// With one request; nil if only a whole listing can tell.
     package func tags(in range: TagRange, of repository: RepositoryName) async throws -> [String]? {
         let asked = Asked(what: "list the tags of \(repository)", host: repository.registry)
-        let endpoint = try await endpoint(mirrors.registry(of: repository, asked), asked)
+        let endpoint = try await endpoint(of: repository, asked)
         var address = endpoint.api("\(repository.path)/tags/list").adding("n", "\(TagRange.pageSize)")
         if let last = range.last { address = address.adding("last", last) }
         do {

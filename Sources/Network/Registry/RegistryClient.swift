@@ -63,7 +63,12 @@ package final class RegistryClient: Sendable {
     /// How far our clock is from that of the repository's registry, as its last answer said; nil when none said it.
     package func clockReading(of repository: RepositoryName) async throws -> ClockReading? {
         let asked = Asked(what: "get the time", host: repository.registry)
-        return exchange.clocks[try await endpoint(mirrors.registry(of: repository, asked), asked).address]
+        return exchange.clocks[try await endpoint(of: repository, asked).address]
+    }
+
+    /// The registry that holds `repository`, never one of its mirrors.
+    func endpoint(of repository: RepositoryName, _ asked: Asked) async throws -> Endpoint {
+        try await endpoint(mirrors.registry(of: repository, asked), asked)
     }
 
     func endpoint(_ host: String, _ asked: Asked) async throws -> Endpoint {

@@ -10,7 +10,7 @@ import Testing
         "DockerfileStages.DockerfileLowering": 807,
         "Gossip.Swim": 616,
         "HTTP2.HTTP2Session": 349,
-        "Registry.RegistryClient": 1005,
+        "Registry.RegistryClient": 999,
         "Scheduling.Scheduler": 1024,
         "Solver.BuildMachine": 1_668,
         "Templates.TemplateEvaluator": 401,

@@ -1,0 +1,49 @@
+// Chooses the rules for a project that does not state its version of werf (WerfVersions.md).
+import CommandSupport
+import ProjectLoading
+import Projects
+import Publishing
+import Reports
+
+struct VersionChoice {
+    let opened: OpenedProject
+    let environment: BuildEnvironment
+
+    /// Returns the project to build. The repo is read only if the versions would build one of `images` differently.
+    func project(for images: () throws -> [ProjectImage]) async throws -> OpenedProject {
+        let project = opened.project
+        guard project.hasRepo, !project.isWerfVersionStated, project.werfVersion != .three,
+            let difference = try opened.reading({ try project.versionDifference(in: images(), files: opened.files) })
+        else { return opened }
+        let problem = "\(difference.location): \(difference.text)"
+        let lines = "Begin \(project.configPath) with the line `# werf-version: 2` or `# werf-version: 3`"
+        if project.werfVersion == .two, let key = project.keyOfWerf2 {
+            warn("\(problem). weft follows werf 2, because werf 3 rejects \(key.text) at \(key.location). \(lines).")
+            return opened
+        }
+        let repo = environment.repos.isLocal ? "the local repo" : environment.repos.name(of: project)
+        switch RepoHistory(publishers: try await stages.publishers(of: project.name)) {
+        case .werf2(let release):
+            warn("\(problem). weft follows werf 2, because werf \(release) has published to \(repo). \(lines).")
+            return try opened.following(.two)
+        case .earlyWeft(let release):
+            throw UsageError(
+                "\(problem). \(repo) has stages of weft \(release), which followed werf 2 by default. \(lines): 2 keeps "
+                    + "the images as they were.")
+        case .open:
+            environment.report(.detail("\(problem). weft follows werf 3. \(lines)."))
+            return opened
+        }
+    }
+
+    private var stages: SecondaryRepo {
+        get throws {
+            let repos = environment.repos
+            return repos.isLocal
+                ? .local(repos.localImages(of: opened.project.name))
+                : SecondaryRepo(try repos.repository(), client: environment.client, store: environment.store)
+        }
+    }
+
+    private func warn(_ text: String) { environment.report(.warning(text)) }
+}
