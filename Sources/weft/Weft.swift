@@ -48,8 +48,9 @@ struct Weft: AsyncParsableCommand {
             BuildCommand.self, RunCommand.self, ExportCommand.self, DockerCommand.self, ExplainCommand.self,
             ConfigCommand.self, IncludesCommand.self, StageCommand.self, DigestCommand.self, NodeCommand.self,
             MeshCommand.self, CACommand.self, CIEnvCommand.self, RegistryCommand.self, HelmCommand.self,
-            CleanupCommand.self, PurgeCommand.self, ManagedImagesCommand.self, CacheCommand.self, HostCommand.self,
-            DoctorCommand.self, SynchronizationCommand.self, SlugifyCommand.self, VersionCommand.self,
+            CleanupCommand.self, PurgeCommand.self, ManagedImagesCommand.self, MetaRepoCommand.self, StagesCommand.self,
+            CacheCommand.self, HostCommand.self, DoctorCommand.self, SynchronizationCommand.self, SlugifyCommand.self,
+            VersionCommand.self,
         ])
 
     /// Parses and runs; errors go to standard error, with the exit code that scripts expect.

@@ -26,6 +26,7 @@ package struct CIJob: Sendable {
 
     private let system: CISystem
     private let environment: [String: String]
+    package var setsColorMode = true
 
     package init(_ system: CISystem, environment: [String: String]) {
         self.system = system
@@ -118,11 +119,12 @@ package struct CIJob: Sendable {
     }
 
     private func other(hasColors: Bool) -> Section {
-        Section(
+        let colors = setsColorMode ? [unlessSet("WERF_LOG_COLOR_MODE", hasColors ? "on" : "off")] : []
+        return Section(
             title: "OTHER",
-            variables: [
-                unlessSet("WERF_LOG_COLOR_MODE", hasColors ? "on" : "off"), unlessSet("WERF_LOG_PROJECT_DIR", "1"),
-                unlessSet("WERF_ENABLE_PROCESS_EXTERMINATOR", "1"), unlessSet("WERF_LOG_TERMINAL_WIDTH", "130"),
+            variables: colors + [
+                unlessSet("WERF_LOG_PROJECT_DIR", "1"), unlessSet("WERF_ENABLE_PROCESS_EXTERMINATOR", "1"),
+                unlessSet("WERF_LOG_TERMINAL_WIDTH", "130"),
             ])
     }
 

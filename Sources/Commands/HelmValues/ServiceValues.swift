@@ -22,6 +22,7 @@ package struct ServiceValues: Sendable {
     /// The bytes of Docker's config.json.
     package var dockerConfig: [UInt8]?
     package var hasGlobal = true
+    package var hasGlobalEnv = true
 
     private static let stubRepo = "REPO"
     private static let stubTag = "TAG"
@@ -69,7 +70,7 @@ package struct ServiceValues: Sendable {
         var values: [String: TemplateValue] = [:]
         var global: [String: TemplateValue] = [:]
         global["werf"] = .map(of: shared)
-        global["env"] = env
+        if hasGlobalEnv { global["env"] = env }
         values["werf"] = .map(of: werf)
         values["dockerconfigjson"] = config
         if hasGlobal { values["global"] = .map(of: global) }

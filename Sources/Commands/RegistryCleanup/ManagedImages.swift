@@ -1,7 +1,5 @@
 // The `managed-image-` tags: images whose stages cleanup keeps by git history, whether or not werf.yaml has them.
-import Images
 package import Publishing
-import Registry
 import Solver
 
 package struct ManagedImages: Sendable {
@@ -33,21 +31,8 @@ package struct ManagedImages: Sendable {
     package func remove(_ name: String) async throws {
         let tag = ServiceTags.managedImage(name)
         for (markers, tags) in listings where tags.contains(tag) {
-            let client = markers.client
-            let repository = markers.repository
             try await deleter.authenticate()
-            // Markers of werf or an earlier weft may share a manifest, and deleting it would take the others too.
-            guard try await markers.put(tag, labels: [MarkerImages.tagKey: tag]) else {
-                throw CleanupError("\(repository):\(tag) is immutable, so it cannot be deleted")
-            }
-            let written = try await client.manifest(.tag(tag), of: repository)
-            // A replica may still serve the manifest that the tag had before.
-            guard case .image(let image) = try written.decoded(),
-                try ImageConfig(try await client.document(image.config, of: repository)).config.labels[
-                    MarkerImages.tagKey]
-                    == tag
-            else { throw CleanupError("\(repository):\(tag) changed while it was being deleted: try again") }
-            try await deleter.delete(Deletion(id: .init(repository: repository, digest: written.digest), tags: [tag]))
+            try await deleter.deleteMarker(tag, of: markers)
         }
     }
 }

@@ -1,7 +1,6 @@
 // `weft managed-images ls|add|rm`: the image names that a repo records for cleanup.
 import ArgumentParser
 import ImageCommands
-import ProjectLoading
 import RegistryCleanup
 
 struct ManagedImagesCommand: AsyncParsableCommand {
@@ -27,10 +26,7 @@ struct ManagedImagesCommand: AsyncParsableCommand {
             ProjectFlags.environment + RepoFlags.environment + LogFlags.environment + VendorFlags.environment
 
         func withImages(_ body: (ManagedImages) async throws -> Void) async throws {
-            let opening = project.options
-            let opened = try opening.keepingRendered { try OpenedProject.open(opening) }
-            defer { opened.recordOutputs() }
-            try await ManagedImages.open(opened, repo.options, vendor: vendors.primary, body)
+            try await project.withServiceTags(repo.options, vendors.primary) { try await $0.withManagedImages(body) }
         }
     }
 

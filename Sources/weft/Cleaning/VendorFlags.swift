@@ -75,11 +75,14 @@ struct VendorFlags: ParsableArguments {
 
     static let environment = repoEnvironment + [EnvironmentFlag("--rate-limit-timeout", .text)]
 
+    /// What follows a repo's name in the names of its flags.
+    static let suffixes = [
+        "container-registry", "api-url", "docker-hub-username", "docker-hub-password", "docker-hub-token",
+        "github-token",
+    ]
+
     private static let repoEnvironment = ["--repo-", "--final-repo-"].flatMap { prefix in
-        [
-            "container-registry", "api-url", "docker-hub-username", "docker-hub-password", "docker-hub-token",
-            "github-token",
-        ].map { EnvironmentFlag(prefix + $0, .text) }
+        suffixes.map { EnvironmentFlag(prefix + $0, .text) }
     }
 
     var primary: VendorOptions { repo.options }

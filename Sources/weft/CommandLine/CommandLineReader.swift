@@ -14,7 +14,7 @@ struct CommandLineReader {
 
     /// Commands of werf that weft does not have (WerfDifferences.md#what-weft-lacks).
     private static let absent: Set<String> = [
-        "stages", "kube-run", "compose", "converge", "rollback", "plan", "render", "lint", "dismiss", "bundle", "chart",
+        "kube-run", "compose", "converge", "rollback", "plan", "render", "lint", "dismiss", "bundle", "chart",
         "kubectl", "completion", "host purge",
     ]
     /// Answered by the parser itself.

@@ -16,6 +16,8 @@ enum RootlessStart {
         case let command as BuildCommand: LocalExecution.prepareRootless(mesh: command.repo.mesh)
         case let command as ExportCommand: LocalExecution.prepareRootless(mesh: command.repo.mesh)
         case let command as HelmCommand.Values: LocalExecution.prepareRootless(mesh: command.repo.mesh)
+        case let command as StagesCommand.Copy where !command.all:
+            LocalExecution.prepareRootless(mesh: command.repo.mesh)
         case let command as DockerBuildCommand: LocalExecution.prepareRootless(mesh: command.host.mesh)
         case let command as DockerServeCommand: LocalExecution.prepareRootless(mesh: command.host.mesh)
         case is RunCommand:

@@ -47,8 +47,13 @@ struct CIEnvCommand: AsyncParsableCommand {
     @Flag(inversion: .prefixedNo, help: "Log in to the CI system's registry.")
     var loginToRegistry = true
 
-    @Flag(help: "Begin with the config in DOCKER_AUTH_CONFIG instead of a copy of the docker config.")
-    var useDockerAuthConfig = false
+    @Flag(
+        inversion: .prefixedNo,
+        help: """
+            Begin with the config in DOCKER_AUTH_CONFIG instead of a copy of the docker config (the default in a \
+            project for werf 3, if the variable is set).
+            """)
+    var useDockerAuthConfig: Bool?
 
     @Option(
         help: ArgumentHelp("Parent of the temporary directory (default: $TMPDIR or /tmp).", valueName: "path"),
@@ -69,7 +74,7 @@ struct CIEnvCommand: AsyncParsableCommand {
     private static let own = [
         EnvironmentFlag("--as-file", .isSet), EnvironmentFlag("--as-env-file", .isSet),
         EnvironmentFlag("--output-file-path", .text), EnvironmentFlag("--shell", .text),
-        EnvironmentFlag("--login-to-registry", .isNotCleared), EnvironmentFlag("--use-docker-auth-config", .isSet),
+        EnvironmentFlag("--login-to-registry", .isNotCleared), EnvironmentFlag("--use-docker-auth-config", .isEither),
         EnvironmentFlag("--tmp-dir", .text, "WERF_TMP_DIR", "TMPDIR"),
     ]
     static let environment = [
@@ -97,13 +102,15 @@ struct CIEnvCommand: AsyncParsableCommand {
         if outputFilePath != nil, !isToFile {
             Failure.note("Warning: --output-file-path has no effect without --as-file or --as-env-file")
         }
-        let job = CIJob(known, environment: ProcessInfo.processInfo.environment)
+        let version = try project.options.statedWerfVersion()
+        var job = CIJob(known, environment: ProcessInfo.processInfo.environment)
+        job.setsColorMode = version.setsLogColorMode
         let name = try job.needsProjectName ? projectName() : nil
         let login = try loginToRegistry ? job.login() : nil
         try await login?.verify(tls.configuration)
         let directory = try JobDirectory(in: FilePath(tmpDir))
         do {
-            try fill(directory, adding: login)
+            try fill(directory, adding: login, version)
             let sections = job.sections(dockerConfig: directory.dockerConfig.path.string, project: name)
             let format = asEnvFile ? .envFile : script
             let text = try format.text(sections)
@@ -117,11 +124,14 @@ struct CIEnvCommand: AsyncParsableCommand {
         }
     }
 
-    private func fill(_ directory: JobDirectory, adding login: RegistryLogin?) throws {
+    private func fill(_ directory: JobDirectory, adding login: RegistryLogin?, _ version: WerfVersion) throws {
         if let login { DockerConfigFlags.warnOfOverride(login.server) }
-        guard useDockerAuthConfig else { return try directory.copyDockerConfig(docker.directory, adding: login) }
         let name = "DOCKER_AUTH_CONFIG"
-        guard let text = ProcessInfo.processInfo.environment[name], !text.isEmpty else {
+        let text = ProcessInfo.processInfo.environment[name] ?? ""
+        guard useDockerAuthConfig ?? (version.prefersDockerAuthConfig && !text.isEmpty) else {
+            return try directory.copyDockerConfig(docker.directory, adding: login)
+        }
+        guard !text.isEmpty else {
             throw UsageError("--use-docker-auth-config needs the variable \(name), which is not set")
         }
         try directory.createDockerConfig(from: Array(text.utf8), source: name, adding: login)

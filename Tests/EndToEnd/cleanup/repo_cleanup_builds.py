@@ -222,14 +222,14 @@ def test_a_meta_repo_holds_the_service_tags(world):
     shop.cleanup(meta)
 
 
-def test_a_marker_of_werf_stops_a_cleanup_and_warns_a_build(world):
+def test_a_marker_of_werf_stops_a_cleanup_and_a_build(world):
     shop = Shop(world)
     shop.build()
     kept = shop.stages()
     HandMade([tar([])], {'Labels': {'werf': 'shop', 'metarepoaddress': f'{shop.host}/meta'}}).push(shop.registry, 'shop', MARKER)
     shop.change('old\n')
-    assert f'pass --meta-repo={shop.host}/meta' in shop.build().all
     before = shop.tags()
+    world.fails(shop.project, 'build', f'--repo={shop.host}/shop', says=f'pass --meta-repo={shop.host}/meta')
     world.fails(shop.project, *shop.cleanup_words(), says=MARKER)
     assert shop.tags() == before
     # The meta- tags of the first build are in the primary repo, and still count.

@@ -43,6 +43,7 @@ import Testing
     static let foundation: [String: String] = [
         "DockerOutputs/ScanResult.swift": "JSONDecoder",
         "Images/DocumentDecoding.swift": "JSONDecoder",
+        "Publishing/Copying/StageCopier+ArchiveReading.swift": "JSONDecoder",
         "Publishing/Referrers/ReferrerLists.swift": "JSONDecoder, JSONEncoder",
         "RegistryCleanup/Inventory/DocumentLinks.swift": "JSONDecoder",
         "RemoteCaching/Storage/RemoteCacheDirectory.swift": "FileManager",

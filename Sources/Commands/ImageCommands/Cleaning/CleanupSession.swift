@@ -54,7 +54,7 @@ package struct CleanupSession {
         self.options = options
         repos = try CleanupRepos(options.repo, finalRepo: options.finalRepo)
         let config = opened.project.meta.cleanup
-        rules = try KeepRule.compile(config.keepPolicies)
+        rules = try KeepRule.compile(config.keepPolicies, for: opened.project.werfVersion)
         if config.keepHours < 0, let location = config.keepHoursLocation {
             throw location.error("`keepImagesBuiltWithinLastNHours` must be 0 or more, not \(config.keepHours).")
         }

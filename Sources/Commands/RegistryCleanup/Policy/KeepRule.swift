@@ -20,18 +20,21 @@ package struct KeepRule: Sendable {
     private static let week: Int64 = 7 * 24 * 3_600
     private static let mainBranches: Set = ["main", "master", "staging", "production"]
 
-    private static let defaults = [
-        KeepRule(isTag: true, matches: { _ in true }, references: Limit(last: 10), images: Limit(last: 1)),
-        KeepRule(
-            isTag: false, matches: { _ in true }, references: Limit(last: 10, seconds: week),
-            images: Limit(last: 2, seconds: week)),
-        KeepRule(
-            isTag: false, matches: { mainBranches.contains($0) }, references: Limit(last: -1), images: Limit(last: 10)),
-    ]
+    private static func defaults(of version: WerfVersion) -> [KeepRule] {
+        [
+            KeepRule(isTag: true, matches: { _ in true }, references: Limit(last: 10), images: Limit(last: 1)),
+            KeepRule(
+                isTag: false, matches: { _ in true }, references: Limit(last: 10, seconds: week),
+                images: Limit(last: 2, seconds: week)),
+            KeepRule(
+                isTag: false, matches: { mainBranches.contains($0) }, references: Limit(last: -1),
+                images: Limit(last: version.imagesOfMainBranches)),
+        ]
+    }
 
     /// werf's defaults for an empty list.
-    package static func compile(_ policies: [KeepPolicy]) throws(ConfigError) -> [KeepRule] {
-        guard !policies.isEmpty else { return defaults }
+    package static func compile(_ policies: [KeepPolicy], for version: WerfVersion) throws(ConfigError) -> [KeepRule] {
+        guard !policies.isEmpty else { return defaults(of: version) }
         return try policies.map { (policy) throws(ConfigError) in
             KeepRule(
                 isTag: policy.isTag, matches: try matcher(policy), references: try limit(policy.references, last: -1),

@@ -43,14 +43,7 @@ final class ImageProtection: Sendable {
         pins = StagePins(meta.primary, now: meta.primary.now, nonce: nonce, clock: ContinuousClock())
     }
 
-    /// Builds have always run beside a marker that werf wrote, and still do.
-    func verifyMetaRepo(among names: [String]) async throws {
-        do {
-            try await meta.verify(among: names)
-        } catch let error as MetaRepo.MissingFlag where !error.isMarkedByWeft {
-            warn("\(error). Until then werf's cleanup may delete the images of this build")
-        }
-    }
+    func verifyMetaRepo(among names: [String]) async throws { try await meta.verify(among: names) }
 
     /// Returns an error if a cleanup has deleted or marked a stage of `images`.
     ///

@@ -9,19 +9,13 @@ import Tasks
 /// The meta repo holds the `managed-image-`, `meta-`, `custom-tag-meta-` and `cleanup` tags. It is `--meta-repo`, or
 /// else the primary repo.
 package final class MetaRepo: Sendable {
-    /// The primary repo has a marker, and no `--meta-repo` was given.
-    package struct MissingFlag: Error, CustomStringConvertible {
-        package let description: String
-        let isMarkedByWeft: Bool
-    }
-
     package let markers: MarkerImages
     package let primary: MarkerImages
     private let isMarked = Atomic(false)
     private let markerWrites = SingleFlight<String>()
 
     package static let markerPrefix = "werf-meta-repo-marker-"
-    private static let addressLabel = "metarepoaddress"
+    package static let addressLabel = "metarepoaddress"
 
     /// - Parameter repository: `--meta-repo`.
     package init(_ repository: RepositoryName?, of primary: MarkerImages) {
@@ -51,11 +45,10 @@ package final class MetaRepo: Sendable {
     private func verify(_ tag: String) async throws {
         let name = "\(primary.repository):\(tag)"
         let labels = try await primary.labels(at: tag) ?? [:]
-        let isByWeft = labels[StageLabel.versionName]?.hasPrefix("weft") == true
         guard let marked = labels[Self.addressLabel].flatMap({ try? RepositoryName($0) }) else {
-            let text = "the meta repo marker \(name) names no repository in its label \(Self.addressLabel): delete it"
-            if isSeparate { throw PublishingError(text) }
-            throw MissingFlag(description: text, isMarkedByWeft: isByWeft)
+            throw PublishingError(
+                "the meta repo marker \(name) names no repository in its label \(Self.addressLabel): delete it with "
+                    + "`weft meta-repo detach`")
         }
         guard marked != repository else {
             if tag == markerTag { isMarked.store(true, ordering: .relaxed) }
@@ -63,7 +56,7 @@ package final class MetaRepo: Sendable {
         }
         let fact = "the service tags of \(primary.repository) are kept in \(marked), according to the tag \(tag)"
         if isSeparate { throw PublishingError("\(fact), but --meta-repo is \(repository): pass --meta-repo=\(marked)") }
-        throw MissingFlag(description: "\(fact): pass --meta-repo=\(marked)", isMarkedByWeft: isByWeft)
+        throw PublishingError("\(fact): pass --meta-repo=\(marked)")
     }
 
     /// Call it before each write to `markers`: a cleanup that misses a meta repo deletes the images that it protects.

@@ -93,7 +93,8 @@ struct SampleRepo {
     func plan(within earlier: CleanupPlan? = nil) throws -> CleanupPlan {
         var policy = policy
         policy.git = GitPolicy(
-            history: try GitHistory(references: references, commits: commits), rules: try KeepRule.compile(keepPolicies)
+            history: try GitHistory(references: references, commits: commits),
+            rules: try KeepRule.compile(keepPolicies, for: .two)
         )
         return policy.plan(inventory, within: earlier)
     }
