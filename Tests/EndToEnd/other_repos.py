@@ -115,7 +115,7 @@ def test_stages_of_a_secondary_repo_are_used(world):
         before = other.digests('team')
         flags = [f'--repo={registry.host}/shop', f'--secondary-repo={other.host}/team']
         store = world.path(f'store-{staged}')
-        world.weft(project, 'build', '--check-built-images', *flags, store=store)
+        world.weft(project, 'build', '--require-built-images', *flags, store=store)
         second = world.build(project, *flags, store=store).report['Images']['app']
         assert (second['DockerTag'], second['Rebuilt']) == (first['DockerTag'], False), second
         assert registry.manifest('shop', first['DockerTag']) == other.manifest('team', first['DockerTag'])

@@ -19,6 +19,8 @@ struct BuildBackend {
     let importChecksums: any ImportChecksums
     let patchChecker: PatchChecker
     let isVerified: Bool
+    /// As in `BuildOptions`.
+    let isPromotion: Bool
     /// Records which nodes have a layer.
     var note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void = { _ in }
     /// Records the same by the names of nodes.
@@ -67,6 +69,7 @@ struct BuildBackend {
     /// Adds what the request must know of the mesh.
     func complete(_ request: inout BuildRequest) {
         request.id = .random()
+        request.isPromotion = isPromotion
         request.workerWait = nodes.workerWait
         request.meshDurations = meshDurations
     }

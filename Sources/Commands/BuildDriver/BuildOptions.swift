@@ -12,7 +12,10 @@ package struct BuildOptions: Sendable {
     /// Nil unless the user has set it.
     package var parallelTasksLimit: Int?
     package var keepGoing: Bool
+    /// No step runs, and a missing stage is an error.
     package var checkBuiltImages: Bool
+    /// `build --require-built-images`: no step runs, but all that can be copied or tagged is.
+    package var isPromotion = false
     package var finalImagesOnly: Bool
     package var publishTimeout: String
     let noCache: NoCache
@@ -37,6 +40,9 @@ package struct BuildOptions: Sendable {
         self.publishTimeout = publishTimeout
         self.noCache = NoCache(all: noCache, filters: noCacheFilter)
     }
+
+    /// A check reads no secondary repo, and writes only the tags that protect its images from cleanup.
+    var onlyChecks: Bool { checkBuiltImages && !isPromotion }
 
     /// For a dry run, in which only the choice of images matters.
     package static let preview = BuildOptions(

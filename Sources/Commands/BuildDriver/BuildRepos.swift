@@ -25,6 +25,8 @@ package struct BuildRepos: Sendable {
     /// The build's `StorePartition`.
     let partition: String
     let report: @Sendable (BuildEvent) -> Void
+    /// Empty unless a build report takes the place of the build.
+    let reported = ReportedStages()
 
     /// Throws if the host's files forbid a push. The first token for each repo then includes the permission to push.
     func requirePushes() throws {
@@ -55,9 +57,11 @@ package struct BuildRepos: Sendable {
     package func memoryName(of project: Project) -> String { TagFolder.of(project: project.name, partition: partition) }
 
     func ownStages(_ project: Project) throws -> any OwnStages & PublishedLayers {
-        isLocal
+        let own: any OwnStages & PublishedLayers =
+            isLocal
             ? localImages(of: project.name)
             : RegistryImages(client: client, repository: try repository(), store: store)
+        return reported.preferred(to: own)
     }
 
     /// Nil without a registry.
@@ -65,20 +69,21 @@ package struct BuildRepos: Sendable {
         project.hasRepo && !isLocal ? EarlyListing(client: client, repository: try repository()) : nil
     }
 
-    /// With the stages of secondary repos; nil for a project without a repo.
+    /// Nil for a project without a repo.
     ///
     /// - Parameters:
     ///   - ledger: the mesh's; nil for this host's own.
     ///   - clockOffsets: of this host's clock from those of the mesh's nodes, in milliseconds.
     ///   - lockServers: where the mesh's voters serve locks.
     func repo(
-        _ opened: OpenedProject, _ fetcher: LayerFetcher, listing: EarlyListing?, ledger: (any Ledger)? = nil,
+        _ opened: OpenedProject, _ fetcher: LayerFetcher, listing: EarlyListing?, readsSecondaries: Bool,
+        ledger: (any Ledger)? = nil,
         clockOffsets: @escaping @Sendable () -> [String: Int64] = { [:] },
         lockServers: @escaping @Sendable () async throws -> [String] = { [] }
     ) throws -> (any RejectingRepo)? {
         guard opened.project.hasRepo else { return nil }
-        return others.beside(
-            try ownRepo(opened, fetcher, listing, ledger, clockOffsets, lockServers), of: opened.project.name, self)
+        let own = try ownRepo(opened, fetcher, listing, ledger, clockOffsets, lockServers)
+        return readsSecondaries ? others.beside(own, of: opened.project.name, self) : own
     }
 
     /// Copies what this build published and fetched to the cache repos.

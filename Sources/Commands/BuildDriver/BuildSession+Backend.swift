@@ -40,19 +40,19 @@ extension BuildSession {
         let caches = try BuildCaches(
             flags, try environment.fetcher(opened.project), reading.sources.inputs, mesh: nil, environment)
         let fetcher = caches.fetcher
-        let repo = try environment.repos.repo(opened, fetcher, listing: listing)
+        let repo = try environment.repos.repo(opened, fetcher, listing: listing, readsSecondaries: !flags.onlyChecks)
         let worker = environment.sharing(Worker(runner: caches.runner), on: "") { layer, _ in
             try await fetcher.bring([layer]) { _ in }
         }
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "", capacity: .init(run: flags.slots, transfer: Self.transfersMax),
             worker: worker, platforms: HostPlatforms.detect())
-        let queries = StapelQueries(project: opened.project, environment: environment, mode: mode, caches: caches)
+        let queries = queries(mode, caches)
         return try await body(
             BuildBackend(
                 caches: caches, repo: repo, nodes: Coordinator.Nodes([here]),
                 importChecksums: try queries.importChecksums(in: repo),
-                patchChecker: queries.patchChecker(), isVerified: verifies))
+                patchChecker: queries.patchChecker(), isVerified: verifies, isPromotion: flags.isPromotion))
     }
 
     private func withMesh(
@@ -76,23 +76,24 @@ extension BuildSession {
             environment.repos.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: environment.repos.repository())
         let patience = try flags.publishPatience()
         let repo = try environment.repos.repo(
-            opened, fetcher, listing: listing, ledger: ledger.map { mesh.patient($0, limit: patience) },
+            opened, fetcher, listing: listing, readsSecondaries: !flags.onlyChecks,
+            ledger: ledger.map { mesh.patient($0, limit: patience) },
             clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers
         ).map { MeshRepo(repo: $0, note: mesh.note, ledger: ledger, summaries: try ledger.map(mesh.summaries)) }
         let hashing = mesh.askingNodes(fetcher, inputs) { try await $0.checksum(of: $1, in: $2, providing: $3) }
         let checking = mesh.askingNodes(fetcher, inputs, mayProvide: mode == .build) {
             try await $0.firstConflict(of: $1, in: $2, providing: $3)
         }
-        let queries = StapelQueries(project: opened.project, environment: environment, mode: mode, caches: caches)
+        let queries = queries(mode, caches)
         let backend = BuildBackend(
             caches: caches, repo: repo, nodes: nodes,
             importChecksums: try queries.importChecksums(in: repo, remote: hashing),
             patchChecker: queries.patchChecker(remote: checking),
-            isVerified: verifies || client.settings.verifies, note: mesh.note,
+            isVerified: verifies || client.settings.verifies, isPromotion: flags.isPromotion, note: mesh.note,
             noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths,
             defaultAgent: defaultAgent(beside: nodes), meshDurations: await books ?? MeshBooks(),
             explainer: MissExplainer(connection, mesh, self, reading))
-        if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
+        if environment.repos.lockPlace.isMesh, mode == .build || flags.isPromotion { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
         let recording = mode == .build ? BuildRecording(mesh, opened, reading.images.map(\.target)) : nil
@@ -100,6 +101,12 @@ extension BuildSession {
         if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
         await backend.explainer?.finish()
         return outcome
+    }
+
+    private func queries(_ mode: BuildRequest.Mode, _ caches: BuildCaches) -> StapelQueries {
+        StapelQueries(
+            project: opened.project, environment: environment, mode: mode, isPromotion: flags.isPromotion,
+            caches: caches)
     }
 
     /// The keys of `--ssh-key` replace the default agent, and are named.

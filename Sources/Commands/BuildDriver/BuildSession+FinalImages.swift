@@ -31,29 +31,39 @@ package struct BuildResult<Value: Sendable>: Sendable {
 }
 
 extension BuildSession {
-    /// Builds the images that `patterns` select and everything that they need, copies final ones to `finalRepo`, gives them
+    /// Builds the images that `patterns` select and everything that they need, copies final ones to `finalRepos`, gives them
     /// their further tags, and hands their records to `use`. A build reuses stages without a look at their layers: where a
     /// layer turns out to be lost here, the build starts over and `use` is called again.
+    package func build<Value: Sendable>(
+        _ patterns: [String], copyingTo finalRepos: [String], tagging customTags: [String] = [],
+        then use: @escaping @Sendable ([ImageRecord], LayerFetcher) async throws -> Value
+    ) async throws -> BuildResult<Value> {
+        let options = FinalImageOptions(patterns: patterns, finalRepos: finalRepos, customTags: customTags)
+        // Wrong flags are refused before anything is built.
+        _ = try options.destinations(of: self, environment.fetcher(opened.project))
+        let delivered = Mutex<(value: Value, records: [ImageRecord])?>(nil)
+        let delivery = BuildDelivery.stages { records, fetcher, repo in
+            let kept = records.map { KeptImage($0, isNew: false) }
+            // Like a build, a promotion protects its images before it gives them further names.
+            if flags.isPromotion { try await repo.keep(kept) }
+            let destinations = try options.destinations(of: self, fetcher)
+            let sourceTags = destinations.isEmpty ? [] : await repo.otherTags()
+            let copied = try await FinalImages.deliver(records, to: destinations, sourceTags: sourceTags)
+            // Copying takes long enough for a cleanup to begin. A check protects its images only here, once it has passed.
+            if !finalRepos.isEmpty || flags.onlyChecks { try await repo.keep(kept) }
+            let value = try await use(records, fetcher)
+            delivered.withLock { $0 = (value, copied) }
+        }
+        let outcome = try await build(patterns, delivering: delivery)
+        return BuildResult(outcome, delivered.withLock { $0 })
+    }
+
+    /// The same for a command that takes one final repo at most.
     package func build<Value: Sendable>(
         _ patterns: [String], copyingTo finalRepo: String?, tagging customTags: [String] = [],
         then use: @escaping @Sendable ([ImageRecord], LayerFetcher) async throws -> Value
     ) async throws -> BuildResult<Value> {
-        let options = FinalImageOptions(patterns: patterns, finalRepo: finalRepo, customTags: customTags)
-        // Wrong flags are refused before anything is built.
-        _ = try options.finalImages(of: self, environment.fetcher(opened.project))
-        let delivered = Mutex<(value: Value, records: [ImageRecord])?>(nil)
-        let delivery = BuildDelivery.stages { records, fetcher, repo in
-            let copied = try await options.finalImages(of: self, fetcher)?
-                .deliver(records, sourceTags: repo.otherTags())
-            // Copying takes long enough for a cleanup to begin. A check protects its images only here, once it has passed.
-            if finalRepo != nil || flags.checkBuiltImages {
-                try await repo.keep(records.map { KeptImage($0, isNew: false) })
-            }
-            let value = try await use(records, fetcher)
-            delivered.withLock { $0 = (value, copied ?? records) }
-        }
-        let outcome = try await build(patterns, delivering: delivery)
-        return BuildResult(outcome, delivered.withLock { $0 })
+        try await build(patterns, copyingTo: finalRepo.map { [$0] } ?? [String](), tagging: customTags, then: use)
     }
 }
 
@@ -62,6 +72,8 @@ extension BuildOutcome {
     package var errorMessage: String? {
         if let failure { return failure }
         guard !missing.isEmpty else { return nil }
-        return "stages required: \(missing.count) are not in the repo; build them " + FinalImages.withoutCheck
+        // werf's GitLab templates set the variable for all jobs.
+        return "stages required: \(missing.count) are not in the repo; build them without --check-built-images and "
+            + "--require-built-images, and with WERF_REQUIRE_BUILT_IMAGES=false if the job inherits that variable"
     }
 }

@@ -10,29 +10,36 @@ import Solver
 
 struct FinalImageOptions {
     let patterns: [String]
-    let finalRepo: String?
+    let finalRepos: [String]
     let customTags: [String]
 
-    /// Returns nil when neither flag is given, and throws for a wrong value.
-    func finalImages(of session: BuildSession, _ fetcher: LayerFetcher) throws -> FinalImages? {
-        guard finalRepo != nil || !customTags.isEmpty else { return nil }
-        let repo = try finalRepo.map { try Self.open($0, for: session, fetcher) }
-        let tagger = try customTags.isEmpty ? nil : customTagger(session.opened.project, session.environment, repo)
-        return FinalImages(
-            repo: repo, tagger: tagger, isCheck: session.flags.checkBuiltImages, report: session.environment.report)
+    /// Returns one for each final repo, and none when neither flag is given. Throws for a wrong value.
+    func destinations(of session: BuildSession, _ fetcher: LayerFetcher) throws -> [FinalImages] {
+        let project = session.opened.project
+        let environment = session.environment
+        var repos: [FinalRepo?] = try repositories().map { written, repository in
+            try session.waitOutOutages(of: repository)
+            try environment.client.requirePush(to: repository)
+            return FinalRepo(
+                name: written, repository: repository, from: try environment.export(of: project, from: fetcher))
+        }
+        if repos.isEmpty, !customTags.isEmpty { repos = [nil] }
+        return try repos.map { repo in
+            FinalImages(
+                repo: repo, tagger: try customTags.isEmpty ? nil : customTagger(project, environment, repo),
+                isCheck: session.flags.onlyChecks, report: environment.report)
+        }
     }
 
-    private static func open(_ written: String, for session: BuildSession, _ fetcher: LayerFetcher) throws -> FinalRepo
-    {
-        let repository: RepositoryName
-        do {
-            repository = try RepositoryName(written)
-        } catch { throw UsageError("--final-repo=\(written): \(error)") }
-        try session.waitOutOutages(of: repository)
-        try session.environment.client.requirePush(to: repository)
-        return FinalRepo(
-            name: written, repository: repository,
-            from: try session.environment.export(of: session.opened.project, from: fetcher))
+    /// Of several spellings of one repo, the first counts.
+    private func repositories() throws -> [(String, RepositoryName)] {
+        var seen: Set<RepositoryName> = []
+        return try finalRepos.map { written in
+            do {
+                return (written, try RepositoryName(written))
+            } catch { throw UsageError("--final-repo=\(written): \(error)") }
+        }
+        .filter { seen.insert($0.1).inserted }
     }
 
     private func customTagger(_ project: Project, _ environment: BuildEnvironment, _ repo: FinalRepo?) throws

@@ -23,6 +23,8 @@ struct StapelQueries {
     let project: Project
     let environment: BuildEnvironment
     let mode: BuildRequest.Mode
+    /// As in `BuildOptions`.
+    let isPromotion: Bool
     let caches: BuildCaches
 
     /// - Parameter remote: asks the nodes of a mesh.
@@ -32,8 +34,8 @@ struct StapelQueries {
         let records = StoredTexts(path: Store.hashesDirectory(in: environment.store.root).appending("imports"))
         let hashing = ImportHashing(
             bases: try environment.repos.bases(of: project, isDryRun: false, check: environment.baseCheck),
-            secondaries: mode == .build
-                ? [] : environment.repos.others.secondaries(of: project.name, environment.repos),
+            secondaries: mode.isPlan || isPromotion
+                ? environment.repos.others.secondaries(of: project.name, environment.repos) : [],
             fetcher: caches.fetcher,
             records: records, local: { [runner = caches.runner] in try await runner.checksums(of: $1, in: $0) },
             remote: remote,
@@ -42,7 +44,7 @@ struct StapelQueries {
         // The record of an import from a tag that can move decides which files later builds import.
         return RepoImportChecksums(
             repo: environment.repos.partition + environment.repos.name(of: project), tags: repo?.importTags,
-            writesTags: mode == .build,
+            writesTags: mode == .build || isPromotion,
             records: records
         ) { try await hashing.checksum(of: $0) }
     }

@@ -20,6 +20,7 @@ package enum ReportedImages {
         let reference: String
         let digest: String
         let isFinal: Bool?
+        var imageID: String?
         var stages: Stages?
 
         enum CodingKeys: String, CodingKey {
@@ -27,27 +28,43 @@ package enum ReportedImages {
             case reference = "DockerImageName"
             case digest = "DockerImageDigest"
             case isFinal = "Final"
+            case imageID = "DockerImageID"
             case stages = "Stages"
         }
     }
 
     /// The values do not depend on it, so no shape of it is an error.
     private struct Stages: Decodable {
-        let repository: RepositoryName?
+        var items: [(name: String, reference: String)] = []
 
-        private enum Key: String, CodingKey { case reference = "DockerImageName" }
+        private enum Key: String, CodingKey {
+            case name = "Name"
+            case reference = "DockerImageName"
+        }
 
         init(from decoder: any Decoder) {
             var list = try? decoder.unkeyedContainer()
-            let first = try? list?.nestedContainer(keyedBy: Key.self).decode(String.self, forKey: .reference)
-            repository = first.flatMap { try? ImageReference($0).repository }
+            while let stage = try? list?.nestedContainer(keyedBy: Key.self),
+                let reference = try? stage.decode(String.self, forKey: .reference)
+            {
+                items.append(((try? stage.decode(String.self, forKey: .name)) ?? "", reference))
+            }
         }
     }
 
     private static let bytesMax = 64 << 20
 
     /// All images, final or not, as werf takes them; ordered by name.
-    package static func read(_ path: BuildReportPath) throws -> [ChartImage] {
+    package static func read(_ path: BuildReportPath) throws -> [ChartImage] { try read(path, parse) }
+
+    /// The same with the images of `:local`, which no chart can use.
+    package static func entries(at path: BuildReportPath) throws -> [BuildReportEntry] { try read(path, entries) }
+
+    private static func read<Image>(
+        _ path: BuildReportPath, _ parse: ([UInt8], BuildReportPath.Format) throws -> [Image]
+    )
+        throws -> [Image]
+    {
         let bytes: [UInt8]
         do { bytes = try Kernel.readAll(Handle.open(path: path.path), limit: bytesMax) } catch let error as SystemError
         {
@@ -61,6 +78,22 @@ package enum ReportedImages {
     }
 
     static func parse(_ bytes: [UInt8], _ format: BuildReportPath.Format) throws(UsageError) -> [ChartImage] {
+        try entries(bytes, format).map { entry throws(UsageError) in
+            var image = try ChartImage(
+                name: entry.name, isFinal: entry.isFinal, reference: entry.reference, digest: entry.digest)
+            // Stages of `:local` have the project's bare name, which would be read as an official image of Docker Hub.
+            if let stages = entry.stages.first.flatMap({ try? ImageReference($0.reference).repository }),
+                stages.registry != RepositoryName.dockerHub || !stages.path.hasPrefix("library/")
+            {
+                image.stagesRepository = stages
+            }
+            return image
+        }
+    }
+
+    private static func entries(_ bytes: [UInt8], _ format: BuildReportPath.Format) throws(UsageError)
+        -> [BuildReportEntry]
+    {
         guard var text = YAMLText.decode(bytes) else { throw UsageError("it is not UTF-8") }
         if text.unicodeScalars.first == "\u{FEFF}" { text.unicodeScalars.removeFirst() }
         let entries = try (format == .json ? json(text) : env(text)).sorted { $0.name < $1.name }
@@ -73,15 +106,9 @@ package enum ReportedImages {
             guard digest != nil || entry.digest.isEmpty else {
                 throw UsageError("\(PrintableText.quoted(entry.digest)) is not a sha256 digest")
             }
-            var image = try ChartImage(
-                name: entry.name, isFinal: entry.isFinal ?? true, reference: entry.reference, digest: digest)
-            // Stages of `:local` have the project's bare name, which would be read as an official image of Docker Hub.
-            if let stages = entry.stages?.repository,
-                stages.registry != RepositoryName.dockerHub || !stages.path.hasPrefix("library/")
-            {
-                image.stagesRepository = stages
-            }
-            return image
+            return BuildReportEntry(
+                name: entry.name, isFinal: entry.isFinal ?? true, reference: entry.reference, digest: digest,
+                imageID: entry.imageID.flatMap { BlobDigest($0) }, stages: entry.stages?.items ?? [])
         }
     }
 
@@ -114,7 +141,8 @@ package enum ReportedImages {
             return Entry(
                 name: try value("WERF_IMAGE_NAME"), reference: try value(suffix),
                 digest: try value("DOCKER_IMAGE_DIGEST"),
-                isFinal: values[prefix + "FINAL"].map { $0 == "1" || YAMLText.bool($0) == true })
+                isFinal: values[prefix + "FINAL"].map { $0 == "1" || YAMLText.bool($0) == true },
+                imageID: values[prefix + "DOCKER_IMAGE_ID"])
         }
     }
 }

@@ -9,10 +9,16 @@ package struct EnvironmentFlag: Sendable {
         case isSet
         /// A boolean that is on by default.
         case isNotCleared
-        /// A family: `WERF_DEV_IGNORE`, `WERF_DEV_IGNORE_1`, `WERF_DEV_IGNORE_X`, read in the order of their names.
+        /// A boolean whose default the command decides. The parser gets `--NAME`, `--no-NAME` or neither.
+        case isEither
+        /// A family: `WERF_DEV_IGNORE`, `WERF_DEV_IGNORE_1`, `WERF_DEV_IGNORE_X`. Flags add to it.
         case list
+        /// A family whose suffixes are digits: `WERF_FINAL_REPO`, `WERF_FINAL_REPO_1`. Flags replace it.
+        case numbered
 
-        var takesValue: Bool { self == .text || self == .list }
+        var takesValue: Bool { self == .text || isFamily }
+        var isFamily: Bool { self == .list || self == .numbered }
+        var hasInverse: Bool { self == .isNotCleared || self == .isEither }
     }
 
     package let flag: String
@@ -31,20 +37,23 @@ package struct EnvironmentFlag: Sendable {
 
     /// The first variable that changes the flag from its default. Throws for a boolean's variable that holds another word.
     func variable(in environment: [String: String]) throws -> String? {
-        if kind == .list { return members(in: environment).first }
+        if kind.isFamily { return members(in: environment).first }
         return try names.first { name in
             guard let text = environment[name], !text.isEmpty else { return false }
-            return try kind == .text || BooleanText.parse(text, of: name) == (kind == .isSet)
+            return try kind == .text || kind == .isEither || BooleanText.parse(text, of: name) == (kind == .isSet)
         }
     }
 
-    /// The variables of a list, in order.
-    fileprivate func members(in environment: [String: String]) -> [String] {
+    /// The variables of a family. werf sorts them as `NAME=value`, which puts `_10` before `_1`.
+    func members(in environment: [String: String]) -> [String] {
         let prefixes = names.map { $0 + "_" }
         return environment.filter { entry in
-            prefixes.contains { (entry.key + "_").hasPrefix($0) } && !entry.value.isEmpty
+            guard !entry.value.isEmpty, let prefix = prefixes.first(where: (entry.key + "_").hasPrefix) else {
+                return false
+            }
+            return kind == .list || entry.key.dropFirst(prefix.count).allSatisfy(\.isWholeNumber)
         }
-        .keys.sorted()
+        .keys.sorted { $0 + "=" < $1 + "=" }
     }
 
     /// By bytes, as each start names a hundred flags, all of them ASCII.
@@ -61,7 +70,7 @@ package enum EnvironmentFlags {
         of flags: [EnvironmentFlag], in environment: [String: String], given: Set<String>
     ) throws -> [String] {
         try flags.flatMap { flag -> [String] in
-            if flag.kind == .list {
+            if flag.kind == .list || flag.kind == .numbered && !given.contains(flag.flag) {
                 // WERF_EXPORT_ADD_LABEL_SEPARATOR is another flag's, and no member of WERF_EXPORT_ADD_LABEL_*.
                 let members = flag.members(in: environment).filter { name in
                     !flags.contains { $0.flag != flag.flag && $0.names.contains(name) }
@@ -70,7 +79,10 @@ package enum EnvironmentFlags {
             }
             guard !given.contains(flag.flag), let name = try flag.variable(in: environment) else { return [] }
             if flag.kind == .text { return [flag.flag + "=" + environment[name, default: ""]] }
-            return [flag.kind == .isSet ? flag.flag : "--no-" + flag.flag.dropFirst(2)]
+            return [
+                try BooleanText.parse(environment[name, default: ""], of: name)
+                    ? flag.flag : "--no-" + flag.flag.dropFirst(2)
+            ]
         }
     }
 }

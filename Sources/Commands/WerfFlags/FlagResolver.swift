@@ -11,6 +11,8 @@ package struct FlagResolver {
         package init(arguments: [String]) { self.arguments = arguments }
     }
 
+    private static let finalRepo = EnvironmentFlag("--final-repo", .numbered)
+
     private let command: WerfCommands
     private let declared: [EnvironmentFlag]
     private let environment: [String: String]
@@ -48,8 +50,8 @@ package struct FlagResolver {
         let items = try WrittenFlags(arguments, lookUp: flag(named:)).items
         let given = Set(items.filter { $0.value != "" }.compactMap(\.flag?.name))
         var outcome = Outcome(arguments: try EnvironmentFlags.arguments(of: declared, in: environment, given: given))
-        if isFinalByDefault(items, given) { outcome.arguments.append("--final-images-only") }
         try checkRepeats(in: items)
+        if !given.contains(Self.finalRepo.flag) { outcome.warnings += try checkNumberedRepos() }
         for item in items { try add(item, to: &outcome, given) }
         let ignored = try checkVariables(given)
         if !ignored.isEmpty, !outcome.arguments.prefix(while: { $0 != "--" }).contains("--log-quiet") {
@@ -61,11 +63,26 @@ package struct FlagResolver {
     /// Otherwise the last value of a flag counts, as in werf. Two destinations may well mean both, as they do in werf 3.
     private func checkRepeats(in items: [WrittenFlags.Item]) throws {
         for name in ["--repo", "--final-repo", "--meta-repo", "--use-custom-tag"] {
+            if name == Self.finalRepo.flag, command == .build { continue }
             let values = Set(items.filter { $0.flag?.name == name && $0.flag?.treatment == .works }.compactMap(\.value))
             if values.subtracting([""]).count > 1 {
                 throw UsageError("\(name) takes one value, and has several: keep one")
             }
         }
+    }
+
+    /// Only `build` takes several final repos. Returns warnings.
+    private func checkNumberedRepos() throws -> [String] {
+        guard command != .build, let own = declared.first(where: { $0.flag == Self.finalRepo.flag }) else { return [] }
+        let names = Self.finalRepo.members(in: environment)
+        guard own.kind == .numbered else {
+            // werf's cleanup does not read them either, so it deletes nothing from those repos.
+            return names.filter { !own.names.contains($0) }.map { "\($0) has no effect here: pass --final-repo" }
+        }
+        guard Set(names.map { environment[$0] }).count > 1 else { return [] }
+        throw UsageError(
+            "\(names.joined(separator: " and ")) name several final repos, and only weft build takes more than one: "
+                + "choose one with --final-repo")
     }
 
     private func flag(named name: String) -> WerfFlag? {
@@ -90,7 +107,7 @@ package struct FlagResolver {
             if ["--tag", "--add-custom-tag"].contains(flag.name) {
                 throw UsageError("\(flag.name) has an empty value: write a tag, or remove the flag")
             }
-            guard flag.kind == .text, let other = given.contains(flag.name) ? "another \(flag.name)" : variable else {
+            guard flag.kind != .list, let other = given.contains(flag.name) ? "another \(flag.name)" : variable else {
                 return
             }
             throw UsageError("\(flag.name) is empty, and \(other) has a value: remove one of them")
@@ -139,13 +156,5 @@ package struct FlagResolver {
         guard let value, !flag.values.isEmpty, !flag.values.contains(value) else { return }
         throw UsageError(
             "\(source)\(flag.name)=\(value) is not supported; use one of \(flag.values.joined(separator: ", "))")
-    }
-
-    /// In werf 3, `--final-images-only` is the default of `build` and `config list`.
-    private func isFinalByDefault(_ items: [WrittenFlags.Item], _ given: Set<String>) -> Bool {
-        guard [.build, .configList].contains(command), !given.contains("--final-images-only") else { return false }
-        let written = items.last { $0.flag?.name == "--werf-version" && $0.value != "" }?.value
-        let isCleared = command == .build && BooleanText.value(environment["WERF_FINAL_IMAGES_ONLY"] ?? "") == false
-        return written ?? environment["WEFT_WERF_VERSION"] == "3" && !isCleared
     }
 }

@@ -26,8 +26,6 @@ enum WerfVariableTable {
         refused: [
             "WERF_BUILDAH_ULIMIT": "steps get the limits of the host; set others with `ulimit` in their commands",
             "WERF_DEBUG_ANSIBLE_ARGS": "write the settings in the tasks",
-            (0...9).map { "WERF_FINAL_REPO_\($0)*" }.joined(separator: " "):
-                "weft copies to one final repo, WERF_FINAL_REPO",
             "WERF_MESH": "the variable of --mesh is WEFT_MESH",
             "WERF_WERF_VERSION": "the variable of --werf-version is WEFT_WERF_VERSION",
             "WERF_ALLOW WEFT_ALLOW": "pass --allow",

@@ -41,7 +41,7 @@ struct WrittenFlags {
             guard let value else { return set(flag, true) }
             // Without `=`, the word is a group of short flags, which the parser reads.
             if word.contains("=") { return set(flag, try BooleanText.parse(value, of: name)) }
-        } else if word.hasPrefix("--no-"), let flag = lookUp("--" + word.dropFirst(5)), flag.kind == .isNotCleared {
+        } else if word.hasPrefix("--no-"), let flag = lookUp("--" + word.dropFirst(5)), flag.kind.hasInverse {
             return set(flag, false)
         }
         items.append(Item(words: [word]))
@@ -50,7 +50,7 @@ struct WrittenFlags {
     /// The last value counts.
     private mutating func set(_ flag: WerfFlag, _ isOn: Bool) {
         items.removeAll { $0.flag?.name == flag.name }
-        let off = flag.kind == .isNotCleared ? ["--no-" + flag.name.dropFirst(2)] : []
+        let off = flag.kind.hasInverse ? ["--no-" + flag.name.dropFirst(2)] : []
         items.append(Item(flag: flag, words: isOn ? [flag.name] : off))
     }
 

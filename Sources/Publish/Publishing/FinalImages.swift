@@ -5,8 +5,9 @@ import Solver
 import Stages
 import Tasks
 
-/// The delivery copies the images, then their referrers, and moves custom tags last, so no custom tag names an image
-/// whose signatures are yet to come. A check writes nothing.
+/// This is one destination of final images. The delivery copies the images and their referrers to all destinations, and
+/// moves custom tags last, so no custom tag names an image whose signatures or other copies are yet to come. A check
+/// writes nothing.
 package struct FinalImages: Sendable {
     /// Nil where they stay in the build's own repo only.
     private let repo: FinalRepo?
@@ -16,9 +17,8 @@ package struct FinalImages: Sendable {
     private let isCheck: Bool
     private let report: @Sendable (BuildEvent) -> Void
 
-    /// Ends the error of a check. werf's GitLab templates set the variable for all jobs, as werf's build ignores it.
-    package static let withoutCheck =
-        "without --check-built-images, and with WERF_REQUIRE_BUILT_IMAGES=false if the job inherits that variable"
+    /// Ends the error of a check.
+    private static let withoutCheck = "with weft build --require-built-images, which copies and tags built images"
 
     /// Images that are copied and tagged at once.
     private static let imagesAtOnce = 4
@@ -34,23 +34,34 @@ package struct FinalImages: Sendable {
         self.report = report
     }
 
-    /// The records as reports have them: of images that were copied, with their names in the final repo.
+    /// Returns the records as reports have them: of images that were copied, with their names in the first final repo.
     ///
     /// - Parameter sourceTags: those of the build's own repo that name no stage.
-    package func deliver(_ records: [ImageRecord], sourceTags: Set<String>) async throws -> [ImageRecord] {
+    package static func deliver(_ records: [ImageRecord], to destinations: [FinalImages], sourceTags: Set<String>)
+        async throws -> [ImageRecord]
+    {
+        var placed: [[ImageRecord]] = []
+        for destination in destinations { placed.append(try await destination.copy(records, sourceTags)) }
+        for (destination, records) in zip(destinations, placed) { try await destination.tag(records) }
+        return placed.first ?? records
+    }
+
+    private func copy(_ records: [ImageRecord], _ sourceTags: Set<String>) async throws -> [ImageRecord] {
         let copied = try await repo?.tags() ?? []
         let placed = try await mapBounded(records, atOnce: Self.imagesAtOnce) { [self] record in
             record.isFinal ? try await place(record, copied) : record
         }
-        // First, so that no custom tag moves to an image whose signatures are yet to come.
         if !isCheck {
             let finals = zip(records, placed).filter { $0.0.isFinal }
             try await repo?.copyReferrers(of: finals, sourceTags: sourceTags, report: report)
         }
+        return placed
+    }
+
+    private func tag(_ placed: [ImageRecord]) async throws {
         _ = try await mapBounded(placed.filter(\.isFinal), atOnce: Self.imagesAtOnce) { [self] record in
             for tag in tagger?.tags(of: record) ?? [] { try await put(tag, record) }
         }
-        return placed
     }
 
     private func place(_ record: ImageRecord, _ copied: Set<String>) async throws -> ImageRecord {
@@ -93,7 +104,7 @@ package struct FinalImages: Sendable {
 
     private static func missing(_ record: ImageRecord, in repo: FinalRepo) -> PublishingError {
         PublishingError(
-            "\(title(record)) is not in the final repo: \(repo.name):\(record.facts.tag) not found; build "
+            "\(title(record)) is not in the final repo: \(repo.name):\(record.facts.tag) not found; publish it "
                 + withoutCheck)
     }
 
@@ -103,7 +114,7 @@ package struct FinalImages: Sendable {
         if isCheck {
             guard try await !tagger.leads(tag, to: record) else { return }
             throw PublishingError(
-                "the custom tag \(name) is missing or points to another image; build " + Self.withoutCheck)
+                "the custom tag \(name) is missing or points to another image; set it " + Self.withoutCheck)
         }
         guard try await !tagger.has(tag, record) else { return }
         try await timed(Self.title(record)) {

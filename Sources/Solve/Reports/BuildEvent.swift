@@ -153,6 +153,8 @@ package struct StageFacts: Hashable, Sendable {
     package let addedByteCount: Int64?
     /// Label `werf-project-repo-commit`; empty without it.
     package let commit: String
+    /// Nil where the tag is `id`.
+    private var reportedTag: String?
 
     package init(
         id: StageID, name: String, imageID: BlobDigest, manifestDigest: BlobDigest?, createdAt: Int64,
@@ -175,7 +177,14 @@ package struct StageFacts: Hashable, Sendable {
             byteCount: 0, addedByteCount: nil, commit: "")
     }
 
-    package var tag: String { id.description }
+    package var tag: String { reportedTag ?? id.description }
+
+    /// The same image under the tag that a build report names. The ID of an index can't be read from its tag.
+    package func tagged(_ tag: String) -> StageFacts {
+        var facts = self
+        facts.reportedTag = tag
+        return facts
+    }
 
     /// The same image under another `REPO:TAG`.
     package func named(_ name: String) -> StageFacts {

@@ -5,18 +5,23 @@ package enum BuildReport {
     /// The JSON report: tab indented, keys in werf's order, images ordered by the bytes of their names. Of records
     /// with one name the last one counts.
     /// - Parameters:
+    ///   - version: of the program that built the images.
     ///   - isInContainer: weft itself runs in a container (`WERF_CONTAINERIZED`).
     ///   - isByPlatform: every image once more under its platform (`WERF_ENABLE_REPORT_BY_PLATFORM`).
     package static func json(
-        _ records: [ImageRecord], isInContainer: Bool = false, isByPlatform: Bool = false
+        _ records: [ImageRecord], version: String, statistics: BuildStatistics? = nil, isInContainer: Bool = false,
+        isByPlatform: Bool = false
     ) -> [UInt8] {
         // werf knows two values. Nothing here runs on a Docker server, and scripts take "docker" for one.
-        let runtime = GoJSON.object([("Backend", .text("buildah")), ("InContainer", .bool(isInContainer))])
-        let report = GoJSON.object([
+        let runtime = GoJSON.object([
+            ("WerfVersion", .text(version)), ("Backend", .text("buildah")), ("InContainer", .bool(isInContainer)),
+        ])
+        let members: [(key: String, value: GoJSON)] = [
             ("Runtime", runtime),
             ("Images", .object(byName(records).map { ($0.name, image($0)) })),
             ("ImagesByPlatform", .object(isByPlatform ? byPlatform(records) : [])),
-        ])
+        ]
+        let report = GoJSON.object(members + (statistics?.sections(for: records) ?? []))
         var text = ""
         report.write(to: &text)
         return Array((text + "\n").utf8)
@@ -52,7 +57,7 @@ package enum BuildReport {
         for scalar in name.unicodeScalars {
             let upper = scalar.properties.uppercaseMapping
             switch scalar {
-            case "/", "-", ".": prefix += "_"
+            case "/", "-", ".", "+": prefix += "_"
             default: prefix += upper.unicodeScalars.count == 1 ? upper : String(scalar)
             }
         }

@@ -6,6 +6,7 @@ indirect enum GoJSON {
     case array([GoJSON])
     case text(String)
     case number(Int64)
+    case seconds(Duration)
     case bool(Bool)
 
     func write(to output: inout String, indent: String = "") {
@@ -26,6 +27,7 @@ indirect enum GoJSON {
             Self.write(items, between: ("[", "]"), to: &output, indent: indent)
         case .text(let text): Self.write(text, to: &output)
         case .number(let number): output += String(number)
+        case .seconds(let duration): output += String((duration / .microseconds(1)).rounded() / 1e6)
         case .bool(let flag): output += flag ? "true" : "false"
         }
     }

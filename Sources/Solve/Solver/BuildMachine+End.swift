@@ -78,7 +78,8 @@ extension BuildMachine {
     func outcome() -> BuildOutcome {
         BuildOutcome(
             records: records, missing: images.flatMap(\.missing), failure: failure, durations: carryover.measured,
-            mustPlanAgain: mustPlanAgain, images: images.map { SolvedImage(state: $0, repos: repos) })
+            mustPlanAgain: mustPlanAgain, images: images.map { SolvedImage(state: $0, repos: repos) },
+            restartCount: carryover.round)
     }
 }
 
@@ -108,6 +109,8 @@ package struct BuildOutcome: Sendable {
     package let mustPlanAgain: Bool
     /// In the request's order.
     package let images: [SolvedImage]
+    /// How often the build started over.
+    package var restartCount = 0
     /// Nil when nothing was made a second time.
     package var verification: Verification?
     /// What changed since an earlier build on the mesh, at the first missed stage that each change reaches.

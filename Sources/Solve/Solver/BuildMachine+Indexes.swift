@@ -32,7 +32,8 @@ extension BuildMachine {
         openCount += 1
         let first = platformTargets(of: image).lowerBound
         images[first].indexRequestedAt = now
-        return [.index(image: first, IndexRequest(stages: stages, isCheck: request.mode == .check))]
+        let isCheck = request.mode == .check && !request.isPromotion
+        return [.index(image: first, IndexRequest(stages: stages, isCheck: isCheck))]
     }
 
     mutating func indexed(_ image: Int, _ outcome: IndexOutcome?) -> [Effect] {

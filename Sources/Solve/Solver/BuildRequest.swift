@@ -35,6 +35,8 @@ package struct BuildRequest: Sendable {
     /// Published stages run before those below them are in the repo. Only where nodes keep what they built: elsewhere a
     /// failure, which ends all publications, would cost the stages below it, too.
     package let runsAhead: Bool
+    /// In the mode `check`, a missing index is written, as it needs no step.
+    package var isPromotion = false
     package var workerWait: WorkerWait?
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
     package let durations: [UInt8]

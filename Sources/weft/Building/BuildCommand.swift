@@ -1,7 +1,9 @@
 // `weft build`: builds the images of a project and publishes their stages.
 import ArgumentParser
 import BuildDriver
+import CommandSupport
 import ProjectLoading
+import Projects
 import Reports
 import Solver
 
@@ -19,6 +21,7 @@ struct BuildCommand: AsyncParsableCommand {
               weft build backend 'report/*' --parallel-tasks-limit=8
               weft build --dev                  include uncommitted changes
               weft build --check-built-images   only report missing images
+              weft build -Z --final-repo REPO   promote images that are built
               weft build --keep-going --trace build.json
               weft build --verify               check that the build is reproducible
             """)
@@ -44,13 +47,19 @@ struct BuildCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Building") var build: BuildFlags
     @OptionGroup(title: "Building") var network: NetworkFlags
-    @OptionGroup(title: "Final images") var finals: FinalRepoFlags
+    @OptionGroup(title: "Final images") var finals: FinalReposFlags
     @OptionGroup(title: "Final images") var tags: CustomTagFlags
     @OptionGroup(title: "Repo") var repo: RepoFlags
     @OptionGroup(title: "Project") var project: ProjectFlags
     @OptionGroup(title: "Output") var log: LogFlags
 
     func run() async throws {
+        guard !build.isCheck || !build.requireBuiltImages else {
+            throw UsageError(
+                "--check-built-images copies nothing, and --require-built-images promotes images: use one of them, and "
+                    + "set the other's variable, WERF_CHECK_BUILT_IMAGES or WERF_REQUIRE_BUILT_IMAGES, to false if the "
+                    + "job inherits it")
+        }
         let console = try Console(log)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let trace = try trace.map { try TraceFile($0) }
@@ -71,8 +80,10 @@ struct BuildCommand: AsyncParsableCommand {
         let outcome: BuildOutcome
         let records: [ImageRecord]
         do {
+            var flags = try build.options(isFinalByDefault: opened.project.werfVersion.selectsFinalImagesOnly)
+            flags.isPromotion = build.requireBuiltImages
             let result = try await BuildSession(
-                opened: opened, environment: environment, flags: try build.options(), verifies: verify
+                opened: opened, environment: environment, flags: flags, verifies: verify
             )
             .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { _, _ in }
             outcome = result.outcome
@@ -87,7 +98,9 @@ struct BuildCommand: AsyncParsableCommand {
         try trace?.write()
         Ending.keep(opened, environment, outcome)
         // What was published is told, also when some of it comes out otherwise each time.
-        if let reportPath, outcome.errorMessage == nil { try ReportFile.write(records, to: reportPath) }
+        if let reportPath, outcome.errorMessage == nil {
+            try ReportFile.write(records, to: reportPath, statistics: build.statistics(of: console, outcome))
+        }
         guard doubt == nil else { throw ExitCode(1) }
     }
 

@@ -10,7 +10,7 @@ enum BuiltImage {
     /// The record of the image `name`; an error when something of it is missing.
     static func find(_ name: String, _ opened: OpenedProject, _ repo: RepoFlags) async throws -> ImageRecord {
         var flags = try BuildFlags.parse([])
-        flags.checkBuiltImages = true
+        flags.isCheck = true
         let outcome = try await withEnvironment(repo, isReadOnly: false) { environment in
             try await BuildSession(opened: opened, environment: environment, flags: flags.options())
                 .build([name], copyingTo: nil) { _, _ in }.outcome

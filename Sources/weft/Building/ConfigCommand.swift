@@ -53,15 +53,16 @@ struct ConfigCommand: AsyncParsableCommand {
                   weft config list --final-images-only
                 """)
 
-        @Flag(help: "List only final images.")
-        var finalImagesOnly = false
+        @Flag(inversion: .prefixedNo, help: "List only final images (the default in a project for werf 3).")
+        var finalImagesOnly: Bool?
 
         @OptionGroup(title: "Project") var project: ProjectFlags
         @OptionGroup(title: "Output") var log: LogFlags
 
         func run() async throws {
             let opened = try project.options.keepingRendered { try OpenedProject.open(project.options) }
-            for image in opened.project.images where image.final || !finalImagesOnly { Output.line(image.displayName) }
+            let isFinalOnly = finalImagesOnly ?? opened.project.werfVersion.selectsFinalImagesOnly
+            for image in opened.project.images where image.final || !isFinalOnly { Output.line(image.displayName) }
         }
     }
 

@@ -37,7 +37,8 @@ struct RunCommand: AsyncParsableCommand {
             """)
 
     /// werf has no variables for `--shell` and `--bash`: WERF_SHELL belongs to `ci-env`.
-    static let ownEnvironment = [EnvironmentFlag("--docker-options", .text), EnvironmentFlag("--dry-run", .isSet)]
+    static let ownEnvironment =
+        [EnvironmentFlag("--docker-options", .text), EnvironmentFlag("--dry-run", .isSet)] + ReportFlags.environment
 
     @Argument(
         help: ArgumentHelp("Image to run; optional if the project has only one final image.", valueName: "image"),
@@ -51,6 +52,7 @@ struct RunCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Running") var start: StartFlags
     @OptionGroup(title: "Building") var build: BuildFlags
+    @OptionGroup(title: "Building") var report: ReportFlags
     @OptionGroup(title: "Building") var network: NetworkFlags
     @OptionGroup(title: "Final images") var finals: FinalRepoFlags
     @OptionGroup(title: "Repo") var repo: RepoFlags
@@ -64,32 +66,40 @@ struct RunCommand: AsyncParsableCommand {
         let setup = try ContainerSetup(options, environment: ProcessInfo.processInfo.environment)
         for warning in options.warnings { Failure.note("Warning: " + warning) }
         let console = try Console(log, isResult: false)
-        let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
+        let reportPath = try report.path(build)
         let opened = try OpenedProject.open(project.options.writing([reportPath?.path]), store: repo.options)
         let image = try imageName(in: opened.project)
         let platform = try platform(of: image, in: opened.project)
+        let reported = try report.entries(at: reportPath, requiring: [image])?.filter { $0.name == image }
         let environment = try BuildEnvironment(
             repo.options, network: network.backendNetwork, allowing: network.allow,
             compression: build.compressionOptions
         ) { console.show($0) }
         let built: BaseImage?
         let records: [ImageRecord]
+        var statistics: BuildStatistics?
         do {
             if !start.dryRun { try environment.store.requireHostForSteps() }
-            let result = try await BuildSession(
-                opened: opened, environment: environment, flags: try build.options(), only: platform
-            )
-            .build([image], copyingTo: finals.finalRepo) { records, fetcher -> BaseImage? in
-                start.dryRun ? nil : try await brought(record(of: image, in: records), by: fetcher, environment.report)
+            let session = BuildSession(
+                opened: opened, environment: environment, flags: try build.options(), only: platform)
+            let bring: @Sendable ([ImageRecord], LayerFetcher) async throws -> BaseImage? = { records, fetcher in
+                start.dryRun
+                    ? nil : try await brought(record(of: image, in: records), platform, by: fetcher, environment.report)
             }
-            built = try result.value()
-            records = result.records
+            if let reported {
+                (records, built) = try await session.take(reported) { ($0, try await bring($0, $1)) }
+            } else {
+                let result = try await session.build([image], copyingTo: finals.finalRepo, then: bring)
+                built = try result.value()
+                records = result.records
+                statistics = build.statistics(of: console, result.outcome)
+            }
         } catch {
             await console.end(failure: "\(error)", closing: environment)
             throw ExitCode(1)
         }
         console.end()
-        if let reportPath { try ReportFile.write(records, to: reportPath) }
+        if let reportPath, reported == nil { try ReportFile.write(records, to: reportPath, statistics: statistics) }
         opened.recordOutputs()
         guard let built else {
             await environment.close()
@@ -129,7 +139,7 @@ struct RunCommand: AsyncParsableCommand {
         guard let config = project.image(named: image) else {
             throw UsageError("there is no image \"\(image)\" in \(project.configPath)")
         }
-        guard config.final || !build.finalImagesOnly else {
+        guard config.final || build.finalImagesOnly != true else {
             throw UsageError("the image \"\(image)\" is not final: run it without --final-images-only")
         }
         let platforms = config.platforms
@@ -152,9 +162,18 @@ struct RunCommand: AsyncParsableCommand {
 
     /// The image, with its layers on this disk.
     private func brought(
-        _ record: ImageRecord, by fetcher: LayerFetcher, _ report: @escaping @Sendable (BuildEvent) -> Void
+        _ record: ImageRecord, _ platform: Platform, by fetcher: LayerFetcher,
+        _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> BaseImage {
-        guard let built = try await fetcher.image(of: StageContent(root: .published(record.facts.id)))
+        // A build has only the platform to run, but a report has those of the build that wrote it.
+        let offered = record.platforms.isEmpty ? [record] : record.platforms
+        let fitting = try offered.filter { try platform.distance(to: Platform($0.platform)) != nil }
+        guard let chosen = fitting.first(where: { $0.platform == platform.description }) ?? fitting.first else {
+            throw UsageError(
+                "the build report has the image \"\(record.name)\" for \(offered.map(\.platform).joined(separator: ", ")), "
+                    + "and not for \(platform): choose one with --platform")
+        }
+        guard let built = try await fetcher.image(of: StageContent(root: .published(chosen.facts.id)))
         else { throw UsageError("the image \(record.name) was not built") }
         _ = try await fetcher.layers(of: StageContent(root: .base(built)), report: report)
         return built

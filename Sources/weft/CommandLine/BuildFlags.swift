@@ -3,6 +3,7 @@ import ArgumentParser
 import BuildDriver
 import CommandOptions
 import Reports
+import Solver
 import WerfFlags
 
 struct BuildFlags: ParsableArguments {
@@ -27,10 +28,21 @@ struct BuildFlags: ParsableArguments {
         completion: .file())
     var buildReportPath = BuildReportPath.standard
 
+    @Flag(inversion: .prefixedNo, help: "Add counts and times of stages to a JSON report.")
+    var buildReportOperations = true
+
     @Flag(
-        name: [.long, .customLong("require-built-images"), .customShort("Z")],
-        help: "Do not build; fail if any image is missing from the repo.")
-    var checkBuiltImages = false
+        name: .customLong("check-built-images"),
+        help: "Build and copy nothing; fail if an image or a custom tag is missing from its repo.")
+    var isCheck = false
+
+    @Flag(
+        name: [.long, .customShort("Z")],
+        help: """
+            Run no step; fail if a stage is missing. `build` still copies from secondary repos, fills final repos and \
+            sets custom tags; other commands only check.
+            """)
+    var requireBuiltImages = false
 
     @Flag(help: "Run all steps again, and publish new tags that later builds prefer.")
     var noCache = false
@@ -43,8 +55,8 @@ struct BuildFlags: ParsableArguments {
 
     @OptionGroup(title: "Building") var caches: CacheFlags
 
-    @Flag(help: "Select only final images.")
-    var finalImagesOnly = false
+    @Flag(inversion: .prefixedNo, help: "Select only final images (the default of `build` in a project for werf 3).")
+    var finalImagesOnly: Bool?
 
     @Option(
         help: ArgumentHelp(
@@ -53,14 +65,15 @@ struct BuildFlags: ParsableArguments {
     var publishTimeout = "5m"
 
     @Option(
+        name: [.long, .customLong("compression-format")],
         help: ArgumentHelp(
-            "Compression of new and exported layers: gzip (default) or zstd, which older runtimes can't pull.",
-            valueName: "format"), completion: .list(["gzip", "zstd"]))
+            "Compression of layers: gzip (default), none, or zstd, which older runtimes can't pull.",
+            valueName: "format"), completion: .list(["gzip", "zstd", "none"]))
     var compression: String?
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("1 to 9 for gzip (default: 1), 1 to 19 for zstd (default: 3).", valueName: "level"))
+        help: ArgumentHelp("0 to 9 for gzip (default: 1), 1 to 22 for zstd (default: 3).", valueName: "level"))
     var compressionLevel: String?
 
     @Flag(help: "If a command fails, open a shell in the files that it left.")
@@ -75,30 +88,46 @@ struct BuildFlags: ParsableArguments {
             valueName: "stage"))
     var introspectStage: [String] = []
 
+    /// No step runs.
+    var checkBuiltImages: Bool { isCheck || requireBuiltImages }
+
     func validate() throws {
         guard checkBuiltImages, noCache || !noCacheFilter.isEmpty else { return }
+        let other = isCheck ? "--check-built-images" : "--require-built-images (or WERF_REQUIRE_BUILT_IMAGES)"
         throw ValidationError(
-            "\(noCache ? "--no-cache" : "--no-cache-filter") builds stages again, and --check-built-images "
-                + "(or WERF_REQUIRE_BUILT_IMAGES) builds nothing: use one of them")
+            "\(noCache ? "--no-cache" : "--no-cache-filter") builds stages again, and \(other) "
+                + "builds nothing: use one of them")
     }
 
     static let environment: [EnvironmentFlag] = [
         EnvironmentFlag("--parallel", .isNotCleared), EnvironmentFlag("--parallel-tasks-limit", .text),
         EnvironmentFlag("--keep-going", .isSet), EnvironmentFlag("--publish-timeout", .text),
         EnvironmentFlag("--save-build-report", .isSet), EnvironmentFlag("--build-report-path", .text),
-        EnvironmentFlag("--check-built-images", .isSet, "WERF_CHECK_BUILT_IMAGES", "WERF_REQUIRE_BUILT_IMAGES"),
-        EnvironmentFlag("--final-images-only", .isSet), EnvironmentFlag("--no-cache", .isSet),
-        EnvironmentFlag("--no-cache-filter", .list), EnvironmentFlag("--compression", .text),
+        EnvironmentFlag("--build-report-operations", .isNotCleared),
+        EnvironmentFlag("--check-built-images", .isSet), EnvironmentFlag("--require-built-images", .isSet),
+        EnvironmentFlag("--final-images-only", .isEither), EnvironmentFlag("--no-cache", .isSet),
+        EnvironmentFlag("--no-cache-filter", .list),
+        EnvironmentFlag("--compression", .text, "WERF_COMPRESSION", "WERF_COMPRESSION_FORMAT"),
         EnvironmentFlag("--compression-level", .text), EnvironmentFlag("--cache-from", .list),
         EnvironmentFlag("--cache-to", .list),
     ]
 
     var compressionOptions: CompressionOptions { CompressionOptions(format: compression, level: compressionLevel) }
 
-    func options() throws -> BuildOptions {
+    /// Nil unless the report is to have them.
+    func statistics(of console: Console, _ outcome: BuildOutcome) -> BuildStatistics? {
+        guard buildReportOperations else { return nil }
+        var statistics = console.statistics
+        statistics.restartCount = outcome.restartCount
+        return statistics
+    }
+
+    /// - Parameter isFinalByDefault: the value of --final-images-only where the user gave none.
+    func options(isFinalByDefault: Bool = false) throws -> BuildOptions {
         var options = BuildOptions(
             parallel: parallel, parallelTasksLimit: parallelTasksLimit, keepGoing: keepGoing,
-            checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly, publishTimeout: publishTimeout,
+            checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly ?? isFinalByDefault,
+            publishTimeout: publishTimeout,
             noCache: noCache, noCacheFilter: noCacheFilter)
         options.introspection = IntrospectionOptions(
             afterError: introspectError, beforeError: introspectBeforeError, stages: introspectStage)

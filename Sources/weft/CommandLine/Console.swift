@@ -17,6 +17,7 @@ final class Console: Sendable {
         var held: [UInt8] = []
         /// While a shell has the terminal, what is to be shown after it.
         var postponed: [BuildEvent]?
+        var statistics = BuildStatistics()
     }
 
     private struct TerminalSize: Equatable {
@@ -68,8 +69,12 @@ final class Console: Sendable {
         return flags.logVerbose ? .verbose : .normal
     }
 
+    /// Of the events so far.
+    var statistics: BuildStatistics { view.withLock { $0.statistics } }
+
     func show(_ event: BuildEvent) {
         view.withLock { view in
+            view.statistics.step(event, at: elapsed)
             switch (event, view.postponed?.count) {
             case (.shellOpened, _):
                 show(event, in: &view)

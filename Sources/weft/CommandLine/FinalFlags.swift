@@ -2,14 +2,23 @@
 import ArgumentParser
 import WerfFlags
 
-/// Of every command that builds.
+/// Of the commands that build, except `build`.
 struct FinalRepoFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Repo to copy final images to; the build report refers to these copies.", valueName: "repo"))
     var finalRepo: String?
 
-    static let environment: [EnvironmentFlag] = [EnvironmentFlag("--final-repo", .text)]
+    static let environment: [EnvironmentFlag] = [EnvironmentFlag("--final-repo", .numbered)]
+}
+
+/// `build` reads the variables of `FinalRepoFlags`, too.
+struct FinalReposFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Repo to copy final images to; may be repeated. The build report refers to the copies in the first.",
+            valueName: "repo"))
+    var finalRepo: [String] = []
 }
 
 struct CustomTagFlags: ParsableArguments {

@@ -2,6 +2,7 @@
 import ArgumentParser
 import BuildDriver
 import CommandSupport
+import Fetching
 import ImageCommands
 import ProjectLoading
 import Projects
@@ -35,6 +36,7 @@ struct ExportCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Exporting") var target: TargetFlags
     @OptionGroup(title: "Building") var build: BuildFlags
+    @OptionGroup(title: "Building") var report: ReportFlags
     @OptionGroup(title: "Building") var network: NetworkFlags
     @OptionGroup(title: "Final images") var finals: FinalRepoFlags
     @OptionGroup(title: "Repo") var repo: RepoFlags
@@ -42,21 +44,34 @@ struct ExportCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output") var log: LogFlags
 
     /// Beside those of every building command.
-    static let ownEnvironment: [EnvironmentFlag] = [
-        EnvironmentFlag("--tag", .text), EnvironmentFlag("--add-label", .list, "WERF_EXPORT_ADD_LABEL"),
-        EnvironmentFlag("--add-label-separator", .text, "WERF_EXPORT_ADD_LABEL_SEPARATOR"),
-    ]
+    static let ownEnvironment: [EnvironmentFlag] =
+        [
+            EnvironmentFlag("--tag", .text), EnvironmentFlag("--add-label", .list, "WERF_EXPORT_ADD_LABEL"),
+            EnvironmentFlag("--add-label-separator", .text, "WERF_EXPORT_ADD_LABEL_SEPARATOR"),
+        ] + ReportFlags.environment
 
     func run() async throws {
         let targets = try ExportTarget.all(tags: target.tag, outputs: target.output)
         let labels = try Self.labels(target.addLabel, separator: target.addLabelSeparator)
-        let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
+        let reportPath = try report.path(build)
         let console = try Console(log)
         let outputs = [reportPath?.path] + targets.flatMap(\.outputs)
         let opened = try OpenedProject.open(project.options.writing(outputs), store: repo.options)
         defer { opened.recordOutputs() }
-        let names = try opened.project.select(images, finalOnly: images.isEmpty || build.finalImagesOnly).chosen
-        guard !names.isEmpty else { throw UsageError("no final images in \(opened.project.configPath)") }
+        let selected = try opened.project.select(images, finalOnly: images.isEmpty || build.finalImagesOnly == true)
+            .chosen
+        guard !selected.isEmpty else { throw UsageError("no final images in \(opened.project.configPath)") }
+        // Without names, the report of a build of some images is enough, as in werf.
+        let reported = try report.entries(at: reportPath, requiring: images.isEmpty ? [] : selected)
+        let names = selected.filter { reported?.map(\.name).contains($0) ?? true }
+        if let reportPath {
+            guard !names.isEmpty else {
+                throw UsageError("the build report \(reportPath.path) has no final image of this project")
+            }
+            for name in selected where !names.contains(name) {
+                console.show(.warning(ReportFlags.absence(of: name, from: reportPath)))
+            }
+        }
         let chosen = names.compactMap(opened.project.image(named:))
         for warning in try ExportTarget.prepare(targets, for: chosen, project: opened.project.name) {
             console.show(.warning(warning))
@@ -68,18 +83,29 @@ struct ExportCommand: AsyncParsableCommand {
         do {
             let session = BuildSession(opened: opened, environment: environment, flags: try build.options())
             let dates = try session.sourceDates(of: names)
-            let result: BuildResult<[String]> = try await session.build(names, copyingTo: finals.finalRepo) {
-                records, fetcher in
+            let export: @Sendable ([ImageRecord], LayerFetcher) async throws -> [String] = { records, fetcher in
                 let job = try ExportJob(names, among: records, dates: dates, labels: labels, in: session, from: fetcher)
                 var summary: [String] = []
                 for target in targets { summary += try await job.write(to: target) }
                 return summary
             }
-            let summary = try result.value()
-            let records = result.records
+            let summary: [String]
+            var built: BuildResult<[String]>?
+            if let reported {
+                // A source date also applies to the layers of a base that the project built.
+                summary = try await session.take(
+                    reported.filter { !dates.isEmpty || names.contains($0.name) }, then: export)
+            } else {
+                let result = try await session.build(names, copyingTo: finals.finalRepo, then: export)
+                summary = try result.value()
+                built = result
+            }
             console.end()
             await environment.close()
-            if let reportPath { try ReportFile.write(records, to: reportPath) }
+            if let reportPath, let built {
+                try ReportFile.write(
+                    built.records, to: reportPath, statistics: build.statistics(of: console, built.outcome))
+            }
             if !log.logQuiet { for line in summary { Output.line(line) } }
         } catch {
             await console.end(failure: "\(error)", closing: environment)

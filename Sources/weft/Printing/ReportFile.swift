@@ -7,13 +7,14 @@ import Reports
 import SystemPackage
 
 enum ReportFile {
-    static func write(_ records: [ImageRecord], to path: BuildReportPath) throws {
+    static func write(_ records: [ImageRecord], to path: BuildReportPath, statistics: BuildStatistics? = nil) throws {
         let environment = ProcessInfo.processInfo.environment
         let bytes =
             switch path.format {
             case .json:
                 BuildReport.json(
-                    records, isInContainer: BooleanVariable.containerized.isOn(in: environment),
+                    records, version: Weft.version, statistics: statistics,
+                    isInContainer: BooleanVariable.containerized.isOn(in: environment),
                     isByPlatform: BooleanVariable.reportByPlatform.isOn(in: environment))
             case .env: BuildReport.env(records)
             }

@@ -87,15 +87,10 @@ import Testing
         #expect(try read("build --quiet", environment).warnings.isEmpty)
     }
 
-    @Test func `werf 3 selects final images unless told otherwise`() throws {
-        func isFinal(_ line: String, _ environment: [String: String] = ["WEFT_WERF_VERSION": "3"]) throws -> Bool {
-            try read(line, environment).arguments.contains("--final-images-only")
-        }
-        #expect(try isFinal("build") && isFinal("config list") && isFinal("build --werf-version 3", [:]))
-        for line in ["build --final-images-only=false", "build --werf-version=2", "config graph", "run app"] {
-            #expect(try !isFinal(line), "\(line)")
-        }
-        #expect(try !isFinal("build --werf-version=3", ["WERF_FINAL_IMAGES_ONLY": "0"]))
+    @Test func `the command decides whether only final images count unless it is told`() throws {
+        #expect(try read("build", ["WEFT_WERF_VERSION": "3"]).arguments == ["build", "--werf-version=3"])
+        #expect(try read("build", ["WERF_FINAL_IMAGES_ONLY": "0"]).arguments == ["build", "--no-final-images-only"])
+        #expect(try read("config list --images-only=false").arguments.last == "--no-final-images-only")
     }
 
     @Test func `a stage needs no word of its own`() throws {
@@ -190,7 +185,7 @@ import Testing
         ("--dev=true", "--dev"), ("--dev=t", "--dev"), ("--dev=1", "--dev"), ("--dev=false", ""),
         ("--dev --dev=F", ""), ("--dev=false --dev", "--dev"), ("--parallel=false", "--no-parallel"),
         ("--parallel=0 --parallel=TRUE", "--parallel"), ("-p=false", "--no-parallel"),
-        ("--log-pretty=false", "--no-log-pretty"), ("--require-built-images=true", "--check-built-images"),
+        ("--log-pretty=false", "--no-log-pretty"), ("-Z=true", "--require-built-images"),
         ("-Z=0", ""), ("--follow=false", ""), ("--dev=Yes", "--dev"), ("--env=true", "--env=true"),
         ("--repo=1", "--repo=1"), ("--log-project-dir=yes", ""), ("-- --dev=true", "-- --dev=true"),
     ])
@@ -200,7 +195,7 @@ import Testing
 
     @Test func `a boolean that is written out goes before the environment`() throws {
         let environment = ["WERF_DEV": "1", "WERF_CHECK_BUILT_IMAGES": "1", "WERF_PARALLEL": "0"]
-        let line = "build --dev=false --require-built-images=false --parallel=true"
+        let line = "build --dev=false --check-built-images=false --parallel=true"
         #expect(try read(line, environment).arguments == ["build", "--parallel"])
         let list = try read("config list --final-images-only=true")
         #expect(list.arguments == ["config", "list", "--final-images-only"])

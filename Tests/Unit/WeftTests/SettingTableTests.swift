@@ -63,7 +63,7 @@ import Testing
         let missing = try names("werf-variables").filter { name in
             WerfVariableTable.table.treatment(of: name) == nil && WerfVariableTable.backends.treatment(of: name) == nil
                 && !flags.contains {
-                    $0.names.contains(name) || $0.kind == .list && $0.names.contains(String(name.dropLast(2)))
+                    $0.names.contains(name) || $0.kind.isFamily && $0.names.contains(String(name.dropLast(2)))
                 }
         }
         #expect(missing == [])
@@ -81,8 +81,7 @@ import Testing
     @Test(arguments: [
         ("build", "WEFT_NO_CACHE", "is WERF_NO_CACHE"), ("export", "WEFT_REPO", "is WERF_REPO"),
         ("build", "WEFT_CACHE_TO_1", "is WERF_CACHE_TO_1"), ("build", "WERF_MESH", "is WEFT_MESH"),
-        ("build", "WERF_FINAL_REPO_2", "one final repo"), ("run app", "WERF_BUILDAH_ULIMIT", "ulimit"),
-        ("build", "WERF_COMPRESSION_FORMAT", "--compression sets"),
+        ("run app", "WERF_BUILDAH_ULIMIT", "ulimit"),
         ("docker build .", "WERF_NO_CACHE", "pass --no-cache"),
         ("docker build .", "WERF_PLATFORM", "pass --platform"), ("docker build .", "BUILDX_GIT_LABELS", "--label"),
         ("docker build .", "EXPERIMENTAL_BUILDKIT_SOURCE_POLICY", "no policies"),
@@ -102,11 +101,24 @@ import Testing
     }
 
     @Test(arguments: [
-        "build --repo a --repo b", "build --final-repo a --final-repo b", "build --env a --env ''",
+        "build --repo a --repo b", "export --final-repo a --final-repo b", "build --env a --env ''",
         "build --add-custom-tag ''", "export --tag ''", "export --add-custom-tag a",
     ])
     func `are refused as flags whose value would be dropped`(line: String) throws {
         #expect(refusal(line)?.contains(try #require(line.split(separator: " ").dropFirst().first)) == true)
+    }
+
+    @Test func `name several final repos for a build alone`() throws {
+        let environment = [
+            "WERF_FINAL_REPO_1": "c", "WERF_FINAL_REPO_10": "b", "WERF_FINAL_REPO": "a", "WERF_FINAL_REPO_X": "x",
+        ]
+        let reader = CommandLineReader(environment: environment)
+        #expect(try reader.read(["build"]).arguments.dropFirst() == ["a", "b", "c"].map { "--final-repo=" + $0 }[...])
+        #expect(try reader.read(["build", "--final-repo=d"]).arguments == ["build", "--final-repo=d"])
+        #expect(refusal("export", environment)?.contains("several final repos") == true)
+        #expect(refusal("export --final-repo d", environment) == nil)
+        let cleanup = try reader.read(["cleanup"])
+        #expect(cleanup.arguments == ["cleanup", "--final-repo=a"] && cleanup.warnings.count == 2)
     }
 
     @Test func `may repeat a flag that names no destination, or the same one`() {
@@ -120,7 +132,7 @@ import Testing
         ]
         #expect(
             try CommandLineReader(environment: environment).read(["build"]).arguments == [
-                "build", "--check-built-images", "--add-custom-tag=a", "--add-custom-tag=b",
+                "build", "--require-built-images", "--add-custom-tag=a", "--add-custom-tag=b",
             ])
     }
 }

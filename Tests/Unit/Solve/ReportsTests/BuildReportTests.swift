@@ -21,12 +21,12 @@ import Testing
 
     @Test func `the JSON report is werf's to the byte`() throws {
         #expect(
-            String(decoding: BuildReport.json(try records(), isInContainer: true), as: UTF8.self)
+            String(decoding: BuildReport.json(try records(), version: "1.2.3", isInContainer: true), as: UTF8.self)
                 == String(decoding: try SmallWorld.input("report.json"), as: UTF8.self))
     }
 
     @Test func `the JSON report can be read back`() throws {
-        let json = try JSONSerialization.jsonObject(with: Data(BuildReport.json(try records())))
+        let json = try JSONSerialization.jsonObject(with: Data(BuildReport.json(try records(), version: "1")))
         let report = try #require(json as? [String: Any])
         #expect((report["Runtime"] as? [String: Any])?["InContainer"] as? Bool == false)
         let images = try #require(report["Images"] as? [String: [String: Any]])
@@ -40,7 +40,7 @@ import Testing
         let stages = [[], ["a", "b"]].map {
             StageRecord(name: "RUN1", facts: facts, pulledFrom: nil, isRebuilt: true, nodes: $0, duration: .zero)
         }
-        let text = BuildReport.json([SmallWorld.record("app", facts: facts, stages: stages)])
+        let text = BuildReport.json([SmallWorld.record("app", facts: facts, stages: stages)], version: "1")
         let json = try JSONSerialization.jsonObject(with: Data(text))
         let report = try #require(json as? [String: Any])
         let images = try #require(report["Images"] as? [String: [String: Any]])
@@ -48,10 +48,37 @@ import Testing
         #expect(told.map { $0["Nodes"] as? [String] } == [nil, ["a", "b"]])
     }
 
+    @Test func `statistics count a shared stage and parallel time once`() throws {
+        let title = SmallWorld.title("app", "RUN2")
+        var statistics = BuildStatistics()
+        for (seconds, end) in [(4, 4), (1, 2), (3, 6), (1, 10)] {
+            statistics.step(.stageRan(title, duration: .seconds(seconds), layerByteCount: nil), at: .seconds(end))
+        }
+        statistics.step(.stagePublished(title, try SmallWorld.facts(), duration: .zero, adopted: true), at: .zero)
+        statistics.restartCount = 2
+        let shared = StageRecord(reused: try SmallWorld.facts(), name: "RUN2")
+        let all = try records() + [SmallWorld.record("other", facts: shared.facts, stages: [shared])]
+        let text = BuildReport.json(all, version: "1", statistics: statistics)
+        let report = try #require(try JSONSerialization.jsonObject(with: Data(text)) as? [String: Any])
+        let times: [String: Double] = [
+            "Count": 4, "TotalTimeSeconds": 9, "WallTimeSeconds": 7, "AvgTimeSeconds": 2.25, "MaxTimeSeconds": 4,
+        ]
+        #expect((report["Operations"] as? [String: [String: Double]])?["stage build"] == times)
+        #expect(
+            report["StageCache"] as? [String: Int] == ["built": 1, "found in repo stages storage": 1, "discarded": 1])
+        #expect(report["Recovery"] as? [String: Int] == ["conveyor restarts": 2])
+    }
+
+    @Test func `a shell can read the variables of a name with a plus`() throws {
+        let text = BuildReport.env([SmallWorld.record("g++13", facts: try SmallWorld.facts())])
+        #expect(text.starts(with: "WERF_G__13_DOCKER_IMAGE_NAME=".utf8))
+    }
+
     @Test func `without images the maps are empty`() {
         #expect(
-            String(decoding: BuildReport.json([]), as: UTF8.self)
-                == "{\n\t\"Runtime\": {\n\t\t\"Backend\": \"buildah\",\n\t\t\"InContainer\": false\n\t},\n"
+            String(decoding: BuildReport.json([], version: "1"), as: UTF8.self)
+                == "{\n\t\"Runtime\": {\n\t\t\"WerfVersion\": \"1\",\n"
+                + "\t\t\"Backend\": \"buildah\",\n\t\t\"InContainer\": false\n\t},\n"
                 + "\t\"Images\": {},\n\t\"ImagesByPlatform\": {}\n}\n")
     }
 
@@ -59,7 +86,8 @@ import Testing
         let facts = try SmallWorld.facts()
         let names = ["b", "a", "Z", "é", "a/b", "a-b"].map { SmallWorld.record($0, facts: facts, isRebuilt: false) }
         let text = String(
-            decoding: BuildReport.json(names + [SmallWorld.record("a", facts: facts, isRebuilt: true)]), as: UTF8.self)
+            decoding: BuildReport.json(names + [SmallWorld.record("a", facts: facts, isRebuilt: true)], version: "1"),
+            as: UTF8.self)
         let keys = text.split(separator: "\n").filter { $0.hasPrefix("\t\t\"") && $0.hasSuffix("{") }
         #expect(keys == ["Z", "a", "a-b", "a/b", "b", "é"].map { "\t\t\"\($0)\": {" })
         #expect(text.split(separator: "\"Rebuilt\": true").count == 2)
@@ -67,7 +95,8 @@ import Testing
 
     @Test func `control characters are escaped as Go does`() throws {
         let text = String(
-            decoding: BuildReport.json([SmallWorld.record("\u{1}\u{8}\u{C}\r\t\u{7F}", facts: try SmallWorld.facts())]),
+            decoding: BuildReport.json(
+                [SmallWorld.record("\u{1}\u{8}\u{C}\r\t\u{7F}", facts: try SmallWorld.facts())], version: "1"),
             as: UTF8.self)
         #expect(text.contains("\"WerfImageName\": \"\\u0001\\b\\f\\r\\t\u{7F}\""))
     }
