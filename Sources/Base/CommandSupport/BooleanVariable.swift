@@ -5,7 +5,6 @@ package enum BooleanVariable: String, CaseIterable, Sendable {
     case disableAncestryCheck = "WERF_DISABLE_GIT_COMMIT_ANCESTRY_CHECK"
     case forceStaged = "WERF_FORCE_STAGED_DOCKERFILE"
     case importBySourceTag = "WERF_EXPERIMENTAL_IMPORT_BY_SOURCE_IMAGE_TAG"
-    case legacyGlobalEnv = "WERF_LEGACY_VALUES_GLOBAL_ENV"
     case noGlobalServiceValues = "WERF_EXPERIMENT_NO_GLOBAL_SERVICE_VALUES"
     case reportByPlatform = "WERF_ENABLE_REPORT_BY_PLATFORM"
 

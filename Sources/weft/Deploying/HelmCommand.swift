@@ -68,8 +68,10 @@ struct HelmCommand: AsyncParsableCommand {
             )
             let environment = ProcessInfo.processInfo.environment
             values.hasGlobal = !BooleanVariable.noGlobalServiceValues.isOn(in: environment)
+            let legacy = "WERF_LEGACY_VALUES_GLOBAL_ENV"
             values.hasGlobalEnv =
-                opened.project.werfVersion.hasGlobalEnv || BooleanVariable.legacyGlobalEnv.isOn(in: environment)
+                try opened.project.werfVersion.hasGlobalEnv
+                || BooleanText.setting(environment[legacy], of: legacy) == true
             if chart.setDockerConfigJsonValue {
                 let directory = DockerConfigDirectory(repo.dockerConfig, environment: environment)
                 values.dockerConfig = try directory.content()
