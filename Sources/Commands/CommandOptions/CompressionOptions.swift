@@ -16,7 +16,10 @@ package struct CompressionOptions: Sendable {
         guard format != nil || level != nil else { return nil }
         let name = format ?? CompressionSetting.standard.format.rawValue
         guard let format = CompressionSetting.Format(rawValue: name) else {
-            throw UsageError("--compression=\(name): must be gzip or zstd")
+            throw UsageError("--compression=\(name): must be gzip, zstd or none")
+        }
+        if format == .uncompressed, let level {
+            throw UsageError("--compression-level=\(level): the format none has no level: remove the flag")
         }
         let text = level ?? String(format.defaultLevel)
         guard let setting = Int(text).flatMap({ CompressionSetting(format, level: $0) }) else {

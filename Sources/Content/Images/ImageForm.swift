@@ -4,9 +4,9 @@
 package enum ImageForm: Sendable {
     case docker, oci
 
-    /// Docker's, unless a layer is packed with zstd, for which it has no name that clients know.
+    /// Docker's, unless a layer is packed with zstd or not at all, for which it has no name that all clients know.
     package init(for layers: [Descriptor]) {
-        self = layers.contains { $0.mediaType.compression == .zstd } ? .oci : .docker
+        self = layers.contains { ($0.mediaType.compression ?? .gzip) != .gzip } ? .oci : .docker
     }
 
     /// Of the same parts, whatever their types were called.

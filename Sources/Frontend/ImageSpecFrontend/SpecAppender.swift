@@ -1,4 +1,4 @@
-// A frontend that puts the `imageSpec` stage on top of the images of another frontend.
+// A frontend that puts the stage of `imageSpec` and `compression` on top of the images of another frontend.
 package import Digests
 package import Images
 import Projects
@@ -18,7 +18,7 @@ package final class SpecAppender: Frontend {
     private let inner: any Frontend
     private let specs: ImageSpecs
     private let configs: Configs
-    /// The last stage of each image that `inner` is done with, by the index that the `imageSpec` stage will have.
+    /// The last stage of each image that `inner` is done with, by the index that the added stage will have.
     private let lastStages = Mutex<[StageIndex: StageIndex]>([:])
 
     package init(_ inner: any Frontend, specs: ImageSpecs, configs: Configs) {
@@ -28,24 +28,27 @@ package final class SpecAppender: Frontend {
     }
 
     package func expand(_ request: ExpansionRequest) async throws -> Expansion {
-        guard let plan = specs.plans[request.image] else { return try await inner.expand(request) }
+        guard let added = specs.lastStages[request.image] else { return try await inner.expand(request) }
         let index = StageIndex(image: request.image, number: request.stages.count)
-        let isInners = request.deferred.map { $0.rule.keyword != SpecPlan.stageName } ?? false
-        guard !isInners, let last = lastStages.withLock({ $0[index] }) else { return try await expandInner(request) }
+        let isInners = request.deferred.map { $0.rule.keyword != added.name } ?? false
+        guard !isInners, let last = lastStages.withLock({ $0[index] }) else {
+            return try await expandInner(request, as: added.formBelow)
+        }
         guard let below = request.chosen[last.number] else { return Expansion(stages: [], next: .needs([last])) }
         var changes: [ConfigChange] = []
-        if request.deferred != nil, case .read(let read) = configs {
+        if request.deferred != nil, let plan = added.plan, case .read(let read) = configs {
             changes = try plan.changes(of: await read(below.id))
         }
-        var stage = plan.stage(on: request.stages[last.number], at: last, chosen: below, changes: changes)
+        var stage = added.stage(on: request.stages[last.number], at: last, chosen: below, changes: changes)
         stage.isDeferred = request.deferred == nil
         return Expansion(stages: [stage], next: .done(last: index))
     }
 
     package func earlySteps(_ request: EarlyRequest) async -> EarlySteps? { await inner.earlySteps(request) }
 
-    private func expandInner(_ request: ExpansionRequest) async throws -> Expansion {
+    private func expandInner(_ request: ExpansionRequest, as form: StageForm) async throws -> Expansion {
         var expansion = try await inner.expand(request)
+        for number in expansion.stages.indices { expansion.stages[number].form = form }
         let last: StageIndex? = if case .done(let last) = expansion.next { last } else { nil }
         let first = expansion.replaces?.number ?? request.stages.count
         let index = StageIndex(image: request.image, number: first + expansion.stages.count)
@@ -54,15 +57,15 @@ package final class SpecAppender: Frontend {
         return expansion
     }
 
-    /// An `imageSpec` stage has the commit of the stage below, so werf.yaml at that commit says nothing about it. One
+    /// The added stage has the commit of the stage below, so werf.yaml at that commit says nothing about it. One
     /// without a record is reused where it has the chosen stage's commit and its digest leaves no doubt about its spec.
     package func isCurrent(
         _ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]
     ) async -> Bool {
-        guard stage.rule.keyword == SpecPlan.stageName, let plan = specs.plans[index.image] else {
+        guard let added = specs.lastStages[index.image], stage.rule.keyword == added.name else {
             return await inner.isCurrent(stage, at: index, commit: commit, dependencies: dependencies)
         }
-        return plan.isDeterminedByDigest && stage.labels[StageLabel.commitName] == .text(commit)
+        return added.plan?.isDeterminedByDigest != false && stage.labels[StageLabel.commitName] == .text(commit)
     }
 
     package func isAncestor(_ question: AncestryQuestion) async throws -> Bool { try await inner.isAncestor(question) }

@@ -32,18 +32,14 @@ extension ImageSpec {
             "clearUser": [String(clearUser)],
             "clearWorkingDir": [String(clearWorkingDir)],
         ]
-        return fields.map { DigestRuleInput($0.key, words: $0.value.map(DigestWord.text)) }
+        let inputs = fields.map { DigestRuleInput($0.key, words: $0.value.map(DigestWord.text)) }
+        guard !annotations.isEmpty else { return inputs }
+        let members = annotations.sortedPairs.map { GoJSONString.quoted($0.key) + ":" + GoJSONString.quoted($0.value) }
+        return inputs + [.labelled("manifestAnnotations", "{" + members.joined(separator: ",") + "}")]
     }
 }
 
 extension SpecPlan {
-    static let stageName = "imageSpec"
-
-    /// - Parameter platform: as the rule of the stage below has it.
-    func rule(on below: StageIndex, platform: String?) -> DigestRule {
-        DigestRule(platform: platform, keyword: Self.stageName, inputs: spec.digestInputs, previous: below)
-    }
-
     /// The hash for the stage's record. Every list and text in it has its length in front, so no two specs share it.
     ///
     /// - Parameter below: stands for the inputs of the stage below.

@@ -18,7 +18,7 @@ struct SpecPlan: Sendable {
         StageLabel.projectName, StageLabel.contentDigestName, StageLabel.parentName, StageLabel.commitName,
     ]
     /// Neither removed nor set by a spec.
-    static let protectedLabels = Set(essentialLabels + [InputRecord.label])
+    static let protectedLabels = Set(essentialLabels + [InputRecord.label, StageLabel.compressionName])
 
     /// - Parameter image: empty for the nameless image.
     init(_ spec: ImageSpec, image: String, project: String) throws(ConfigError) {

@@ -1,6 +1,7 @@
 // Provides the one layer of service images and of images without files.
 package import Digests
 package import Images
+import Layers
 
 /// The layer is a compressed tar without entries. It exists because some registries reject a manifest without layers.
 package struct EmptyLayer {
@@ -10,8 +11,10 @@ package struct EmptyLayer {
     /// Two blocks of zeros end a tar.
     private static let tar = [UInt8](repeating: 0, count: 1_024)
 
-    package static func make() throws -> EmptyLayer {
-        let layer = try GzipDocument(tar)
+    package static func make() throws -> EmptyLayer { try make(as: .standard) }
+
+    static func make(as setting: CompressionSetting) throws -> EmptyLayer {
+        let layer = try CompressedDocument(tar, as: setting)
         return EmptyLayer(document: layer.document, diffID: layer.diffID)
     }
 

@@ -9,6 +9,8 @@ package struct ExportedImage: Sendable {
     let config: ImageConfig
     /// From the lowest to the highest.
     let layers: [ImageLayer]
+    /// Those of its manifest.
+    var annotations: [String: String] = [:]
 
     /// The files of one step alone.
     package init(_ layer: LayerID, for platform: Platform) {
@@ -30,4 +32,12 @@ package enum ExportedContent: Sendable {
     case image(ExportedImage)
     /// In the order of the platforms' names.
     case index([(platform: Platform, image: ExportedImage)])
+
+    /// Those that its manifests and its index keep.
+    var annotations: [String: String] {
+        switch self {
+        case .image(let image): image.annotations
+        case .index(let entries): SpecAnnotations.shared(by: entries.map(\.image.annotations))
+        }
+    }
 }

@@ -42,7 +42,7 @@ package struct ImageAssembler: Sendable {
         let draft = ImageDraft(order.content, on: base, root: root, created: Timestamp.text(milliseconds: stamp.time))
         var config = draft.config
         // A base that is a stage of a repo has these labels, and they would be wrong here.
-        for name in [StageLabel.parentName, InputRecord.label, WrittenCacheMounts.label] {
+        for name in [StageLabel.parentName, InputRecord.label, WrittenCacheMounts.label, StageLabel.compressionName] {
             config.config.labels[name] = nil
         }
         config.config.labels.merge(order.labels) { $1 }

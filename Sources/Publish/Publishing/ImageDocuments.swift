@@ -31,6 +31,7 @@ package struct ImageDocuments: Sendable {
     init(
         _ content: ExportedContent, style: ImageStyle, name: @escaping @Sendable (ImageLayer) async throws -> NamedLayer
     ) async throws {
+        let style = style.adding(content.annotations)
         var layers: [NamedLayer] = []
         var documents: [EncodedDocument] = []
         func add(_ image: ExportedImage, for platform: Platform) async throws -> Descriptor {

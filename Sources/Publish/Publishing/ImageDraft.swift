@@ -2,6 +2,7 @@
 import BlobStore
 import Digests
 import Images
+import Layers
 import Solver
 import Stages
 
@@ -37,5 +38,7 @@ struct ImageDraft: Sendable {
         // A parent that came with the base is not this stage's.
         if order.parent == nil { config.config.labels[StageLabel.parentName] = nil }
         for (name, value) in order.labels { config.config.labels[name] = value }
+        let setting = order.form.convertsLayers ? CompressionSetting(order.form) : nil
+        config.config.labels[StageLabel.compressionName] = setting?.label(among: order.labels)
     }
 }

@@ -42,7 +42,7 @@ package struct ImageExport: Sendable {
     /// The same with layers in another compression; nil changes nothing.
     package func compressing(as setting: CompressionSetting?) -> ImageExport {
         var export = self
-        export.blobs.fetcher.compression = setting ?? blobs.fetcher.compression
+        export.blobs = blobs.compressing(as: setting)
         return export
     }
 

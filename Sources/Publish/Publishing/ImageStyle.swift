@@ -43,6 +43,16 @@ package struct ImageStyle: Sendable {
         self.annotations = annotations
     }
 
+    /// The same with annotations for each manifest and for the index. Those that the style has already win.
+    func adding(_ values: [String: String]) -> ImageStyle {
+        let added = values.flatMap { key, value in
+            [ImageAnnotation.Level.manifest, .index].map {
+                ImageAnnotation(level: $0, platform: nil, key: key, value: value)
+            }
+        }
+        return ImageStyle(isOCI: isOCI, annotations: added + annotations, attestation: attestation)
+    }
+
     func manifest(config: Descriptor, layers: [Descriptor], for platform: Platform?) -> Manifest {
         let plain = (isOCI ? .oci : ImageForm(for: layers)).manifest(config: config, layers: layers)
         return Manifest(

@@ -25,6 +25,7 @@ struct ImageUpload: Sendable {
     /// Without `targets`, by its digest.
     func push(_ content: ExportedContent, style: ImageStyle, at targets: [ManifestTarget]) async throws -> ImageIdentity
     {
+        let style = style.adding(content.annotations)
         let stored: EncodedDocument
         let identity: ImageIdentity
         switch content {

@@ -21,6 +21,13 @@ struct LayerBlobs: Sendable {
 
     var compression: CompressionSetting { fetcher.compression ?? .standard }
 
+    /// The same with another compression; nil changes nothing.
+    func compressing(as setting: CompressionSetting?) -> LayerBlobs {
+        var blobs = self
+        blobs.fetcher.compression = setting ?? fetcher.compression
+        return blobs
+    }
+
     /// Afterwards the store has the blob, verified. `isPulled`: it was downloaded from its registry for this call.
     @discardableResult
     func fetch(_ layer: ImageLayer) async throws -> (blob: Descriptor, isPulled: Bool) {
@@ -80,14 +87,18 @@ struct LayerBlobs: Sendable {
         return try await fetch(layer).blob
     }
 
-    /// The layers of a repo's stage. A local one names them by their tars, and here each gets a blob: unless the user chose
-    /// a compression, that of a base is the one it came in.
+    /// The layers of a repo's stage. A local one names them by their tars, and here each gets a blob: unless werf.yaml
+    /// or a flag chose a compression, that of a base is the one it came in.
     func layers(ofStage image: BaseImage) async throws -> [ImageLayer] {
         guard image.reference.repository.registry == RepositoryName.localStore else { return image.layers }
         let tars = Array(zip(image.manifest.layers, image.config.diffIDs))
+        let own = compressing(as: CompressionSetting(labelOf: image.config))
         return try await mapBounded(tars, atOnce: ImageExport.layersAtOnce) { tar, diffID in
-            let blob = try store.blobs.verifiedSize(diffID) != nil ? tar : try await blob(of: diffID, inLocal: image)
-            return ImageLayer(diffID: diffID, source: .stored(blob))
+            // The tar of a layer that the store has may be a blob only because another image is not compressed.
+            if !store.layers.contains(diffID), try store.blobs.verifiedSize(diffID) != nil {
+                return try await own.converted(ImageLayer(diffID: diffID, source: .stored(tar)))
+            }
+            return ImageLayer(diffID: diffID, source: .stored(try await own.blob(of: diffID, inLocal: image)))
         }
     }
 
@@ -105,10 +116,13 @@ struct LayerBlobs: Sendable {
 
     /// The layer in the format that the user chose. A blob of that format stays as it is, whatever its level.
     func converted(_ layer: ImageLayer) async throws -> ImageLayer {
-        guard let setting = fetcher.compression, let blob = layer.blob,
-            blob.mediaType.compression != setting.format.mediaType.compression
-        else { return layer }
-        return try await recompressed(layer)
+        hasOtherFormat(layer) ? try await recompressed(layer) : layer
+    }
+
+    /// Whether the user chose a format, and the layer has a blob in another.
+    func hasOtherFormat(_ layer: ImageLayer) -> Bool {
+        guard let setting = fetcher.compression, let blob = layer.blob else { return false }
+        return blob.mediaType.compression != setting.format.mediaType.compression
     }
 
     /// The layer with the format and level that the user chose.

@@ -3,8 +3,10 @@ import BlobStore
 import Digests
 import Fetching
 import Images
+import Layers
 import Registry
 import Reports
+import Stages
 import Tasks
 
 /// The pusher takes the cheapest way for each layer: it finds the blob in the repository, mounts it, has a node upload
@@ -13,7 +15,7 @@ struct LayerPusher: Sendable {
     /// The blob in which the repository has the layer. `isPulled`: this host had to download it from another registry.
     typealias Pushed = (descriptor: Descriptor, isPulled: Bool)
 
-    let blobs: LayerBlobs
+    private(set) var blobs: LayerBlobs
     let client: RegistryClient
     let repository: RepositoryName
     /// The stage or image, for progress reports.
@@ -41,23 +43,52 @@ struct LayerPusher: Sendable {
         return try await BlobDirectory.retryingAfterDamage { try await send(layer, mountFrom: source) }
     }
 
+    /// The pusher for a stage of this form. A stage that does not convert layers has a digest without the format, so images
+    /// without `compression` reuse it: it keeps the format of the flags, and takes only the level of werf.yaml.
+    func compressing(for form: StageForm) -> LayerPusher {
+        guard let setting = CompressionSetting(form), form.convertsLayers || setting.format == blobs.compression.format
+        else { return self }
+        var pusher = self
+        pusher.blobs = blobs.compressing(as: setting)
+        return pusher
+    }
+
     /// Pushes the config and the layers of a stage side by side.
-    func push(_ draft: ImageDraft, built: [BlobDigest], isConfigNew: Bool, _ uploaded: UploadedLayers) async throws
-        -> (image: PushedImage, layers: [Pushed])
-    {
+    func push(
+        _ draft: ImageDraft, as form: StageForm, built: [BlobDigest], isConfigNew: Bool, _ uploaded: UploadedLayers
+    ) async throws -> (image: PushedImage, layers: [Pushed]) {
         let config = draft.config.encoded()
+        let style = ImageStyle.standard.adding(form.annotations)
         guard !draft.layers.isEmpty else {
-            let image = try await PushedImage(config, layers: []).withLayer(in: repository, client, blobs.store)
+            let image = try await PushedImage(config, layers: [], style: style)
+                .withLayer(in: repository, client, blobs.store)
             try await client.push(image.config, to: repository, asksFirst: !isConfigNew)
             return (image, [])
         }
         async let configPush: Void = client.push(config, to: repository, asksFirst: !isConfigNew)
         let layers = try await mapBounded(draft.layers, atOnce: RegistryRepo.layersAtOnce) { layer -> Pushed in
+            if form.convertsLayers, blobs.hasOtherFormat(layer) {
+                return try await uploaded.ensure(layer, as: blobs.compression) {
+                    try await pushConverted(layer, beside: draft.layers.map(\.diffID))
+                }
+            }
             if let blob = layer.blob, layer.repository == repository { return (blob, false) }
-            return try await uploaded.ensure(layer) { try await push(layer, beside: built) }
+            return try await uploaded.ensure(layer, as: layer.blob == nil ? blobs.compression : nil) {
+                try await push(layer, beside: built)
+            }
         }
         try await configPush
-        return (PushedImage(config, layers: layers.map(\.descriptor)), layers)
+        return (PushedImage(config, layers: layers.map(\.descriptor), style: style), layers)
+    }
+
+    /// A node that has the layer compresses and uploads it. Otherwise this host converts its blob.
+    private func pushConverted(_ layer: ImageLayer, beside others: [BlobDigest]) async throws -> Pushed {
+        let upload = LayerUpload(
+            layer.diffID, compression: blobs.compression, above: others, to: repository, subject: subject)
+        if let blob = try await blobs.fetcher.uploads?.upload(upload, with: client, report: blobs.report) {
+            return (blob, false)
+        }
+        return try await BlobDirectory.retryingAfterDamage { try await send(blobs.converted(layer), mountFrom: nil) }
     }
 
     /// Sends a blob of the store.

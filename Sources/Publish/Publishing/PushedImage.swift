@@ -2,6 +2,7 @@
 import BlobStore
 import Digests
 import Images
+import Layers
 import Registry
 
 /// These are the manifest and config of an image on its way to a registry. An existing image keeps its bytes, unless it
@@ -41,8 +42,8 @@ struct PushedImage: Sendable {
     func withLayer(in repository: RepositoryName, _ client: RegistryClient, _ store: Store) async throws -> PushedImage
     {
         guard manifest.layers.isEmpty else { return self }
-        let layer = try EmptyLayer.make()
         var decoded = try ImageConfig(config.bytes)
+        let layer = try EmptyLayer.make(as: CompressionSetting(labelOf: decoded) ?? .standard)
         layer.addAsPlaceholder(to: &decoded)
         try StoredImage.write([layer.document], to: store)
         try await client.push(layer.document, to: repository)

@@ -64,9 +64,10 @@ package struct RegistryImages: PublishedLayers, OwnStages {
     }
 
     /// The manifest of a stage, byte for byte.
-    func document(_ id: StageID) async throws -> EncodedDocument {
-        let image = try await stored(id)
-        return EncodedDocument(
+    func document(_ id: StageID) async throws -> EncodedDocument { try document(of: await stored(id)) }
+
+    func document(of image: StoredImage) throws -> EncodedDocument {
+        EncodedDocument(
             bytes: try store.blobs.read(image.manifestDigest, atMost: Manifest.bytesMax),
             mediaType: image.manifest.mediaType)
     }

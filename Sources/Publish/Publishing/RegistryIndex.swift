@@ -76,8 +76,15 @@ struct RegistryIndex: Sendable {
 
     private func expected(in source: RegistryImages? = nil) async throws -> ManifestIndex {
         var manifests: [Descriptor] = []
-        for entry in stages.entries { manifests.append(try await (source ?? images).document(entry.stage).descriptor) }
-        return stages.index(of: manifests)
+        var annotations: [[String: String]] = []
+        for entry in stages.entries {
+            let image = try await (source ?? images).stored(entry.stage)
+            manifests.append(try (source ?? images).document(of: image).descriptor)
+            annotations.append(SpecAnnotations.of(image.manifest, image.config))
+        }
+        let bare = stages.index(of: manifests)
+        return ManifestIndex(
+            mediaType: bare.mediaType, manifests: bare.manifests, annotations: SpecAnnotations.shared(by: annotations))
     }
 
     private func find(_ index: ManifestIndex) async throws -> StageFacts? {

@@ -146,9 +146,10 @@ package final class RegistryRepo: RejectingRepo {
         // `imageSpec` inherits the time, and would give the very manifest that the cleanup deletes.
         if registry.isMarked(order.digest) { draft.config.created = created }
         // A config that holds the present time is not in the registry yet.
-        let (pushed, layers) = try await registry.pusher(for: order.title.description).push(
-            draft, built: order.content.layers.map(\.diffID), isConfigNew: draft.config.created == created,
-            uploadedLayers)
+        let (pushed, layers) = try await registry.pusher(for: order.title.description).compressing(for: order.form)
+            .push(
+                draft, as: order.form, built: order.content.layers.map(\.diffID),
+                isConfigNew: draft.config.created == created, uploadedLayers)
         let pulledFrom: BaseSource? = layers.contains(where: \.isPulled) ? .registry : nil
         let config = pushed.config
         let manifest = pushed.document
@@ -162,8 +163,8 @@ package final class RegistryRepo: RejectingRepo {
             await warnOfVariants(of: published.id, order.selection, order.isAncestor, title: order.title)
             let isAsMade = try await isAdopted ? registry.summary(published.id).diffIDs == image.diffIDs : true
             fetcher.note(order.content.layers, publishedIn: published.facts.id)
-            let made = layers.suffix(order.content.layers.count).map(\.descriptor.digest)
-            fetcher.caches?.note(published.facts.id, made: made)
+            let made = layers.suffix(order.form.convertsLayers ? layers.count : order.content.layers.count)
+            fetcher.caches?.note(published.facts.id, made: made.map(\.descriptor.digest))
             return PublishOutcome(
                 published: published, isAdopted: isAdopted, layers: isAsMade ? order.content.layers : nil,
                 pulledFrom: pulledFrom, duration: start.duration(to: clock.now))

@@ -2,6 +2,7 @@
 import Digests
 package import Fetching
 package import Images
+import Layers
 package import Reports
 import Stages
 
@@ -46,16 +47,28 @@ package struct StageExport: Sendable {
         let base = try await date?.base(of: stage, in: images) ?? config
         date?.apply(to: &config, on: base)
         config.config.labels = config.config.labels.filter { !StageLabel.isService($0.key) }
+        // werf.yaml wins over the flags, unless an output forces its compression.
+        let own = changes.forcesCompression ? nil : CompressionSetting(labelOf: origin.config)
+        let blobs = export.blobs.compressing(as: own)
         var layers: [ImageLayer] = []
-        for layer in try await export.blobs.layers(ofStage: origin) {
+        for layer in try await blobs.layers(ofStage: origin) {
             if let date, layers.count >= base.diffIDs.count {
-                layers.append(try await export.blobs.dated(layer, at: date.seconds))
+                layers.append(try await blobs.dated(layer, at: date.seconds))
             } else if changes.forcesCompression {
-                layers.append(try await export.blobs.recompressed(layer))
+                layers.append(try await blobs.recompressed(layer))
             } else {
-                layers.append(try await export.blobs.converted(layer))
+                layers.append(try await blobs.converted(layer))
             }
         }
-        return ExportedImage(config: config, layers: layers, addedLabels: changes.labels)
+        // A push would add the placeholder in gzip, since the label that names the format is gone by then.
+        if layers.isEmpty, let own {
+            let empty = try EmptyLayer.make(as: own)
+            try StoredImage.write([empty.document], to: export.store)
+            empty.addAsPlaceholder(to: &config)
+            layers = [ImageLayer(diffID: empty.diffID, source: .stored(empty.document.descriptor))]
+        }
+        var image = ExportedImage(config: config, layers: layers, addedLabels: changes.labels)
+        image.annotations = SpecAnnotations.of(origin.manifest, origin.config)
+        return image
     }
 }

@@ -1,6 +1,7 @@
 // Caches which layers a build has just uploaded or found in its repo.
 import Digests
 import Images
+import Layers
 import Synchronization
 import Tasks
 
@@ -11,6 +12,7 @@ final class UploadedLayers: Sendable {
     private struct Key: Hashable {
         let diffID: BlobDigest
         let inherited: Descriptor?
+        let compression: CompressionSetting?
     }
 
     /// A registry may collect a blob that no manifest names. After this it is asked again.
@@ -23,8 +25,12 @@ final class UploadedLayers: Sendable {
     init(now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }) { self.now = now }
 
     /// Runs `upload` unless it has just succeeded for the same layer.
-    func ensure(_ layer: ImageLayer, _ upload: () async throws -> Upload) async throws -> Upload {
-        let key = Key(diffID: layer.diffID, inherited: layer.blob)
+    ///
+    /// - Parameter compression: that of the blob which `upload` makes for the layer, if it makes one.
+    func ensure(_ layer: ImageLayer, as compression: CompressionSetting? = nil, _ upload: () async throws -> Upload)
+        async throws -> Upload
+    {
+        let key = Key(diffID: layer.diffID, inherited: layer.blob, compression: compression)
         return try await flights.run(key) {
             if let found = known.withLock({ $0[key] }), now() < found.time + Self.ageMax {
                 return (found.descriptor, false)

@@ -5,7 +5,13 @@ package import Layers
 
 extension CompressionSetting.Format {
     /// `ImageForm` renames it for the manifest that it ends up in.
-    package var mediaType: MediaType { self == .gzip ? .dockerLayerGzip : .dockerLayerZstd }
+    package var mediaType: MediaType {
+        switch self {
+        case .gzip: .dockerLayerGzip
+        case .zstd: .dockerLayerZstd
+        case .uncompressed: .dockerLayerTar
+        }
+    }
 }
 
 extension CompressedBlob {

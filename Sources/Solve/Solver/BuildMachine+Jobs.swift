@@ -73,6 +73,7 @@ extension BuildMachine {
             sources: publications(behind: stage.sources, of: index.image, but: selection.parent),
             holders: places.holders(of: [content]))
         order.selection = selection
+        order.form = stage.form
         let target = images[index.image].target
         if target.isPlatformExplicit { order.platform = target.platform }
         return order

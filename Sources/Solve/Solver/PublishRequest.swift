@@ -25,6 +25,7 @@ package struct PublishRequest: Sendable {
     package var isAncestor: AncestryCheck = { _ in false }
     /// What its config says. Nil: the platform of its base, or the host's where it has none.
     package var platform: Platform?
+    package var form = StageForm()
 
     package init(
         stage: StageIndex, title: StageTitle, digest: StageDigest, content: StageContent, labels: [String: String],

@@ -99,6 +99,7 @@ package struct Stage: Sendable {
     package var labels: [String: StageLabel] = [:]
     /// Of a published stage: which of the repo's stages with its digest may stand for it.
     package var selection = Selection()
+    package var form = StageForm()
     /// It is built again whatever repos and step caches hold.
     package var ignoresCache = false
     /// Set for a writer that runs again because its snapshot of a cache mount is missing. Only a result with at least this

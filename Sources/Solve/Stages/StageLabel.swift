@@ -14,6 +14,7 @@ package enum StageLabel: Hashable, Sendable {
     package static let contentDigestName = "werf-stage-content-digest"
     package static let commitName = "werf-project-repo-commit"
     package static let parentName = "werf.io/parent-stage-id"
+    package static let compressionName = "weft.compression"
     package static let dependencyPrefix = "werf-dependency-stage-id-"
 
     /// The labels that werf reads, the same for all stages of an image.
@@ -34,5 +35,6 @@ package enum StageLabel: Hashable, Sendable {
     /// Whether the label is werf's or weft's: only those are kept with a stage's summary.
     package static func isService(_ name: String) -> Bool {
         name.utf8.starts(with: "werf".utf8) || name == InputRecord.label || name == WrittenCacheMounts.label
+            || name == compressionName
     }
 }

@@ -48,6 +48,7 @@ def test_each_setting_has_its_blob_whatever_the_store_has(world):
     assert standard == build('fresh', store=world.path('fresh'))
     highest = build('highest', env={'WERF_COMPRESSION': 'zstd', 'WERF_COMPRESSION_LEVEL': '19'})
     assert high[1]['size'] < standard[1]['size'] and highest[1]['size'] < zstd[1]['size'] and highest[0] == zstd[0]
+    assert build('plain', '--compression=none')[0] == ['gzip', 'none']
     assert len(digests) == 1
 
 
@@ -104,11 +105,12 @@ def test_an_index_of_zstd_images_is_in_oci_form(world):
 
 def test_bad_values(world):
     project = copy_only(world)
-    world.fails(project, 'build', '--compression=xz', says='--compression=xz: must be gzip or zstd')
+    world.fails(project, 'build', '--compression=xz', says='--compression=xz: must be gzip, zstd or none')
+    world.fails(project, 'build', '--compression=none', '--compression-level=1', says='the format none has no level')
     world.fails(project, 'build', '--compression-level', '-1',
-                says='--compression-level=-1: must be an integer from 1 to 9 for gzip')
-    world.fails(project, 'export', ZSTD, f'--output=oci:{world.path("layout")}', env={'WERF_COMPRESSION_LEVEL': '20'},
-                says='--compression-level=20: must be an integer from 1 to 19 for zstd')
+                says='--compression-level=-1: must be an integer from 0 to 9 for gzip')
+    world.fails(project, 'export', ZSTD, f'--output=oci:{world.path("layout")}', env={'WERF_COMPRESSION_LEVEL': '23'},
+                says='--compression-level=23: must be an integer from 1 to 22 for zstd')
 
 
 def test_a_node_compresses_and_uploads_for_a_thin_client(world):

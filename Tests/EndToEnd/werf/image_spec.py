@@ -157,9 +157,8 @@ def test_a_stage_below_from_a_secondary_repo_keeps_its_commit(world):
     assert (found['author'], found['config']['Labels']['werf-project-repo-commit']) == ('me', commit), found
 
 
-def test_a_staged_image_and_a_bad_value_are_errors(world):
+def test_werf_2_ignores_the_spec_of_a_staged_image_and_a_bad_value_is_an_error(world):
     ours = project(world, image('app', staged=True, imageSpec={'author': 'me'}))
-    world.fails(ours, 'build', says="werf.yaml:8: weft can't apply imageSpec to the staged image app")
     run = world.build(ours, '--werf-version=2')
     assert 'werf.yaml:8: imageSpec is ignored for the staged image app' in run.all, run
     assert 'imageSpec' not in dict(stages(run)), run.report

@@ -20,6 +20,16 @@ protocol ChunkCompressor: AnyObject {
     ) throws(CompressionError) -> Int
 }
 
+/// The compressor of the format `none` passes its input on.
+private final class ChunkCopier: ChunkCompressor {
+    func compress(
+        _ input: UnsafeMutableRawBufferPointer, into output: UnsafeMutableRawBufferPointer, as framing: ChunkFraming
+    ) -> Int {
+        unsafe output.copyMemory(from: UnsafeRawBufferPointer(input))
+        return input.count
+    }
+}
+
 package struct CompressionError: Error, Equatable, CustomStringConvertible {
     package let description: String
 
@@ -28,18 +38,33 @@ package struct CompressionError: Error, Equatable, CustomStringConvertible {
 
 extension CompressionSetting {
     /// isa-l is the fastest, but none of its levels is as small as zlib's default.
-    private enum Library: String {
+    private enum Library: String, CaseIterable {
         case isal = "isa-l"
-        case libdeflate, zstd
+        case libdeflate, zstd, copy
+
+        var format: Format {
+            switch self {
+            case .isal, .libdeflate: .gzip
+            case .zstd: .zstd
+            case .copy: .uncompressed
+            }
+        }
     }
 
-    private var library: Library { format == .zstd ? .zstd : level == 1 ? .isal : .libdeflate }
+    private var library: Library {
+        switch format {
+        case .gzip: level == 1 ? .isal : .libdeflate
+        case .zstd: .zstd
+        case .uncompressed: .copy
+        }
+    }
 
     func makeCompressor() throws(CompressionError) -> any ChunkCompressor {
         switch library {
         case .isal: ISALCompressor()
         case .libdeflate: try DeflateCompressor(level: level)
         case .zstd: try ZstdCompressor(level: level)
+        case .copy: ChunkCopier()
         }
     }
 
@@ -54,15 +79,16 @@ extension CompressionSetting {
             case .isal: Self.isalFingerprint
             case .libdeflate: Self.deflateFingerprint
             case .zstd: Self.zstdFingerprint
+            case .copy: "tar"
             }
         return "\(library.rawValue)-\(level)-\(joinsChunks ? "joined" : "\(chunkBytes >> 20)MiB")-\(fingerprint)"
     }
 
     /// The setting of a `compressor` of any library version; nil for any other text.
     package init?(compressor: String) {
-        for library in [Library.isal, .libdeflate, .zstd] where compressor.hasPrefix(library.rawValue + "-") {
+        for library in Library.allCases where compressor.hasPrefix(library.rawValue + "-") {
             guard let level = Int(compressor.dropFirst(library.rawValue.count + 1).prefix { $0 != "-" }) else { break }
-            self.init(library == .zstd ? .zstd : .gzip, level: level)
+            self.init(library.format, level: level)
             return
         }
         return nil

@@ -2,11 +2,28 @@
 import Glibc
 
 package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
-    package enum Format: String, CaseIterable, Sendable {
+    package enum Format: String, CaseIterable, Sendable, CustomStringConvertible {
         case gzip, zstd
+        /// The blob is the tar itself, so its digest is the diff ID.
+        case uncompressed = "none"
 
-        package var levels: ClosedRange<Int> { self == .gzip ? 1...9 : 1...19 }
-        package var defaultLevel: Int { self == .gzip ? 1 : 3 }
+        package var description: String { rawValue }
+
+        package var levels: ClosedRange<Int> {
+            switch self {
+            case .gzip: 0...9
+            case .zstd: 1...22
+            case .uncompressed: 0...0
+            }
+        }
+
+        package var defaultLevel: Int {
+            switch self {
+            case .gzip: 1
+            case .zstd: 3
+            case .uncompressed: 0
+            }
+        }
 
         /// Bytes that `init(head:)` needs.
         package static let headBytes = 4
@@ -64,7 +81,7 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
 
     /// The most uncompressed bytes of a chunk: another size would be another blob. zstd finds matches megabytes back, deflate
     /// only 32 KiB.
-    package var chunkBytes: Int { format == .gzip ? 1 << 20 : 4 << 20 }
+    package var chunkBytes: Int { format == .zstd ? 4 << 20 : 1 << 20 }
 
     /// Threads for one layer. Two keep up with reading and hashing in the standard setting; the others are slower.
     package var threads: Int { self == .standard ? 2 : min(max(sysconf(CInt(_SC_NPROCESSORS_ONLN)), 2), 4) }

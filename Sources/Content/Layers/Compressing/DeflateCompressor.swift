@@ -1,4 +1,4 @@
-// gzip at levels 2 to 9, by libdeflate.
+// gzip at levels 0 and 2 to 9, by libdeflate.
 
 // Safety: the function types are those of libdeflate.h; the state belongs to one object, which frees it once.
 

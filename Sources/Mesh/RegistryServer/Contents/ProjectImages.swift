@@ -148,7 +148,7 @@ package struct ProjectImages: Sendable {
         switch try store.blobs.format(of: blob) {
         case .gzip: .dockerLayerGzip
         case .zstd: .dockerLayerZstd
-        case nil: .dockerLayerTar
+        case .uncompressed, nil: .dockerLayerTar
         }
     }
 

@@ -29,7 +29,7 @@ struct RemoteCacheImage: Sendable {
             case .segment(let isRefresh, let usedAt): (isRefresh ? .refresh : .segment, usedAt)
             case .index: (.index, sequence)
             }
-        let layer = try GzipDocument(Self.header(kind, log, sequence) + contents)
+        let layer = try CompressedDocument(Self.header(kind, log, sequence) + contents)
         let descriptor = layer.document.descriptor
         var image = ImageConfig(platform: Platform(os: "linux", architecture: "amd64"))
         image.diffIDs = [layer.diffID] + blobs.map(\.diffID)

@@ -109,7 +109,7 @@ import Testing
         #expect(try request("type=local,dest=a,name=b").warnings == [])
         #expect(try request("type=cacheonly").warnings == [])
         #expect(try request("type=docker,compression=uncompressed").warnings.joined().contains("is ignored"))
-        #expect(try request("type=oci,compression=zstd,compression-level=22").warnings.joined().contains("19 is used"))
+        #expect(try request("type=oci,compression=zstd,compression-level=23").warnings.joined().contains("22 is used"))
     }
 
     @Test func `give provenance only on request`() async throws {

@@ -76,7 +76,7 @@ import Testing
     /// About 4 MiB whose tar blocks all differ.
     private static let lines = Array((0..<130_000).map { "line \($0) of the file \($0 * $0 % 9973) \n" }.joined().utf8)
 
-    @Test(arguments: ["gzip:1", "gzip:2", "gzip:6"])
+    @Test(arguments: ["gzip:0", "gzip:1", "gzip:2", "gzip:6"])
     func `gzip is one member, wherever the stream ends`(_ text: String) throws {
         let (setting, scratch) = (try #require(CompressionSetting(text)), try Scratch())
         let firstMember =
@@ -89,6 +89,13 @@ import Testing
             #expect(
                 try run("/usr/bin/python3", "-c", firstMember, scratch["blob"].string) == BlobDigest(of: bytes).hex
                     + "\n")
+        }
+    }
+
+    @Test func `the format none gives the bytes themselves`() throws {
+        let setting = try #require(CompressionSetting("none:0"))
+        for bytes in [[], Self.lines, Array(Self.lines.prefix(setting.chunkBytes))] {
+            #expect(try BlobDigest(of: compress(bytes, as: setting, cores: 2, pieces: 70_001)) == BlobDigest(of: bytes))
         }
     }
 
@@ -148,7 +155,7 @@ import Testing
                 #expect(CompressionSetting(compressor: setting.compressor) == setting)
             }
         }
-        for text in ["", "gzip", "gzip:", "gzip:0", "gzip:10", "zstd:20", "zstd:-1", "zstd:3:1", "xz:1"] {
+        for text in ["", "gzip", "gzip:", "none:1", "gzip:10", "zstd:23", "zstd:-1", "zstd:3:1", "xz:1"] {
             #expect(CompressionSetting(text) == nil)
         }
         #expect(CompressionSetting(compressor: "unknown") == nil)

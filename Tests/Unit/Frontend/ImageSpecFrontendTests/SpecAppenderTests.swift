@@ -141,10 +141,16 @@ private struct Below: Frontend {
         #expect(specs.warnings.count == (isStaged ? 1 : 0))
     }
 
-    @Test(arguments: [nil, WerfVersion.three])
-    func `of any other staged image is refused`(version: WerfVersion?) throws {
-        let images = try project("{}", isStaged: true, version: version).images
-        let error = try #require(throws: (any Error).self) { try ImageSpecs(of: images, project: "shop") }
-        #expect("\(error)".hasPrefix("werf.yaml:7: weft can't apply imageSpec to the staged image app."))
+    @Test func `is added to a staged image of werf 3`() async throws {
+        let specs = try ImageSpecs(of: project("{}", isStaged: true, version: .three).images, project: "shop")
+        #expect(specs.warnings == [])
+        #expect(try await stage(SpecAppender(Below(), specs: specs, configs: .dryRun)).title.name == "imageSpec")
+    }
+
+    @Test func `with annotations needs a registry`() throws {
+        try ImageSpecs(of: project("{}").images, project: "shop").refuseAnnotations()
+        let specs = try ImageSpecs(of: project("{manifest: {annotations: {a: b}}}").images, project: "shop")
+        let error = try #require(throws: (any Error).self) { try specs.refuseAnnotations() }
+        #expect("\(error)".hasPrefix("werf.yaml:7: imageSpec.manifest.annotations requires a registry."))
     }
 }

@@ -14,9 +14,34 @@ import Testing
         """
     private static let baseContent = "42c680666dffbcd6c24d1aa9c81d66923fdc96ff9c9ff7bf1fa1e4f8"
 
+    private func rule(of spec: String, global: String = "~") throws -> DigestRule {
+        let specs = try ImageSpecs(of: project(spec, global: global).images, project: "shop")
+        return try #require(specs.lastStages[0]).rule(on: StageIndex(image: 0, number: 0), platform: nil)
+    }
+
+    private func words(_ spec: String) throws -> [String] {
+        try rule(of: spec).inputs.flatMap(\.words).map(DigestMachine().text)
+    }
+
+    @Test func `ends in the annotations as Go writes them, if there are any`() throws {
+        #expect(try words("{manifest: {annotations: {}}}") == words("{}"))
+        let json = #"{"B":"1","a":"\u003c\"","b":""}"#
+        #expect(
+            try words(#"{manifest: {annotations: {b: '', a: '<"', B: 1}}}"#) == words("{}") + [
+                "manifestAnnotations", json,
+            ])
+    }
+
+    @Test(arguments: [("gzip", "gzip"), ("gzip, level: 9", "gzip"), ("zstd", "zstd"), ("none", "none")])
+    func `has the format of the compression and not its level`(keys: String, format: String) throws {
+        let key = "\ncompression: {format: \(keys)}"
+        #expect(try words("{}" + key) == words("{}") + ["compression", format])
+        #expect(try words("~" + key) == ["compression", format])
+    }
+
     /// The log has the digest of the stage below and not its inputs, so the test adds that digest itself.
     @Test func `is werf's for the project's spec alone`() throws {
-        let rule = try plan("~", global: Self.global).rule(on: StageIndex(image: 0, number: 0), platform: nil)
+        let rule = try rule(of: "~", global: Self.global)
         let inputs = JoinedHash.sha256(rule.inputs.flatMap(\.words).map(DigestMachine().text))
         #expect(inputs == "18334e36e0b8d8a8ee27b6a58274a767375532f8174734a9295eb3d5193c68e4")
         let below = "b47558a406c3a7cd462480112b49d7bdd7b7fca01cfce68cceb5e1b3"
@@ -49,7 +74,7 @@ import Testing
         let (below, top) = (StageIndex(image: 0, number: 0), StageIndex(image: 0, number: 1))
         let from = DigestRule(
             platform: nil, keyword: "from", inputs: [DigestRuleInput("base", words: [.text(Self.baseContent)])])
-        let rule = try plan(spec, global: Self.global).rule(on: below, platform: nil)
+        let rule = try rule(of: spec, global: Self.global)
         var namer = DigestMachine()
         _ = namer.step([.added(below, from), .added(top, rule)])
         #expect(namer.digest(of: below) == "354325ddad116c70ee4f03a9ebfed524d25971448467fb68426e043e")
