@@ -1,5 +1,6 @@
 """`weft meta-repo migrate` and `detach` against a real registry."""
 from images import HandMade, tar
+from support.credential_helpers import execute
 from support.registry_proxy import error, start_proxy
 from support.repo_cleanup_world import Shop, alias, built_tag, check_whole
 
@@ -10,10 +11,14 @@ def service_tags(registry, repository):
     return {tag for tag in registry.tags(repository) if tag.startswith(('meta-', 'managed-image-', 'custom-tag-meta-'))}
 
 
-def push_record(registry, repository, tag, created, **labels):
+def push_record(registry, repository, tag, created, /, **labels):
     record = HandMade([tar([])], {'Labels': {'werf': 'shop', **labels}})
     record.config['created'] = created
     record.push(registry, repository, tag)
+
+
+def migrate(shop, *flags, **options):
+    return execute(shop.world, shop.world.program, 'meta-repo', 'migrate', *flags, cwd=shop.project.folder, **options)
 
 
 def test_migrate_and_detach(world):
@@ -31,16 +36,16 @@ def test_migrate_and_detach(world):
     records = service_tags(registry, 'shop') - {'managed-image-alias'} | {'cleanup'}
     variables = {'WERF_META_REPO_MIGRATE_FROM': shop.repo, 'WERF_META_REPO_MIGRATE_TO': meta}
 
-    world.weft(shop.project, 'meta-repo', 'migrate', '--remove-source=false', env=variables)
+    migrate(shop, '--remove-source=false', **variables)
     assert set(registry.tags('meta')) == records and records | {MARKER} < set(registry.tags('shop'))
     assert [registry.config('meta', f'custom-tag-meta-{tag}')['config']['Labels']['year'] for tag in 'ab'] == ['2025'] * 2
-    world.weft(shop.project, 'meta-repo', 'migrate', '--timeout=1h30m', env=variables)
+    migrate(shop, '--timeout=1h30m', **variables)
     assert set(registry.tags('shop')) == shop.stages() | {'stable', 'managed-image-alias', 'unrelated', MARKER}
     check_whole(registry, 'meta')
 
     world.fails(shop.project, 'build', f'--repo={shop.repo}', says=f'--meta-repo={meta}')
-    world.fails(shop.project, 'meta-repo', 'migrate', f'--to={meta}2', env=variables, says=MARKER)
-    world.fails(shop.project, 'meta-repo', 'migrate', f'--to={shop.repo}', env=variables, says='the same repo')
+    assert MARKER in migrate(shop, f'--to={meta}2', code=1, **variables).errors
+    assert 'the same repo' in migrate(shop, f'--to={shop.repo}', code=1, **variables).errors
     shop.cleanup(f'--meta-repo={meta}')
     assert stage in shop.stages()
 
@@ -66,11 +71,10 @@ def test_an_interrupted_migration_loses_nothing(world):
     shop = Shop(world, registry=registry, host=proxy.host)
     shop.build('--add-custom-tag=stable')
     records = service_tags(registry, 'shop')
-    words = ['meta-repo', 'migrate', f'--from={shop.repo}', f'--to={proxy.host}/meta', '--parallel-tasks-limit=1']
-    for attempt in range(1, 20):
+    flags = [f'--from={shop.repo}', f'--to={proxy.host}/meta', '--parallel-tasks-limit=1']
+    # Each record is copied and deleted, and the marker is written.
+    for code in [1] * 2 * len(records) + [0]:
         allowed[0] = 1
-        run = world.run(shop.project, *words)
+        run = migrate(shop, *flags, code=code)
         assert service_tags(registry, 'meta' if MARKER in registry.tags('shop') else 'shop') == records, run
-        if run.code == 0:
-            break
-    assert attempt == 2 * len(records) + 1 and not service_tags(registry, 'shop'), run
+    assert records and not service_tags(registry, 'shop')

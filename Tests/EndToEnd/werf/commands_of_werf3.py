@@ -1,8 +1,9 @@
 """What `ci-env`, Helm values and `cleanup` do otherwise in a project for werf 3."""
 import json
-import re
 
 from support.repo_cleanup_world import Shop, config
+
+from werf.ci_env import variables_of
 
 THREE = '# werf-version: 3\n' + config()
 
@@ -12,10 +13,10 @@ def test_ci_env(world):
     auths = {'localhost:1': {'auth': 'YTpi'}}
 
     def outcome(*flags, **variables):
-        run = world.weft(project, 'ci-env', 'gitlab', f'--tmp-dir={world.path("job")}', *flags,
-                         env={'DOCKER_AUTH_CONFIG': json.dumps({'auths': auths}), **variables})
-        with open(re.search(r'DOCKER_CONFIG=\W?(/[\w./-]+)', run.output)[1] + '/config.json') as file:
-            return json.load(file).get('auths') == auths, 'WERF_LOG_COLOR_MODE' in run.output
+        found = variables_of(world, 'gitlab', f'--dir={project.folder}', *flags,
+                             **{'DOCKER_AUTH_CONFIG': json.dumps({'auths': auths}), **variables})
+        with open(found['DOCKER_CONFIG'] + '/config.json') as file:
+            return json.load(file).get('auths') == auths, 'WERF_LOG_COLOR_MODE' in found
 
     assert outcome() == (True, False)
     assert outcome('--werf-version=2') == (False, True)

@@ -6,12 +6,12 @@ import tarfile
 
 from images import HandMade, entry, sha256, tar
 from mesh_ledger import with_ledger
-from support.repo_cleanup_world import STAGE, STAGED, Shop, alias, built_tag, check_whole, config
+from support.repo_cleanup_world import STAGE, Shop, alias, built_tag, check_whole, config
 from tiers import slow
 from world import image
 
 PLATFORMS = ['linux/amd64', 'linux/arm64']
-FILES = {'Dockerfile.staged': STAGED, 'base': 'base',
+FILES = {'Dockerfile.staged': 'FROM scratch\nCOPY base /base\nCOPY version /version\nENV READY=yes\n', 'base': 'base',
          'werf.yaml': config(image('app', platform=PLATFORMS), image('steps', 'Dockerfile.staged', staged=True))}
 
 
@@ -43,6 +43,7 @@ def packed(files):
     return data.getvalue()
 
 
+@slow
 def test_between_registries(world):
     shop, other = Shop(world, FILES), world.registry()
     old = built_tag(shop.build())
@@ -121,6 +122,7 @@ def test_a_repo_with_a_ledger_takes_copies_only_through_it(world):
     mesh = with_ledger(world, 'a', 'a')
     registry = mesh.registry()
     project = world.project({'werf.yaml': config(), 'Dockerfile': 'FROM scratch\nCOPY version /version\n', 'version': '0'})
+    world.variables['WERF_INSECURE_REGISTRY'] = '1'
     words = ['stages', 'copy', f'--from={registry.host}/shop', f'--to={registry.host}/copy']
     first = built_tag(mesh.build(project, f'--repo={registry.host}/shop'))
     world.weft(project, *words, *mesh.flags())
@@ -128,7 +130,7 @@ def test_a_repo_with_a_ledger_takes_copies_only_through_it(world):
     project.write({'version': '1'})
     project.commit()
     second = built_tag(mesh.build(project, f'--repo={registry.host}/shop'))
-    world.fails(project, *words, '--mesh=none', '--insecure-registry', says='belongs to a mesh')
+    world.fails(project, *words, '--mesh=none', says='belongs to a mesh')
     assert second not in registry.tags('copy')
     world.weft(project, *words, '--all=false', *mesh.flags())
     assert not mesh.build(project, f'--repo={registry.host}/copy').report['Images']['app']['Rebuilt']
