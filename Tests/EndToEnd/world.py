@@ -166,9 +166,13 @@ class Project:
         self.git('commit', '-q', '--allow-empty', '--no-verify', '-m', message)
 
 
-def werf(*images, project='shop'):
-    """A werf.yaml with images as texts: `name: x` and what belongs to it, one line each."""
-    return '---\n'.join([f'configVersion: 1\nproject: {project}\n'] + [text.strip('\n') + '\n' for text in images])
+def werf(*images, project='shop', version='auto'):
+    """A werf.yaml with images as texts: `name: x` and what belongs to it, one line each. By default it states werf 2 if an image
+    has git mappings, which then reach the image as patches, and no version otherwise."""
+    if version == 'auto':
+        version = 2 if any(line.startswith('git:') for text in images for line in text.split('\n')) else None
+    comment = f'  # werf-version: {version}' if version else ''
+    return '---\n'.join([f'configVersion: 1{comment}\nproject: {project}\n'] + [text.strip('\n') + '\n' for text in images])
 
 
 def image(name, dockerfile='Dockerfile', context='.', **more):

@@ -7,6 +7,7 @@ import Fetching
 import FoundationEssentials
 import ImageSpecFrontend
 import Images
+import Layers
 import ProjectLoading
 import Projects
 import RebuildCauses
@@ -38,15 +39,35 @@ struct FrontendWiring {
             imports: backend.importChecksums,
             patchChecker: backend.patchChecker,
             warnings: DistinctWarnings { [report = environment.report] in report(.warning($0)) })
-        let both = ProjectFrontend(
-            dockerfiles: source,
-            stapel: try StapelSource(
-                images: stapel, settings: stapelSettings(mode, platforms), world: world),
-            stapelImages: Set(stapel.keys))
-        return SpecAppender(
-            both, specs: reading.specs,
+        let stapelSource = try StapelSource(images: stapel, settings: stapelSettings(mode, platforms), world: world)
+        let specified = SpecAppender(
+            ProjectFrontend(dockerfiles: source, stapel: stapelSource, stapelImages: Set(stapel.keys)),
+            specs: reading.specs,
             configs: mode == .build
                 ? .read { [fetcher = backend.fetcher] in try await fetcher.config(of: $0) } : .dryRun)
+        // werf can't read a local repo.
+        guard opened.project.werfVersion.publishesAnchors, !environment.repos.isLocal else { return specified }
+        return AnchorAppender(specified, targets: anchorTargets, warn: world.warnings.warn) {
+            [source, reading] request, anchor in
+            if reading.images[request.image].image.stapel == nil {
+                try source.addInputs(of: request, to: &anchor)
+            } else {
+                try await stapelSource.addInputs(of: request, to: &anchor)
+            }
+        }
+    }
+
+    private var anchorTargets: [AnchorAppender.Target] {
+        let compression: LayerCompression? =
+            switch backend.fetcher.compression?.format {
+            case .gzip: .gzip
+            case .zstd: .zstd
+            case .uncompressed: LayerCompression.none
+            case nil: nil
+            }
+        return reading.images.map {
+            AnchorAppender.Target($0.image, of: opened.project, platform: $0.target.platform, compression: compression)
+        }
     }
 
     func stapelSettings(_ mode: BuildRequest.Mode, _ platforms: [ImagePlatforms]) -> StapelSettings {

@@ -17,7 +17,9 @@ package struct ContextChecksum<Contents: FileContents>: Sendable {
 
     /// `SHA256` of the directory hashes of all paths that the globs match, sorted, each once. Throws `noMatch` when a
     /// source without wildcards does not exist, or nothing matches at all.
-    package func sources(globs: [String]) throws -> String {
+    ///
+    /// - Parameter withPaths: the result is hashed once more, after the matched paths.
+    package func sources(globs: [String], withPaths: Bool = false) throws -> String {
         var paths: Set<PathBytes> = []
         for glob in globs {
             let found = try files.matches(of: glob)
@@ -27,7 +29,10 @@ package struct ContextChecksum<Contents: FileContents>: Sendable {
             paths.formUnion(found)
         }
         guard !paths.isEmpty else { throw FileTreeError.noMatch(globs) }
-        return try sources(paths: Array(paths))
+        let checksum = try sources(paths: Array(paths))
+        guard withPaths else { return checksum }
+        let names = paths.map { $0.isEmpty ? "." : GoPath.text($0) }
+        return JoinedHash.sha256(names.sortedByBytes + [checksum])
     }
 
     /// The same for paths that are taken as they are.

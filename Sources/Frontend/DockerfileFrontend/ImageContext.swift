@@ -12,7 +12,7 @@ import Stages
 final class ImageContext: ContextDigests, Sendable {
     let context: ContextTree
     /// What werf leaves out of digests: it asks the patterns in an older way (Digests.md#tree-checksum).
-    private let digestIgnore: any PathMatcher
+    let digestIgnore: any PathMatcher
     /// Builders may take files that werf's digests leave out.
     private let hasDeepExceptions: Bool
     private let listed = ListingCache<[TreeFile]>()

@@ -2,7 +2,7 @@
 import BuildInputs
 import Digests
 import DockerfileStages
-import Projects
+package import Projects
 import Reports
 package import Solver
 package import Stages
@@ -63,6 +63,11 @@ extension ProjectSource: Frontend {
         return await recordless.isCurrent(stage, of: image, recipe, in: images, commit: commit) {
             try await bases(of: recipe, image: image)
         }
+    }
+
+    package func addInputs(of request: ExpansionRequest, to anchor: inout AnchorInputs) throws {
+        let recipe = try recipe(request.image, arguments(of: images.image(request.image), request.dependencies))
+        try anchor.add(recipe, names: AnchorChecksums(image: images.context(of: request.image)))
     }
 
     /// Dockerfile stages record no commits of git mappings.

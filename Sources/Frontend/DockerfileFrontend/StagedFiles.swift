@@ -57,11 +57,16 @@ struct ContextChecksumBox {
     let contents: any FileContents
     let hashes: BlobHashes
 
-    func sources(globs: [String]) throws -> String { try Self.globs(contents, self, globs) }
+    func sources(globs: [String], withPaths: Bool = false) throws -> String {
+        try Self.globs(contents, self, globs, withPaths)
+    }
     func sources(paths: [PathBytes]) throws -> String { try Self.paths(contents, self, paths) }
 
-    private static func globs(_ contents: some FileContents, _ box: Self, _ globs: [String]) throws -> String {
-        try ContextChecksum(box.files, contents: contents, hashes: box.hashes).sources(globs: globs)
+    private static func globs(_ contents: some FileContents, _ box: Self, _ globs: [String], _ withPaths: Bool) throws
+        -> String
+    {
+        try ContextChecksum(box.files, contents: contents, hashes: box.hashes).sources(
+            globs: globs, withPaths: withPaths)
     }
 
     private static func paths(_ contents: some FileContents, _ box: Self, _ paths: [PathBytes]) throws -> String {

@@ -17,8 +17,7 @@ extension DockerfileLowering {
     mutating func append(
         _ made: Built, _ located: LocatedInstruction, _ names: [DigestRuleInput], _ walk: inout Walk
     ) throws {
-        // As it was written: werf's digests have the keyword's case.
-        let keyword = String(located.original.prefix { !$0.isWhitespace })
+        let keyword = located.writtenKeyword
         let isStaged = recipe.image.staged
         let origins = self.origins(made, walk)
         let rule = isStaged ? stagedRule(keyword, names, walk) : try stepRule(made.work, origins, located.location)

@@ -133,10 +133,7 @@ extension DockerfileLowering {
         case .text(let name): text = name
         default: onStage = walk.base
         }
-        var inputs: [DigestRuleInput] = [.labelled("BaseImageReference", text)]
-        if !recipe.image.cacheVersion.isEmpty {
-            inputs.append(.labelled("ImageCacheVersion", recipe.image.cacheVersion))
-        }
+        let inputs = StagedInputs.from(text, cacheVersion: recipe.image.cacheVersion)
         let rule = DigestRule(platform: recipe.platformInDigests, keyword: "FROM", inputs: inputs, base: onStage)
         walk.instructionCount = 1
         put(

@@ -223,9 +223,7 @@ package struct DockerfileLowering {
     }
 
     func partName(of index: Int) -> String {
-        guard index != references.target else { return recipe.image.name }
-        if let name = recipe.dockerfile.stages[index].name { return recipe.image.name + "/stage/" + name }
-        return recipe.image.name + "/stage\(index)"
+        index == references.target ? recipe.image.name : recipe.imageName(ofStage: index)
     }
 }
 

@@ -69,6 +69,11 @@ package struct ImageRecipe: Sendable {
     /// Where files come from without `--from`.
     var context: ContentSource { image.docker == nil ? .context : .directory(ContentSource.mainDirectory) }
 
+    /// werf's name for the image of a Dockerfile stage other than the target.
+    func imageName(ofStage index: Int) -> String {
+        image.name + (dockerfile.stages[index].name.map { "/stage/" + $0 } ?? "/stage\(index)")
+    }
+
     func hasSecret(_ id: String) -> Bool { assumesCredentials || image.secrets.contains { $0.id == id } }
 
     /// The platform as digests have it: linux/amd64 stays out.

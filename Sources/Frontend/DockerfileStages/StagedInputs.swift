@@ -10,7 +10,24 @@ struct StagedInputs {
     let instruction: Instruction
     let located: LocatedInstruction
     let environment: [String: String]
-    let lowering: DockerfileLowering
+    let recipe: ImageRecipe
+    let names: any ContextDigests
+    /// Returns the last stage of the Dockerfile stage that a source names; nil for an image.
+    let lastStage: (SourceUse) -> StageIndex?
+
+    /// - Parameter reference: empty for a base that is a Dockerfile stage.
+    static func from(_ reference: String, cacheVersion: String) -> [DigestRuleInput] {
+        [.labelled("BaseImageReference", reference)]
+            + (cacheVersion.isEmpty ? [] : [.labelled("ImageCacheVersion", cacheVersion)])
+    }
+
+    /// COPY and ADD have these inputs in common.
+    static func paths(_ sources: SourcesAndDestination, _ owner: String?, _ mode: String?) -> [DigestRuleInput] {
+        [
+            .labelled("Sources", sources.paths), .labelled("Dest", sources.destination),
+            .labelled("Chown", owner ?? ""), .labelled("Chmod", mode ?? ""),
+        ]
+    }
 
     func inputs() throws -> [DigestRuleInput] {
         try placed(located.location.description) { try unplacedInputs() }
@@ -71,7 +88,7 @@ struct StagedInputs {
             .labelled("Network", run.network.rawValue), .labelled("Security", run.security.rawValue),
         ]
         // Left out by werf: two addresses must not share a name.
-        for host in lowering.recipe.image.addHost { inputs.append(.labelled("Host", host)) }
+        for host in recipe.image.addHost { inputs.append(.labelled("Host", host)) }
         if !run.mounts.isEmpty { inputs.append(.labelled("Mounts")) }
         for mount in run.mounts { inputs += self.mount(mount) }
         inputs += try boundContext(run.mounts)
@@ -92,10 +109,10 @@ struct StagedInputs {
         let paths = bound.map(\.source).filter { !$0.isEmpty }
         var inputs: [DigestRuleInput] = []
         if !paths.isEmpty {
-            inputs.append(.labelled("SourcesChecksum", try lowering.names.stagedChecksum(paths: paths)))
+            inputs.append(.labelled("SourcesChecksum", try names.stagedChecksum(paths: paths)))
         }
         if paths.count < bound.count {
-            inputs.append(.labelled("Context", try lowering.names.contentName(patterns: ["."])))
+            inputs.append(.labelled("Context", try names.contentName(patterns: ["."])))
         }
         return inputs
     }
@@ -118,33 +135,25 @@ struct StagedInputs {
 
     /// A stage's place is taken by the name of its last image.
     private func from(_ label: String, _ use: SourceUse) -> DigestRuleInput {
-        guard !use.text.isEmpty, case .stage(let stage) = lowering.references.source(use),
-            let last = lowering.finished[stage]?.last
-        else { return .labelled(label, use.text) }
+        guard !use.text.isEmpty, let last = lastStage(use) else { return .labelled(label, use.text) }
         return DigestRuleInput(label, words: [.text(label), .imageName(last)])
     }
 
     private func copy(_ copy: CopyInstruction) throws -> [DigestRuleInput] {
         let from = copy.from ?? ""
-        var inputs: [DigestRuleInput] = [
-            .labelled("From", from), .labelled("Sources", copy.sources.paths),
-            .labelled("Dest", copy.sources.destination), .labelled("Chown", copy.owner ?? ""),
-            .labelled("Chmod", copy.mode ?? ""), self.from("ExpandedFrom", .copy(from, located.location)),
-        ]
+        var inputs = [.labelled("From", from)] + Self.paths(copy.sources, copy.owner, copy.mode)
+        inputs.append(self.from("ExpandedFrom", .copy(from, located.location)))
         if from.isEmpty, !copy.sources.paths.isEmpty {
-            inputs.append(.labelled("SourcesChecksum", try lowering.names.stagedChecksum(globs: copy.sources.paths)))
+            inputs.append(.labelled("SourcesChecksum", try names.stagedChecksum(globs: copy.sources.paths)))
         }
         return inputs + extras(copy.sources, copy.isLinked, copy.keepsParents, copy.excludes)
     }
 
     private func add(_ add: AddInstruction) throws -> [DigestRuleInput] {
-        var inputs: [DigestRuleInput] = [
-            .labelled("Sources", add.sources.paths), .labelled("Dest", add.sources.destination),
-            .labelled("Chown", add.owner ?? ""), .labelled("Chmod", add.mode ?? ""),
-        ]
+        var inputs = Self.paths(add.sources, add.owner, add.mode)
         let local = add.sources.paths.filter { !RemoteText.isFile($0) && !RemoteText.isRepository($0) }
         if !local.isEmpty {
-            inputs.append(.labelled("SourcesChecksum", try lowering.names.stagedChecksum(globs: local)))
+            inputs.append(.labelled("SourcesChecksum", try names.stagedChecksum(globs: local)))
         }
         if let checksum = add.checksum { inputs.append(.labelled("Checksum", checksum)) }
         if add.keepsGitDirectory == true, add.sources.paths.contains(where: RemoteText.isRepository) {
@@ -165,4 +174,9 @@ struct StagedInputs {
         if !excludes.isEmpty { inputs.append(.labelled("Exclude", excludes)) }
         return inputs
     }
+}
+
+extension LocatedInstruction {
+    /// werf's digests have the keyword's case.
+    var writtenKeyword: String { String(original.prefix { !$0.isWhitespace }) }
 }

@@ -12,7 +12,7 @@ struct StagedScope {
     /// The default PATH and the base's environment: what values of the table are expanded with.
     private let base: [String: String]
     /// ARG and ENV after the first pass.
-    private var table: [String: String] = [:]
+    private(set) var table: [String: String] = [:]
     /// What the second pass knows: the base, the table with its own variables replaced, the dependencies' values.
     private var environment: [String: String]
 
@@ -51,26 +51,42 @@ struct StagedScope {
     mutating func inputs(
         of located: LocatedInstruction, _ lowering: DockerfileLowering, actual: [String: String]
     ) throws -> [DigestRuleInput] {
-        let first = try expand(located.instruction, located, firstPass, table)
-        guard case .arg(let arg) = first else {
-            let inputs = try self.inputs(of: first, located, lowering, actual: actual)
-            if case .env(let pairs) = first {
-                for pair in pairs { remember(pair.key, pair.value) }
-            } else if case .unset(.env, let names) = first {
-                for name in names {
-                    table[name] = nil
-                    environment[name] = nil
+        let first = try expandedOnce(located)
+        defer { apply(first) }
+        if case .arg = first { return [] }
+        return try inputs(of: first, located, lowering, actual: actual)
+    }
+
+    /// Returns the instruction after the first pass, and applies it to the table; nil for ARG, which is no stage.
+    mutating func advance(over located: LocatedInstruction) throws -> Instruction? {
+        let first = try expandedOnce(located)
+        apply(first)
+        if case .arg = first { return nil }
+        return first
+    }
+
+    private func expandedOnce(_ located: LocatedInstruction) throws -> Instruction {
+        try expand(located.instruction, located, firstPass, table)
+    }
+
+    private mutating func apply(_ first: Instruction) {
+        switch first {
+        case .env(let pairs):
+            for pair in pairs { remember(pair.key, pair.value) }
+        case .unset(.env, let names):
+            for name in names {
+                table[name] = nil
+                environment[name] = nil
+            }
+        case .arg(let arg):
+            let given = recipe.werfArguments
+            for argument in arg.arguments where recipe.dependencyArguments[argument.key] == nil {
+                if let value = given[argument.key] ?? argument.value ?? globals[argument.key] {
+                    remember(argument.key, value)
                 }
             }
-            return inputs
+        default: break
         }
-        let given = recipe.werfArguments
-        for argument in arg.arguments where recipe.dependencyArguments[argument.key] == nil {
-            if let value = given[argument.key] ?? argument.value ?? globals[argument.key] {
-                remember(argument.key, value)
-            }
-        }
-        return []
     }
 
     private func inputs(
@@ -80,8 +96,11 @@ struct StagedScope {
         {
             try StagedInputs(
                 instruction: try expand(instruction, located, secondPass, environment), located: located,
-                environment: environment, lowering: lowering
-            ).inputs()
+                environment: environment, recipe: recipe, names: lowering.names
+            ) { use in
+                guard case .stage(let stage) = lowering.references.source(use) else { return nil }
+                return lowering.finished[stage]?.last
+            }.inputs()
         }
         // What the first pass has unescaped can fail the second, and werf's value of an argument can name a file that does
         // not exist. werf has no digest then, and one pass over the instruction as written counts.

@@ -8,6 +8,8 @@ package import Stages
 package struct UnstagedDigest {
     private let stages: [BuildStage]
     private let references: StageReferences
+    /// As in `UnstagedInputs`.
+    private let isAnchor: Bool
     private var items: [[DigestRuleInput]] = []
     private var onBuildItems: [[DigestRuleInput]] = []
 
@@ -15,12 +17,14 @@ package struct UnstagedDigest {
     /// chain of stages that take from each other several times doubles them at each link.
     package static let inputsMax = 1_000_000
 
-    private init(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextDigests) throws {
+    private init(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextDigests, isAnchor: Bool) throws
+    {
+        self.isAnchor = isAnchor
         stages = recipe.dockerfile.stages
         self.references = references
         let globals = try Self.globals(recipe)
         for stage in stages {
-            var reader = UnstagedInputs(recipe, globals: globals, names: names)
+            var reader = UnstagedInputs(recipe, globals: globals, names: names, isAnchor: isAnchor)
             let (own, onBuild) = try reader.inputs(of: stage)
             items.append(own)
             onBuildItems.append(onBuild)
@@ -35,13 +39,20 @@ package struct UnstagedDigest {
     static func rule(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextDigests) throws
         -> DigestRule
     {
-        var name = try UnstagedDigest(recipe, references, names: names)
+        let inputs = try inputs(recipe, references, names: names, isAnchor: false)
+        return DigestRule(platform: recipe.platformInDigests, keyword: "dockerfile", inputs: inputs)
+    }
+
+    static func inputs(
+        _ recipe: ImageRecipe, _ references: StageReferences, names: any ContextDigests, isAnchor: Bool
+    ) throws -> [DigestRuleInput] {
+        var name = try UnstagedDigest(recipe, references, names: names, isAnchor: isAnchor)
         for stage in name.stages { try name.merge(into: stage) }
         var inputs = name.items[name.references.target]
         if !recipe.image.cacheVersion.isEmpty {
             inputs.append(DigestRuleInput("cacheVersion", words: [.text(recipe.image.cacheVersion)]))
         }
-        return DigestRule(platform: recipe.platformInDigests, keyword: "dockerfile", inputs: inputs)
+        return inputs
     }
 
     /// werf's table of ARGs before FROM: a name without a value is the empty text, that of a platform argument, too.
@@ -78,13 +89,15 @@ package struct UnstagedDigest {
     /// not share a name, so that one is added where it is used.
     private func bases(of stage: BuildStage) -> [Int] {
         let written = stages.filter { $0.index != stage.index && $0.name == stage.base }.map(\.index)
-        guard case .stage(let base) = references.bases[stage.index], !written.contains(base) else { return written }
+        guard !isAnchor, case .stage(let base) = references.bases[stage.index], !written.contains(base) else {
+            return written
+        }
         return written + [base]
     }
 
     /// Stages that the triggers of `base` take from; werf forgets them, too.
     private func triggeredSources(of base: Int, in stage: Int) throws(StagingError) -> [Int] {
-        guard references.bases[stage] == .stage(base) else { return [] }
+        guard !isAnchor, references.bases[stage] == .stage(base) else { return [] }
         return SourceUse.all(of: try DockerfileLowering.triggers(in: stages[base])).compactMap(index)
     }
 

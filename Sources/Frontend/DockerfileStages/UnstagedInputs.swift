@@ -11,12 +11,15 @@ struct UnstagedInputs {
     private let globals: [String: String]
     private let given: [String: String]
     private let expander: WerfExpander
+    /// The inputs are exactly werf 3's, without those that weft adds to werf 2's.
+    private let isAnchor: Bool
     private var arguments: [String: String] = [:]
     private var variables: [String: String] = [:]
     /// Both, as instructions see them.
     private var values: [String: String] = [:]
 
-    init(_ recipe: ImageRecipe, globals: [String: String], names: any ContextDigests) {
+    init(_ recipe: ImageRecipe, globals: [String: String], names: any ContextDigests, isAnchor: Bool) {
+        self.isAnchor = isAnchor
         self.recipe = recipe
         self.names = names
         self.globals = globals
@@ -89,7 +92,7 @@ struct UnstagedInputs {
         case .run(let run): inputs = [try text(located, values)] + (try boundFiles(run, located, values))
         default: inputs = [try text(located, values)]
         }
-        return inputs + documents(located)
+        return isAnchor ? inputs : inputs + documents(located)
     }
 
     /// The instruction as one word. What a shell is to expand need not be a word for werf, which fails then: such an
@@ -118,20 +121,33 @@ struct UnstagedInputs {
     ) throws -> [DigestRuleInput] {
         // As it was parsed it knows of each mount only the stage that it shows.
         guard run.mounts.contains(where: \.from.isEmpty),
-            case .run(let run)? = try? located.instruction.expanded(with: expander.werf, values).instruction
+            case .run(let run)? = try? located.instruction.expanded(
+                with: isAnchor ? Expander(unset: .keep) : expander.werf, values
+            ).instruction
         else { return [] }
-        let bound = run.mounts.filter { $0.kind == .bind && $0.from.isEmpty }
-        guard !bound.isEmpty else { return [] }
-        let paths = bound.map { $0.source.isEmpty ? "." : $0.source }
-        return [try checksum(paths, located)]
+        let paths = run.mounts.filter { $0.kind == .bind && $0.from.isEmpty }.map {
+            $0.source.isEmpty ? "." : $0.source
+        }
+        guard isAnchor else { return paths.isEmpty ? [] : [try checksum(paths, located)] }
+        // werf 3 hashes each mount by itself, and takes its source for a path, not for a glob.
+        return try paths.map { path in
+            let glob = path.map { #"\*?[]{}"#.contains($0) ? "\\\($0)" : "\($0)" }.joined()
+            return try checksum([hasUnsetVariable(path, values) ? "." : glob], located)
+        }
     }
 
     private func files(
         _ sources: [String], _ located: LocatedInstruction, _ values: [String: String]
     ) throws -> DigestRuleInput {
+        if isAnchor, sources.contains(where: { hasUnsetVariable($0, values) }) { return try checksum(["."], located) }
         var paths: [String] = []
         for source in sources { paths.append(try expander.expand(source, values, at: located.location)) }
         return try checksum(paths, located)
+    }
+
+    /// The base may set the variable, so werf 3 counts the whole context.
+    private func hasUnsetVariable(_ text: String, _ values: [String: String]) -> Bool {
+        (try? expander.werf.expand(text, values).missing.isEmpty) == false
     }
 
     private func checksum(_ paths: [String], _ located: LocatedInstruction) throws -> DigestRuleInput {

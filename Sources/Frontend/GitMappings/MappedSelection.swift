@@ -60,6 +60,20 @@ final class MappedSelection: Sendable {
         }
     }
 
+    /// It lists every file, so the result is kept under the id of the tree.
+    func anchorChecksum() throws -> String {
+        var hasher = InputHasher("anchor checksum 1")
+        let root = try commit.tree.node(at: scope)
+        hasher.add([root?.id.hex ?? "", String(root?.kind.rawValue ?? 0), mapping.add])
+        hasher.add(mapping.includePaths)
+        hasher.add(mapping.excludePaths)
+        let key = hasher.finish()
+        if let known = results?.text(for: key) { return known }
+        let checksum = try TreeChecksum.lsTree(commit.tree, scope: scope, matcher: matcher, entries: .namedFiles)
+        results?.set(checksum, for: key)
+        return checksum
+    }
+
     // MARK: stageDependencies
 
     func checksum(ofDependencies patterns: [String]) throws -> DependencyChecksum {

@@ -55,6 +55,10 @@ struct OpenedMapping: MappedFiles {
         try await placed(mapping.location.description) { try await threads.run { try selection.hasLFSFiles() } }
     }
 
+    func anchorChecksum() async throws -> String {
+        try await placed(mapping.location.description) { try await threads.run { try selection.anchorChecksum() } }
+    }
+
     func checksum(ofDependencies patterns: [String]) async throws -> DependencyChecksum {
         try await placed(mapping.location.description) {
             try await threads.run { try selection.checksum(ofDependencies: patterns) }

@@ -25,6 +25,7 @@ package struct Project: Sendable, Equatable {
     package internal(set) var keyOfWerf2: VersionKey?
     /// The differences that reading found; `versionDifference` adds those of Dockerfile images.
     var differences: [VersionDifference] = []
+    var defaultPlatformImages: Set<String> = []
     /// In `images`, by name; the first of equal names.
     private let places: [String: Int]
 
@@ -42,6 +43,9 @@ package struct Project: Sendable, Equatable {
     }
 
     package func image(named name: String) -> ProjectImage? { places[name].map { images[$0] } }
+
+    /// Whether the image has the host's platform only because nothing names another.
+    package func hasDefaultPlatform(_ image: ProjectImage) -> Bool { defaultPlatformImages.contains(image.name) }
 }
 
 /// One document of the rendered file, and the images that it defines.

@@ -134,6 +134,7 @@ package enum ProjectReader {
         project.isWerfVersionStated = stated != nil
         project.keyOfWerf2 = list.keys.ofTwo
         if stated == nil, version != .three { project.differences = try list.differences() }
+        project.defaultPlatformImages = list.defaultPlatformImages
         project.sections = list.sections
         project.allowsCustomTags = options.looseGiterminism || giterminism.allowsCustomTags
         return project

@@ -40,7 +40,7 @@ extension ImageExpansion {
         let reference: String
         switch image.base {
         case .scratch: return [stage.built(by: StapelWork(), on: nil)]
-        case .image(let name): reference = published(name, neededImages).facts.name
+        case .image(let name): reference = files(of: name, neededImages).facts.name
         case .external(let name): reference = name
         }
         let work = StapelWork(emptied: image.mounts.map(\.to))

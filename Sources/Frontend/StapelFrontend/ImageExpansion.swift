@@ -83,22 +83,21 @@ struct ImageExpansion: Sendable {
             stage.deferredMounts = mounts.map { settings.mount($0, of: image, for: platform) }
         }
         if draft.kind == .from, case .image(let name) = image.base {
-            stage.deferredBase = published(name, neededImages).facts.imageID
+            stage.deferredBase = files(of: name, neededImages).facts.imageID
         }
         return stage
     }
 
     private func from() async throws -> StageDraft {
-        switch image.base {
-        case .image(let name): .from(image, base: SourceImage(published(name, neededImages)))
-        case .external(let name) where image.fromLatest:
-            .from(
-                image,
-                latestID: try await placed(image.location.description) {
-                    try await world.id(named: name, for: platform)
-                }.description)
-        case .external, .scratch: .from(image)
-        }
+        guard case .image(let name) = image.base else { return .from(image, latestID: try await latestID()) }
+        return .from(image, base: SourceImage(files(of: name, neededImages)))
+    }
+
+    /// Empty unless an external base has `fromLatest`.
+    func latestID() async throws -> String {
+        guard image.fromLatest, case .external(let name) = image.base else { return "" }
+        return try await placed(image.location.description) { try await world.id(named: name, for: platform) }
+            .description
     }
 
     // MARK: Git
@@ -125,17 +124,32 @@ struct ImageExpansion: Sendable {
     /// Places in `request.dependencies`, by the image's name.
     var neededImages: [String: Int] { Dictionary(image.needs.enumerated().map { ($1, $0) }) { first, _ in first } }
 
-    /// An image that lacks `stage` gives its last one, as in werf.
-    func published(_ name: String, stage: UserStage? = nil, _ needs: [String: Int]) -> PublishedStage {
+    /// Returns the image as the build reports it, which is what a dependency names.
+    func published(_ name: String, _ needs: [String: Int]) -> PublishedStage {
+        request.dependencies[place(of: name, needs)]
+    }
+
+    /// Returns the stage to start on or to import from. An image that lacks `stage` gives its last one, as in werf. That is
+    /// never its anchor, which may get a new tag for the same files.
+    func files(of name: String, stage: UserStage? = nil, _ needs: [String: Int]) -> PublishedStage {
+        let last = published(name, needs)
+        guard request.dependencyStages.indices.contains(place(of: name, needs)) else { return last }
+        let stages = request.dependencyStages[place(of: name, needs)]
+        if let named = stage.flatMap({ stages[$0.rawValue] }) { return named }
+        guard stages[AnchorInputs.stageName] != nil else { return last }
+        return stages.values.first { $0.id.description == last.labels[StageLabel.parentName] } ?? last
+    }
+
+    private func place(of name: String, _ needs: [String: Int]) -> Int {
         guard let place = needs[name] else { preconditionFailure("\(name) is not among the image's needs") }
-        return stage.flatMap { request.dependencyStages[place][$0.rawValue] } ?? request.dependencies[place]
+        return place
     }
 
     func imports(at position: ImportPosition) -> [(item: StapelImport, source: SourceImage)] {
         let needs = neededImages
         return image.imports.filter { $0.position == position }.map { item in
             switch item.source {
-            case .image(let name): (item, SourceImage(published(name, stage: item.stage, needs)))
+            case .image(let name): (item, SourceImage(files(of: name, stage: item.stage, needs)))
             case .external(let reference): (item, SourceImage(external: reference))
             }
         }

@@ -30,16 +30,20 @@ package final class StapelSource: Frontend {
         self.world = world
     }
 
-    package func expand(_ request: ExpansionRequest) async throws -> Expansion {
+    private func expansion(for request: ExpansionRequest) async throws -> ImageExpansion {
         guard let image = images[request.image] else { preconditionFailure("image \(request.image) is not Stapel") }
-        let expansion = ImageExpansion(
+        return ImageExpansion(
             image: image, request: request, mappings: try await mappings(of: request.image, image),
             declared: inheritedMounts(of: image), settings: settings, world: world)
+    }
+
+    package func expand(_ request: ExpansionRequest) async throws -> Expansion {
+        let expansion = try await expansion(for: request)
         do {
             return try await expand(expansion)
         } catch let unusable as UnusableStage {
             if request.isCacheHit, let stage = request.deferred {
-                let kinds = image.stageKinds.drop { $0.rawValue != stage.title.name }
+                let kinds = expansion.image.stageKinds.drop { $0.rawValue != stage.title.name }
                 return answer([stage.built(by: StapelWork(), on: stage.parent)], kinds, request)
             }
             var earlier = ExpansionRequest(
@@ -93,6 +97,16 @@ package final class StapelSource: Frontend {
         return Expansion(
             stages: stages, next: kinds.count > 1 || isReviewed || request.isCacheHit ? .after(last) : .done(last: last)
         )
+    }
+
+    package func addInputs(of request: ExpansionRequest, to anchor: inout AnchorInputs) async throws {
+        let expansion = try await expansion(for: request)
+        var checksums: [String] = []
+        for mapping in expansion.mappings { checksums.append(try await mapping.files.anchorChecksum()) }
+        let needs = expansion.neededImages
+        anchor.add(expansion.image, latestID: try await expansion.latestID(), checksums: checksums) { name, type in
+            type.value(of: expansion.published(name, needs).facts, repo: settings.repo)
+        }
     }
 
     /// werf's stages have no record. They are reused as werf reuses them.

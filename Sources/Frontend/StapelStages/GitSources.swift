@@ -29,6 +29,8 @@ package protocol MappedFiles: Sendable {
 
     /// Whether git-lfs replaces one of its files.
     func hasLFSFiles() async throws -> Bool
+    /// werf 3's checksum of all its files.
+    func anchorChecksum() async throws -> String
     func checksum(ofDependencies patterns: [String]) async throws -> DependencyChecksum
     /// The paths, from the repository's root, that these `stageDependencies` match and that differ from `earlier`.
     func changedPaths(matching patterns: [String], since earlier: MappingCommit) async throws -> [String]

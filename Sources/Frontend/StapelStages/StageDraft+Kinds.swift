@@ -63,11 +63,10 @@ extension StageDraft {
         _ kind: StageKind, _ stage: UserStage, of image: StapelImage, dependencies: [DependencyChecksum?]
     ) -> StageDraft {
         let commands = image.commands(of: stage)
-        let versions = image.cacheVersions(of: stage)
         let builder = image.builder == .shell ? "shell" : "ansible"
         var draft = StageDraft(
             kind, text: "\(builder).\(stage.rawValue)", at: image.scripts[stage]?.location ?? image.location)
-        let words = commands + (versions.isEmpty ? [] : [JoinedHash.sha256(versions)])
+        let words = image.builderWords(of: stage)
         draft.hash(
             stage == .beforeInstall
                 ? words : [JoinedHash.sha256(words), JoinedHash.sha256(dependencies.map { $0?.werf ?? "" })])
@@ -111,10 +110,7 @@ extension StageDraft {
             }
         }
         for (item, source) in dependencies {
-            words += ["Dependency", source.reference]
-            words += item.imports.flatMap {
-                ["DependencyImport", JoinedHash.sha256(["Type", $0.type.rawValue, "TargetEnv", $0.targetEnv])]
-            }
+            words += item.words(naming: source.reference)
             draft.note(
                 "dependency", [source.reference] + item.imports.map { "\($0.targetEnv)=\($0.type.rawValue)" },
                 shown: "dependency " + item.image)
@@ -193,6 +189,23 @@ extension StageDraft {
         let names = names.filter { seen.insert($0).inserted }
         let more = names.count > 3 ? " and \(names.count - 3) more" : ""
         return "\(directive): " + names.prefix(3).joined(separator: ", ") + more
+    }
+}
+
+extension StapelDependency {
+    func words(naming reference: String) -> [String] {
+        ["Dependency", reference]
+            + imports.flatMap {
+                ["DependencyImport", JoinedHash.sha256(["Type", $0.type.rawValue, "TargetEnv", $0.targetEnv])]
+            }
+    }
+}
+
+extension StapelImage {
+    /// werf's checksum of a user stage's builder is the hash of these words.
+    func builderWords(of stage: UserStage) -> [String] {
+        let versions = cacheVersions(of: stage)
+        return commands(of: stage) + (versions.isEmpty ? [] : [JoinedHash.sha256(versions)])
     }
 }
 

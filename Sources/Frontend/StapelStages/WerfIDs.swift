@@ -4,8 +4,11 @@ package import Projects
 package import Stages
 
 extension GitMapping {
-    /// werf's paramshash. Globs are joined without a separator, as in werf.
-    package var parametersHash: String {
+    /// werf 2's paramshash.
+    package var parametersHash: String { JoinedHash.sha256(parameters) }
+
+    /// Globs are joined without a separator, as in werf.
+    var parameters: [String] {
         let revision: [String] =
             switch remote?.revision {
             case .branch(let name): [name, "", ""]
@@ -16,7 +19,7 @@ extension GitMapping {
         let name = remote?.name ?? "own"
         let add = String(decoding: files.add.utf8.dropFirst(), as: UTF8.self)
         let parts = ["\(name)_\(name)", files.to, add, files.includePaths.joined(), files.excludePaths.joined()]
-        return JoinedHash.sha256(parts + [files.owner, files.group] + revision)
+        return parts + [files.owner, files.group] + revision
     }
 }
 

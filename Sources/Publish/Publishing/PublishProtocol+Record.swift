@@ -49,8 +49,13 @@ extension PublishProtocol {
         _ order: PublishRequest, _ manifest: EncodedDocument, _ image: Publication.Image, _ list: PublicationList,
         _ listing: TagListing
     ) async throws -> PublishedStage? {
-        let timestamp = Self.timestamp(
+        var timestamp = Self.timestamp(
             of: order, now: now(), after: [listing.greatestTimestamp(of: order.digest), list.greatestTimestamp])
+        if order.selection.anchoredImage != nil {
+            let given =
+                [listing.leastTimestamp(of: order.digest)].compactMap(\.self) + list.publications.map(\.id.timestamp)
+            timestamp = given.min().map { Timestamps.before($0, now: now()) } ?? timestamp
+        }
         let id = try Self.stageID(order, timestamp)
         let commit = order.labels[StageLabel.commitName] ?? ""
         let publication = Publication(

@@ -11,6 +11,7 @@ extension RegistryRepo {
     func warnOfVariants(
         of id: StageID, _ selection: Selection, _ isAncestor: @escaping AncestryCheck, title: StageTitle?
     ) async {
+        guard selection.isReusedByWerf else { return }
         let listed =
             await registry.lastListed()?.candidates(of: id.digest, notBefore: selection.parent?.timestamp ?? 0) ?? []
         // A copied stage keeps its timestamp, and may become the first itself. One that is broken is no variant.

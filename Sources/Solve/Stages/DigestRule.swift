@@ -54,6 +54,8 @@ package struct DigestRule: Hashable, Sendable {
     package var commitLabels: [String]?
     /// The stage's name in its content digest, where that is not `keyword`.
     package var contentKeyword: String?
+    /// The digest is `SHA3(inputs)`, as werf 3 computes it for the last stage of an image.
+    package var isAnchor = false
 
     package init(
         platform: String?, keyword: String, inputs: [DigestRuleInput], previous: StageIndex? = nil,

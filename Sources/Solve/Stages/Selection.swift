@@ -56,6 +56,14 @@ package struct Selection: Hashable, Sendable {
     package var isRevised = false
     /// The commit of a stage without a record does not tell whether it has these inputs, so no such stage is chosen.
     package var needsRecord = false
+    /// Set for the anchor of this image. werf 3 takes the oldest tag of an anchor's digest, so a new anchor gets an earlier
+    /// timestamp than the others, whatever its parent's is (Publishing.md#anchors).
+    package var anchoredImage: String?
+    /// werf may reuse the stage by its digest, and takes the oldest variant then. It finds an anchored image by its anchor alone.
+    package var isReusedByWerf = true
+
+    /// The label of an anchor that has `anchoredImage`.
+    package static let anchorLabel = "werf-anchor-image"
 
     package init(
         inputs: BlobDigest? = nil, base: BlobDigest? = nil, commits: [String: MappingCommit] = [:],
@@ -83,7 +91,7 @@ package struct Selection: Hashable, Sendable {
     package func choose(
         among candidates: [Candidate], isAncestor: (AncestryQuestion) -> Bool?, isCurrent: (String) -> Bool?
     ) -> Choice {
-        let earliest = max(parent?.timestamp ?? 0, supersedes.map { $0 + 1 } ?? 0)
+        let earliest = anchoredImage == nil ? max(parent?.timestamp ?? 0, supersedes.map { $0 + 1 } ?? 0) : 0
         var eligible = candidates.filter { candidate in
             if case .unusable = candidate.state { false } else { candidate.id.timestamp >= earliest }
         }
@@ -102,6 +110,7 @@ package struct Selection: Hashable, Sendable {
             var best: (id: StageID, supersedes: Int64)?
             for candidate in group {
                 guard case .read(let labels) = candidate.state, !hasOtherParent(labels),
+                    !isDisplaced(candidate.id, by: eligible),
                     let questions = openQuestions(about: labels, isAncestor)
                 else { continue }
                 guard questions.isEmpty else {
@@ -168,6 +177,17 @@ package struct Selection: Hashable, Sendable {
     private static func distinct(_ questions: [AncestryQuestion]) -> [AncestryQuestion] {
         var seen: Set<AncestryQuestion> = []
         return questions.filter { seen.insert($0).inserted }
+    }
+
+    /// Whether werf would take another anchor of the own repo. Those of other images don't count: two images with one
+    /// anchor digest would displace each other in every build.
+    private func isDisplaced(_ id: StageID, by candidates: [Candidate]) -> Bool {
+        guard let anchoredImage else { return false }
+        return candidates.contains { other in
+            guard other.repo == 0, other.id < id, case .read(let labels) = other.state else { return false }
+            guard let record = InputRecord(labels: labels, of: id.digest) else { return true }
+            return record.inputs != inputs && labels[Self.anchorLabel] == anchoredImage
+        }
     }
 
     /// werf builds on the oldest variant of a parent, which need not be the chosen one. A label that names another

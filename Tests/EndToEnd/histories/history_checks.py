@@ -28,6 +28,16 @@ def images_equal_clean_builds(play, job):
 
 
 @check
+def werf_3_finds_what_was_built(play, job):
+    """werf takes the oldest tag of an anchor's digest. Jobs that overlap may displace each other's anchors."""
+    for name, tag in job.anchors.items() if job.is_alone else []:
+        play.counts['anchors'] += 1
+        oldest = min(other for other in play.hosts.registry.tags('stages') if re.fullmatch(tag[:56] + r'-\d{13}', other))
+        if oldest != tag:
+            return [f'image {name} is {tag}, and werf 3 takes {oldest}']
+
+
+@check
 def refreshes_are_not_undone(play, job):
     for name, image in job.images.items():
         if began := play.promises.latest_refresh(job, name):

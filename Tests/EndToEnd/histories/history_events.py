@@ -16,7 +16,7 @@ from support.docker_world import SETTLE_SECONDS, rewrite
 from support.remote_cache_world import LocalCache, damage_at_random
 from world import RUN_SECONDS_MAX
 
-from histories.history_recipes import IDLE_SCRIPTS, IMAGES, SCRIPTS, SERVICES, STEPS, STORED_PATHS
+from histories.history_recipes import IDLE_SCRIPTS, IMAGES, SCRIPTS, SERVICES, STEPS, STORED_PATHS, WERF_VERSIONS
 from histories.history_sources import DIRECTORY, START_TIME, Checkout, File, filled
 from histories.history_world import FIRST_NODE, LAPTOP, NODES
 
@@ -168,6 +168,11 @@ def set_script(play, image, script):
 def set_version(play, image, version):
     """Only the last step runs again, on the stored layers of the others."""
     play.sources.recipes[image]['version'] = version
+
+
+@event('project', 3, version=WERF_VERSIONS)
+def set_werf_version(play, version):
+    play.sources.recipes['lib']['werf'] = version
 
 
 @event('project', 9, back=[2, 2, 3, 5])

@@ -7,7 +7,7 @@ import random
 
 from histories.history_events import EVENTS
 from histories.history_jobs import SERVED_WAYS, WAYS, server_of
-from histories.history_recipes import BULK_IMAGES, DOCKERFILE_IMAGES, SERVICES, STAPEL_IMAGE, STEPS
+from histories.history_recipes import BULK_IMAGES, DOCKERFILE_IMAGES, SERVICES, STAPEL_IMAGE, STEPS, WERF_VERSIONS
 from histories.history_tenants import LOGINS
 from histories.history_world import COLLEAGUES, NODES
 
@@ -158,7 +158,9 @@ def generate(seed):
     generator = Generator(seed)
     places = [(way, on_mesh) for way in WAYS for on_mesh in (False, True)]
     generator.random.shuffle(places)
-    return {'recipes': generator.recipes(), 'settings': generator.settings,
+    recipes = generator.recipes()
+    recipes['lib']['werf'] = WERF_VERSIONS[seed % len(WERF_VERSIONS)]
+    return {'recipes': recipes, 'settings': generator.settings,
             'events': [generator.event('touch_all'), *(event for place in places for event in generator.series(*place))]}
 
 

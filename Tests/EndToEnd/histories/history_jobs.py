@@ -44,6 +44,8 @@ class Job:
 
     def __init__(self, play, options, sources, checkout):
         self.play, self.hosts, self.options, self.sources, self.checkout = play, play.hosts, options, sources, checkout
+        # Image → its tag, if that is an anchor of werf 3; and whether no other job overlaps this one.
+        self.anchors, self.is_alone = {}, True
         self.directory = self.hosts.unique('job')
         os.makedirs(self.directory)
         self.store = self.hosts.store(options['host']) if 'host' in options else f'{self.directory}/store'
@@ -143,6 +145,8 @@ def werf(job):
     def read():
         if 'push' in job.options:
             records = json.loads(report.read_bytes())['Images']
+            if job.sources.recipes['lib'].get('werf') == 3:
+                job.anchors = {name: records[name]['DockerTag'] for name in names}
             images = {name: hosts.images.from_registry(hosts.registry, 'stages', records[name]['DockerTag']) for name in names}
         else:
             images = hosts.images.from_layout(layout)

@@ -61,6 +61,7 @@ class Play:
         offsets = {node: len(node.log) for node in nodes}
         began = uptime()
         for job in jobs:
+            job.is_alone = len(jobs) == 1
             job.start()
         if during:
             wait_until(lambda: any(node.titles(after=offsets[node]) for node in nodes)

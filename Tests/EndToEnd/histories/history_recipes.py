@@ -86,6 +86,7 @@ STEPS = {
     'archive': 'ADD bundle.tar /opt/bundle/\nRUN cd /opt/bundle && busybox chmod 750 capable dir && echo more >> noted',
     'user': 'USER 7:8\nRUN mkdir /tmp/own && echo 1 > /tmp/own/file && busybox chmod 2750 /tmp/own/file\nUSER 0',
 }
+WERF_VERSIONS = [3, None, 2]
 # All services share this stage, and copy the time at which its first step ran. That stands for a package update.
 STAMP = '/stamp'
 STAMPED = f'RUN cat /proc/uptime > {STAMP}\nRUN touch /above'
@@ -145,20 +146,23 @@ def linked_arguments(recipe):
 
 
 def generated_files(recipes, base):
-    """Path → bytes. A Stapel command reads only what its `stageDependencies` name."""
+    """Path → bytes. A Stapel command reads only what its `stageDependencies` name. The recipe of `lib`, on which all images
+    depend, has the project's version of werf: without werf 2, `setup` names nothing and reads all mapped files."""
     def described(name, recipe):
         parent = IMAGES[name].parent
         imports = [{'image': parent, 'imports': [{'type': 'ImageName', 'targetBuildArg': 'PARENT'}]}] if parent else []
         return image(name, context=IMAGES[name].context, staged=recipe['staged'], args=linked_arguments(recipe),
                      dependencies=imports)
 
+    version = recipes['lib'].get('werf', 2)
+    declared, read = ({'setup': ['config']}, '/srv/config') if version == 2 else ({}, '/srv/config /srv/src/a0 /srv/src/a')
     site = stapel(STAPEL_IMAGE, base, **{
-        'git': [{'add': '/site', 'to': '/srv', 'stageDependencies': {'install': ['deps.txt'], 'setup': ['config']}}],
+        'git': [{'add': '/site', 'to': '/srv', 'stageDependencies': {'install': ['deps.txt'], **declared}}],
         'mount': [{'from': 'build_dir', 'to': '/cache'}, {'from': 'tmp_dir', 'to': '/scratch'}],
         'import': [{'image': 'lib', 'add': '/opt/lib', 'to': '/opt/imported', 'before': 'setup'}],
         'shell': {'install': [DOWNLOAD.format('/srv/deps.txt'), 'cat /srv/deps.txt >> /scratch/deps'],
-                  'setup': ['cat /srv/config >> /scratch/deps', 'list /opt /out /srv/config /scratch/deps > /seen']}})
-    return {'werf.yaml': werf(*(described(name, recipe) for name, recipe in recipes.items()), site).encode(),
+                  'setup': ['cat /srv/config >> /scratch/deps', f'list /opt /out {read} /scratch/deps > /seen']}})
+    return {'werf.yaml': werf(*(described(name, recipe) for name, recipe in recipes.items()), site, version=version).encode(),
             'werf-giterminism.yaml': allowing(stapel={'mount': {'allowBuildDir': True}}).encode(),
             **{f'{IMAGES[name].context}/bundle.tar': bundle() for name in SERVICES}}
 

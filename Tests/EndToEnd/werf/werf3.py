@@ -87,7 +87,7 @@ def test_includes_bring_a_dockerfile_and_a_containerignore_outside_the_context(w
     shared = repository(world, 'shared', {'Dockerfile': COPY_ALL, 'Dockerfile.containerignore': 'b'})
     project = including(world, {'werf.yaml': werf(*both('../ci/Dockerfile')), 'app/a': 'a', 'app/b': 'b'},
                         {'git': shared.folder, 'branch': 'main', 'to': '/ci'})
-    world.fails(project, 'build', says=['ci/Dockerfile.containerignore: werf 3 reads this file', '--werf-version 3 or 2'])
+    assert repo.copied(repo.build(project)) == {'a'}
     run = repo.build(project, TWO)
     assert repo.copied(run) == {'a', 'b'} and 'ci/Dockerfile.containerignore is not read' in run.errors, run
     assert repo.copied(repo.build(project, THREE)) == {'a'}
@@ -103,10 +103,10 @@ def test_the_first_ignore_file_of_the_version_applies(world):
         assert [set('abcd') - repo.copied(run) for run in (two, three)] == [set(by_two), set(by_three)], name
         assert 'containerignore' not in three.all, three
         if by_two == by_three:
-            assert 'containerignore' not in two.all and tag(two) == tag(three), two
+            assert 'containerignore' not in two.all and rebuilt(three) == ['anchor'], (two, three)
         else:
             # One warning for both images, which the end of the log repeats.
-            assert two.errors.count(f'app/{name} is not read') == 2 and '--werf-version 3' in two.errors, two
+            assert two.errors.count(f'app/{name} is not read') == 2 and '# werf-version: 3' in two.errors, two
         project.git('rm', '-q', f'app/{name}')
         project.commit()
     project.write({'app/.containerignore': '.*'})
@@ -118,11 +118,18 @@ def test_equal_digests_do_not_share_a_stage_between_the_versions(world):
     shop = Shop(world, 'COPY Dockerfile* /', {'app/.containerignore': 'Dockerfile', 'app/Dockerfile.txt': ''})
     two = shop.build(TWO)
     shop.strip_records()
-    three = shop.build(THREE)
-    assert_variant(three, two)
-    assert ['Dockerfile' in images.files(shop.registry, 'shop', row['DockerTag']) for row in (two, three)] == [True, False]
+    undecided = shop.build()
+    assert_variant(undecided, two)
+    assert ['Dockerfile' in images.files(shop.registry, 'shop', row['DockerTag']) for row in (two, undecided)] == [True, False]
     assert_reused(shop.build(TWO), two)
-    assert_reused(shop.build(THREE), three)
+    assert_reused(shop.build(), undecided)
+
+
+def test_only_werf_3_copies_an_ignored_dockerfile(world):
+    repo = Repo(world)
+    project = world.project({'werf.yaml': werf(*both('Dockerfile')), 'app/Dockerfile': COPY_ALL, 'app/a': '',
+                             'app/.dockerignore': 'Dockerfile\n.dockerignore'})
+    assert [repo.copied(repo.build(project, *flags)) for flags in ([TWO], [THREE], [])] == [{'a'}, {'a', 'Dockerfile'}, {'a'}]
 
 
 def test_the_commit_of_a_stage_without_a_record_is_read_by_the_rules_of_werf_2(world):
@@ -130,13 +137,13 @@ def test_the_commit_of_a_stage_without_a_record_is_read_by_the_rules_of_werf_2(w
     two = shop.build(TWO)
     shop.strip_records()
     shop.commit({'app/.dockerignore': 'Dockerfile'})
-    assert_variant(shop.build(THREE), two)
+    assert_variant(shop.build(), two)
 
 
 def test_stages_depend_on_all_mapped_files_by_default(world):
     registry, base, _ = started(world)
     repo = Repo(world, registry)
-    git = [{'add': '/src', 'to': '/src', 'excludePaths': 'notes', 'stageDependencies': {'install': 'lock', 'setup': []}},
+    git = [{'add': '/src', 'to': '/src', 'excludePaths': 'notes', 'stageDependencies': {'install': 'lock'}},
            {'add': '/single', 'to': '/single'}]
     shell = {'beforeInstall': 'true', 'install': 'true', 'setup': 'cat /src/.hidden /single > /made'}
     project = world.project({'werf.yaml': werf(stapel('app', base, git=git, shell=shell)),
@@ -147,7 +154,8 @@ def test_stages_depend_on_all_mapped_files_by_default(world):
         project.write({path: '2'})
         project.commit()
         run = repo.build(project, env={'WEFT_WERF_VERSION': '3'})
-        assert (rebuilt(run), repo.files(run)['made']) == (stages, sha(made)) and 'stageDependencies' not in run.errors, run
+        assert [name for name in rebuilt(run) if name != 'anchor'] == stages and repo.files(run)['made'] == sha(made), run
+        assert 'stageDependencies' not in run.errors, run
     world.fails(project, 'build', env={'WERF_WERF_VERSION': '3'}, says='WEFT_WERF_VERSION')
     run = repo.build(project, TWO)
     assert (rebuilt(run), repo.files(run)['made']) == (['gitLatestPatch'], sha('11')), run
@@ -163,11 +171,12 @@ def test_imports_with_one_target_are_merged_in_their_order(world):
     assert not rebuilt(repo.build(project, THREE))
 
 
-def test_nested_imports_are_merged_only_by_the_rules_of_werf_3(world):
+def test_nested_imports_are_merged_except_by_the_rules_of_werf_2(world):
     repo = Repo(world)
     project = world.project({'werf.yaml': werf(importing(repo.source(), ('/b/sub', '/all/sub'), ('/a', '/all')))})
     assert repo.files(repo.build(project, THREE)) == merged('a')
-    assert repo.files(repo.build(project)) == {'all/sub/b': sha(''), 'all/sub/same': sha('b')}
+    assert repo.files(repo.build(project)) == merged('a')
+    assert repo.files(repo.build(project, TWO)) == {'all/sub/b': sha(''), 'all/sub/same': sha('b')}
 
 
 def test_a_node_builds_by_the_rules_of_its_client(world):

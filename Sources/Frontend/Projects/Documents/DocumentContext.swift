@@ -9,12 +9,15 @@ struct DocumentContext {
     /// `--platform`; not empty: forced for all images.
     let forcedPlatforms: [Platform]
 
-    /// Of an image section: forced, or the image's own, or the project's, or the host's.
     func platforms(of fields: FieldReader) throws(ConfigError) -> [Platform] {
+        let named = try namedPlatforms(of: fields)
+        return named.isEmpty ? [options.hostPlatform] : named
+    }
+
+    /// Returns the forced platforms, or else the image section's own, or else the project's.
+    func namedPlatforms(of fields: FieldReader) throws(ConfigError) -> [Platform] {
         let written = try fields.platforms(host: options.hostPlatform)
-        if !forcedPlatforms.isEmpty { return forcedPlatforms }
-        if !written.isEmpty { return written }
-        return meta.platforms.isEmpty ? [options.hostPlatform] : meta.platforms
+        return [forcedPlatforms, written].first { !$0.isEmpty } ?? meta.platforms
     }
 
     /// The project's spec applies to final images only.

@@ -6,6 +6,7 @@ struct ImageList {
     private(set) var sections: [ImageSection] = []
     /// Of each Stapel image, with its index in `images`.
     private var bases: [(index: Int, reference: BaseReference)] = []
+    private(set) var defaultPlatformImages: Set<String> = []
     private(set) var keys = VersionKeys()
 
     init(context: DocumentContext, meta: FieldReader) throws(ConfigError) {
@@ -24,6 +25,9 @@ struct ImageList {
             }
         }
         try keys.add(section: fields)
+        if try context.namedPlatforms(of: fields).isEmpty {
+            defaultPlatformImages.formUnion(images[start...].map(\.name))
+        }
         sections.append(ImageSection(names: images[start...].map(\.name), text: text))
         let limits = context.options.limits
         guard images.count <= limits.images else {

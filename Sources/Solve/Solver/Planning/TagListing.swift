@@ -58,6 +58,9 @@ package struct TagListing: Sendable {
         return [given, rejected[digest]?.max()].compactMap { $0 }.max()
     }
 
+    /// The least timestamp of a tag of `digest`, rejected or not.
+    package func leastTimestamp(of digest: StageDigest) -> Int64? { published[digest]?.first }
+
     /// Whether the tag is there, rejected or not.
     package func contains(_ id: StageID) -> Bool { published[id.digest]?.contains(id.timestamp) ?? false }
 

@@ -15,4 +15,8 @@ package enum Timestamps {
     package static func next(now: Int64, greatestGiven: Int64?, parent: Int64?) -> Int64 {
         max(now, min(greatestGiven ?? -1, greatest) + 1, parent ?? 0)
     }
+
+    /// Returns a timestamp up to 17 minutes before `least`. The distance depends on `now`, so that a tag which a cleanup has
+    /// deleted does not come back with another image.
+    package static func before(_ least: Int64, now: Int64) -> Int64 { max(0, least - 1 - now % 1_000_000) }
 }

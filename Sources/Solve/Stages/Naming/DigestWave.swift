@@ -18,6 +18,11 @@ struct DigestWave {
             inputs.endText()
         }
         for (rule, inputs) in zip(rules, inputs.blobDigests()) {
+            guard !rule.isAnchor else {
+                for word in rule.inputs.lazy.flatMap(\.words) { texts.add(namer.text(word)) }
+                texts.endText()
+                continue
+            }
             if let platform = rule.platform { texts.add(platform) }
             texts.add(DigestFormat.version)
             texts.add(rule.keyword)

@@ -191,12 +191,14 @@ import Testing
             ])
     }
 
-    @Test func `the first version leaves the cache version out and refuses a stage of FROM alone`() throws {
+    @Test func `the first version leaves the cache version out and has a FROM stage only where nothing else is`() throws
+    {
         let image = try lower(recipe("FROM alpine\nUSER a\n", staged: true, cacheVersion: "v2"))
         #expect(NamedStages(image).published(image) == [stagedDigest("USER", ["User", "a"], on: "alpine")])
-        #expect(refusal("FROM alpine\nARG A\n", staged: true).hasPrefix("Dockerfile:1:1: "))
-        let text = "FROM alpine AS a\nFROM scratch\nCOPY --from=a /x /y\n"
-        #expect(refusal(text, staged: true).contains("WERF_STAGED_DOCKERFILE_VERSION=v2"))
+        let bare = try lower(recipe("FROM alpine\nARG A\n", staged: true))
+        let second = try lower(recipe("FROM alpine\n", staged: true, fromStage: true))
+        #expect(NamedStages(bare).published(bare).count == 1)
+        #expect(NamedStages(bare).published(bare) == NamedStages(second).published(second))
     }
 
     @Test func `what werf leaves out is told apart`() throws {
