@@ -7,6 +7,8 @@
 #     ├──── docs
 #     ├──── timetable-builder ── timetable (Stapel images)
 #     └──── release (names the tags of what is deployed)
+#
+# werf-version: 3
 {{- $release := env "RELEASE" "0.0.0-dev" }}
 configVersion: 1
 project: harbour
