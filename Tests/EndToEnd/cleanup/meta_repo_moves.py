@@ -3,6 +3,7 @@ from images import HandMade, tar
 from support.credential_helpers import execute
 from support.registry_proxy import error, start_proxy
 from support.repo_cleanup_world import Shop, alias, built_tag, check_whole
+from tiers import slow
 
 MARKER = 'werf-meta-repo-marker-shop'
 
@@ -21,6 +22,7 @@ def migrate(shop, *flags, **options):
     return execute(shop.world, shop.world.program, 'meta-repo', 'migrate', *flags, cwd=shop.project.folder, **options)
 
 
+@slow
 def test_migrate_and_detach(world):
     shop = Shop(world)
     registry, meta = shop.registry, f'{shop.registry.host}/meta'

@@ -45,7 +45,7 @@ def packed(files):
 
 @slow
 def test_between_registries(world):
-    shop, other = Shop(world, FILES), world.registry()
+    shop, other = Shop(world, {**FILES, 'werf.yaml': '# werf-version: 3\n' + FILES['werf.yaml']}), world.registry()
     old = built_tag(shop.build())
     shop.commit()
     report = world.path('report.json')
