@@ -57,7 +57,7 @@ package struct EnvironmentFlag: Sendable {
     }
 
     /// By bytes, as each start names a hundred flags, all of them ASCII.
-    private static func variable(of flag: String) -> String {
+    static func variable(of flag: String) -> String {
         let name = flag.dropFirst(2).uppercased().utf8.map { $0 == UInt8(ascii: "-") ? UInt8(ascii: "_") : $0 }
         return "WERF_" + String(decoding: name, as: UTF8.self)
     }

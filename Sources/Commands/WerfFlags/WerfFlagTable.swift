@@ -3,7 +3,7 @@ import BuildDriver
 
 enum WerfFlagTable {
     /// At most one row for a flag and a command.
-    static let rows: [WerfFlag] = [project, repo, log, building, cleaning, host, others].flatMap { $0.joined() }
+    static let rows: [WerfFlag] = [project, repo, log, building, cleaning, host, moving, others].flatMap { $0.joined() }
 
     /// Whether a job sets the flag's variable for another of weft's commands, or `ci-env` does: it gets no warning.
     static func isJobWide(_ flag: WerfFlag) -> Bool {
@@ -23,11 +23,11 @@ enum WerfFlagTable {
         works(.withProject - .includes, ["--config-render-path", WerfFlag("--debug-templates", .isSet)]),
         works(.withProject - .named("includes update"), [WerfFlag("--allow-includes-update", .isSet)]),
         works(.withProject - .config, [platform]),
-        works([.withRepo - .deleting, .includes], [WerfFlag("--ssh-key", .list)]),
+        works([.withRepo - .deleting, .includes, .migrate], [WerfFlag("--ssh-key", .list)]),
         works([.building, .stageImage], [WerfFlag("--virtual-merge", .isSet)]),
         works(.building, [WerfFlag("--skip-image-spec-stage", .isSet)]),
         ignored([], [WerfFlag("--ssh-key", .list), WerfFlag("--skip-image-spec-stage", .isSet)], isGlobal: true),
-        works([.build, .cleanup], [WerfFlag("--project-name", or: "-N")]),
+        works([.build, .cleanup, .stagesCopy], [WerfFlag("--project-name", or: "-N")]),
         works(.named("includes ls-files"), [WerfFlag("--filter", variables: ["WERF_INCLUDES_LIST_FILTER"])]),
     ]
 
@@ -49,16 +49,16 @@ enum WerfFlagTable {
         works(.withRepo, ["--repo", WerfFlag("--secondary-repo", .list), WerfFlag("--cache-repo", .list)]),
         works(.building, [WerfFlag("--final-repo", .numbered)]),
         works(.deleting, ["--final-repo"]),
-        ignored([.managedImages, .stageImage], ["--final-repo"], isGlobal: true),
+        ignored([.managedImages, .stageImage, .stagesCopy], ["--final-repo"], isGlobal: true),
         works(.withRepo, ["--meta-repo"]),
         ignored([], ["--meta-repo"], isGlobal: true),
-        works([.withRepo, .ciEnv, .cr], [dockerConfig]),
-        works([.withRepo, .login], [insecure]),
+        works([.withRepo, .ciEnv, .cr, .migrate], [dockerConfig]),
+        works([.withRepo, .login, .migrate], [insecure]),
         works(.withRepo, registry + kubeconfig + [WerfFlag("--synchronization", or: "-S")]),
         works(.withRepo - .cleanup, ["--kube-context"]),
         ignored(.synchronization, kubeconfig + ["--kube-context"]),
-        works([.deleting, .managedImages], vendors),
-        ignored([.building, .stageImage], vendors, "only commands that delete need it", isGlobal: true),
+        works([.deleting, .managedImages, .detach], vendors),
+        ignored([.building, .stageImage, .stagesCopy], vendors, "only commands that delete need it", isGlobal: true),
         ignored(
             .withRepo, ofBothRepos("harbor-username", "harbor-password", "quay-token"),
             "weft uses the login of the docker config", isGlobal: true),
@@ -72,29 +72,32 @@ enum WerfFlagTable {
         works(.all, ["--log-color-mode", "--log-terminal-width"]),
         works(.all, [WerfFlag("--log-pretty", .isNotCleared), WerfFlag("--log-time", .isSet)]),
         ignored(.all, ["--log-time-format"], isGlobal: true),
-        ignored([.withRepo, .includes], [WerfFlag("--log-project-dir", .isSet)], isGlobal: true),
+        ignored([.withRepo, .includes, .migrate], [WerfFlag("--log-project-dir", .isSet)], isGlobal: true),
     ]
 
     private static let building: [[WerfFlag]] = [
         works(
-            [.building - .run, .deleting], [WerfFlag("--parallel", .isNotCleared, or: "-p"), "--parallel-tasks-limit"]),
+            [.building - .run, .deleting, .stagesCopy],
+            [WerfFlag("--parallel", .isNotCleared, or: "-p"), "--parallel-tasks-limit"]),
         works(.building, [WerfFlag("--backend-network", values: BackendNetwork.allCases.map(\.rawValue))]),
         refused([], ["--backend-network"], "it is for commands that build", isGlobal: true),
-        works(.building, ["--build-report-path", "--compression-level"]),
+        works([.building, .stagesCopy], ["--build-report-path", "--compression-level"]),
         works(
-            .building, [WerfFlag("--compression", or: "--compression-format", variables: ["WERF_COMPRESSION_FORMAT"])]),
+            [.building, .stagesCopy],
+            [WerfFlag("--compression", or: "--compression-format", variables: ["WERF_COMPRESSION_FORMAT"])]),
         ignored(.stageImage, ["--compression-format", "--compression-level"]),
-        works([.build, .helm], [WerfFlag("--build-report-operations", .isNotCleared)]),
-        works([.build, .helm], [WerfFlag("--save-build-report", .isSet)]),
+        works([.build, .helm, .stagesCopy], [WerfFlag("--build-report-operations", .isNotCleared)]),
+        works([.build, .helm, .stagesCopy], [WerfFlag("--save-build-report", .isSet)]),
         works(
             .building, [WerfFlag("--check-built-images", .isSet), WerfFlag("--require-built-images", .isSet, or: "-Z")]),
-        works(.building - .run, [WerfFlag("--final-images-only", .isEither)]),
+        works([.building - .run, .stagesCopy], [WerfFlag("--final-images-only", .isEither)]),
         works(.named("config graph"), [WerfFlag("--final-images-only", .isSet)]),
         works(.configList, [WerfFlag("--final-images-only", .isEither, or: "--images-only", variables: [])]),
         works(.build, [WerfFlag("--add-custom-tag", .list)]),
         refused([], [WerfFlag("--add-custom-tag", .list)], "it is for `weft build`", isGlobal: true),
-        works(.building - .build, [WerfFlag("--use-build-report", .isSet)]),
-        refused([], [WerfFlag("--use-build-report", .isSet)], "it is for run, export and helm", isGlobal: true),
+        works([.building - .build, .stagesCopy], [WerfFlag("--use-build-report", .isSet)]),
+        refused(
+            [], [WerfFlag("--use-build-report", .isSet)], "it is for run, export, helm and stages copy", isGlobal: true),
         works(.helm, ["--use-custom-tag"]),
         refused(
             [], ["--use-custom-tag"],
@@ -102,7 +105,7 @@ enum WerfFlagTable {
         refused([.build, .run], [WerfFlag("--follow", .isSet)], "run the command after each change", isGlobal: true),
         ignored(.includes, [WerfFlag("--follow", .isSet)]),
         works(
-            .building - .run,
+            [.building - .run, .stagesCopy],
             [
                 WerfFlag("--introspect-error", .isSet, variables: []),
                 WerfFlag("--introspect-before-error", .isSet, variables: []),
@@ -143,7 +146,7 @@ enum WerfFlagTable {
         ignored([.withProject - .withRepo, .hostCleanup], [home]),
         works(.ciEnv, ["--tmp-dir"]),
         ignored([.withProject - .ciEnv, .hostCleanup, .synchronization], ["--tmp-dir"], isGlobal: true),
-        works(cleaningHost, ["--backend-storage-path"]),
+        works([cleaningHost, .stagesCopy], ["--backend-storage-path"]),
         // In werf an alias of the former. It names Docker's directory, which must not become the store.
         ignored(cleaningHost, ["--docker-server-storage-path"], "weft does not use Docker's storage"),
         ignored(cleaningHost, [WerfFlag("--disable-auto-host-cleanup", .isSet)], isGlobal: true),
@@ -155,10 +158,25 @@ enum WerfFlagTable {
         refused(.hostCleanup, [WerfFlag("--project-name", or: "-N", variables: [])], "projects share the store"),
     ]
 
+    private static let moving: [[WerfFlag]] = [
+        works(.stagesCopy, [WerfFlag("--from", variables: []), WerfFlag("--to", variables: [])]),
+        works(.stagesCopy, [WerfFlag("--all", .isNotCleared, variables: [])]),
+        works(.migrate, ofMigration("from", "to", "timeout", "from-container-registry", "from-github-token")),
+        works(.migrate, ofMigration("from-docker-hub-username", "from-docker-hub-password", "from-docker-hub-token")),
+        ignored(
+            .migrate, ofMigration("from-harbor-username", "from-harbor-password", "from-quay-token"),
+            "weft uses the login of the docker config"),
+        works(.migrate, [WerfFlag("--remove-source", .isNotCleared), "--parallel-tasks-limit"]),
+        works(.migrate, [WerfFlag("--skip-tls-verify-registry", .isSet)]),
+        ignored(.migrate, [WerfFlag("--container-registry-mirror", .list)]),
+        ignored(.migrate, [WerfFlag("--synchronization", or: "-S")], "the migration takes no lock"),
+    ]
+
     private static let others: [[WerfFlag]] = [
         works(.ciEnv, [WerfFlag("--as-file", .isSet), WerfFlag("--as-env-file", .isSet)]),
         works(.ciEnv, [WerfFlag("--output-file-path", or: "-o"), "--shell"]),
-        works(.ciEnv, [WerfFlag("--login-to-registry", .isNotCleared), WerfFlag("--use-docker-auth-config", .isSet)]),
+        works(
+            .ciEnv, [WerfFlag("--login-to-registry", .isNotCleared), WerfFlag("--use-docker-auth-config", .isEither)]),
         ignored(.ciEnv, [WerfFlag("--tagging-strategy", variables: [])]),
         works(.login, [WerfFlag("--username", or: "-u"), WerfFlag("--password", or: "-p")]),
         works(.login, [WerfFlag("--password-stdin", .isSet)]),
@@ -180,6 +198,10 @@ enum WerfFlagTable {
 
     private static func ofBothRepos(_ names: String...) -> [WerfFlag] {
         names.flatMap { [WerfFlag("--repo-" + $0), WerfFlag("--final-repo-" + $0)] }
+    }
+
+    private static func ofMigration(_ names: String...) -> [WerfFlag] {
+        names.map { WerfFlag("--" + $0, variables: [EnvironmentFlag.variable(of: "--meta-repo-migrate-" + $0)]) }
     }
 
     private static func usage(of volume: String) -> [WerfFlag] {

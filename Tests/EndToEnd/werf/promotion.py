@@ -5,7 +5,8 @@ from images import push_shell
 from mesh_ledger import with_ledger
 from support.multiarch import PLATFORMS
 from support.platform_projects import project as platform_project
-from tiers import long, quick
+from support.released_world import attempt
+from tiers import long, quick, slow
 from world import busybox, image, werf
 
 FILES = {
@@ -79,6 +80,7 @@ def test_only_a_promotion_takes_local_stages(world):
     assert tag in tags(registry, 'shop')
 
 
+@slow
 def test_an_export_from_a_report_is_that_of_the_build(world):
     registry = world.registry()
     project = platform_project(world, image('app', platform=list(PLATFORMS)), image('one'))
@@ -99,6 +101,27 @@ def test_an_export_from_a_report_is_that_of_the_build(world):
     world.fails(project, *use, store=world.path('empty'), says="can't use the image")
 
 
+@slow
+def test_a_promotion_and_a_report_of_stapel_images_with_a_source_date(world):
+    registry = world.registry()
+    base = push_shell(registry, busybox())
+    project = world.project({'word': 'one\n', 'Dockerfile': 'ARG BASE\nFROM $BASE\nCOPY word /word\n', 'werf.yaml': werf(
+        f'image: tool\nfinal: false\nfrom: {base}\nshell: {{install: [echo made > /made]}}',
+        f'image: base\nfrom: {base}\nimport: [{{image: tool, add: /made, before: install}}]',
+        image('app', staged=True, args={'SOURCE_DATE_EPOCH': '1000'})
+        + '\ndependencies: [{image: base, imports: [{type: ImageName, targetBuildArg: BASE}]}]')})
+    world.weft(project, 'build', 'base', f'--repo={registry.host}/test')
+    repo, path = f'--repo={registry.host}/shop', f'--build-report-path={world.path("report.json")}'
+    world.weft(project, 'build', 'base', '-Z', repo, f'--secondary-repo={registry.host}/test', store=world.path('second'))
+    imports = [{tag for tag in tags(registry, name) if tag.startswith('import-')} for name in ('test', 'shop')]
+    assert imports[0] and imports[0] == imports[1], imports
+    final = f'--final-repo={registry.host}/final'
+    world.weft(project, 'export', 'app', repo, final, f'--tag={registry.host}/out:built', '--save-build-report', path)
+    world.weft(project, 'export', 'app', repo, f'--tag={registry.host}/out:used', '--use-build-report', path,
+               store=world.path('third'))
+    assert registry.digests('out')['built'] == registry.digests('out')['used']
+
+
 def test_a_run_from_a_report_takes_the_image_by_its_digest(world):
     registry = world.registry()
     project = world.project({**FILES, 'Dockerfile': f'FROM {push_shell(registry, busybox())}\nCOPY word /word\n'})
@@ -111,17 +134,20 @@ def test_a_run_from_a_report_takes_the_image_by_its_digest(world):
     use = ['run', '--use-build-report', path]
     run = world.weft(project, *use, '--', '/bin/busybox', 'cat', '/word', store=world.path('other'))
     assert run.output == 'one\n', run
+    world.weft(project, 'build', '--save-build-report', '--build-report-path=local.env')
+    local = ['run', '--use-build-report', '--build-report-path=local.env']
+    assert world.weft(project, *local, '--', '/bin/busybox', 'cat', '/word').output == 'two\n'
     assert old['DockerImageName'] in world.weft(project, *use, '--dry-run').output
 
 
 def test_the_report_has_the_version_and_statistics(world):
     project = world.project({**FILES, 'werf.yaml': '# werf-version: 3\n' + FILES['werf.yaml']})
     first = world.build(project).report
-    assert list(first['Images']) == ['app'] and first['Runtime']['WerfVersion'] == world.weft(project, 'version').output.strip()
+    assert list(first['Images']) == ['app'] and first['Runtime']['WerfVersion'] == attempt(world, 'version').output.strip()
     assert first['StageCache'] == {'built': 1} and first['Operations']['stage publish']['Count'] == 1, first
     second = world.build(project, env={'WERF_FINAL_IMAGES_ONLY': 'false'}).report
     assert list(second['Images']) == ['app', 'tool'], second
     assert second['StageCache'] == {'found in local stages storage': 1} and 'Operations' not in second, second
     assert list(world.build(project, '--build-report-operations=false').report) == ['Runtime', 'Images', 'ImagesByPlatform']
-    assert world.weft(project, 'config', 'list').output == 'app\n'
-    assert world.weft(project, 'config', 'list', '--final-images-only=false').output == 'app\ntool\n'
+    assert attempt(world, 'config', 'list', cwd=project.folder).output == 'app\n'
+    assert attempt(world, 'config', 'list', '--final-images-only=false', cwd=project.folder).output == 'app\ntool\n'

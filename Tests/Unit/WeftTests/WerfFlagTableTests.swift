@@ -111,7 +111,8 @@ import Testing
         var environment = ["WERF_INTROSPECT_ERROR": "1", "WERF_SET_X": "a=b", "WERF_RELEASE": "r"]
         for flag in WerfFlagTable.rows { for name in variables(flag) { environment[name] = value(flag) } }
         for name in rows(path).flatMap(variables) { environment[name] = nil }
-        let outcome = try read(path, [], environment)
+        let required = rows(path).contains { $0.name == "--from" } ? ["--from=a", "--to=b"] : []
+        let outcome = try read(path, required, environment)
         #expect(outcome.warnings == [])
         #expect(throws: Never.self) { try Weft.parseAsRoot(outcome.arguments) }
     }
