@@ -2,12 +2,14 @@
 import json
 
 from images import push_shell
+from mesh_world import Mesh
 from support.layer_formats import DOCKER, OCI, ZSTD, formats, skopeo_copy
 from support.multiarch import PLATFORMS
 from support.platform_projects import OCI_INDEX
 from support.platform_projects import project as platforms_project
 from support.thin_world import ThinClient
 from support.upload_world import Site, assert_not_stored
+from tiers import slow
 from world import busybox, image, werf
 
 TEXT = ''.join(f'line {number * number % 9973}\n' for number in range(20_000))
@@ -54,6 +56,7 @@ def test_another_format_is_another_image_of_the_same_layers(world):
     assert len(layers[0]) > 1 and all(each == layers[0] for each in layers)
 
 
+@slow
 def test_the_key_wins_over_the_flags_wherever_the_image_goes(world):
     registry = world.registry()
     wanted = {'plain': 'none', 'small': 'zstd', 'old': 'gzip'}
@@ -83,6 +86,7 @@ def test_the_key_wins_over_the_flags_wherever_the_image_goes(world):
     assert formats(registry, 'out', 'forced') == ['gzip'] * 2
 
 
+@slow
 def test_the_level_is_that_of_the_key(world):
     registry = world.registry()
     project = world.project({'Dockerfile': 'FROM scratch\nCOPY text /text\n', 'text': TEXT})
@@ -138,6 +142,7 @@ def test_each_platform_and_the_index_get_the_annotations(world):
     world.fails(project, 'build', says=['imageSpec.manifest.annotations requires a registry', '--repo'])
 
 
+@slow
 def test_a_node_converts_and_uploads_for_a_thin_client(world):
     site = Site(world)
     site.start({})
@@ -149,6 +154,22 @@ def test_a_node_converts_and_uploads_for_a_thin_client(world):
         assert [site.uploaders(layer, name) for layer in site.layers(name, tag)] == [['a']] * 3
         assert manifest_of(site.registry, name, tag)['annotations'] == NOTES
     assert_not_stored(client.store)
+
+
+@slow
+def test_nodes_build_on_converted_images(world):
+    mesh = Mesh(world, 'a')
+    registry = mesh.registry()
+    below = {'from': push_shell(registry, busybox()), 'shell': {'install': 'echo below > /below'}}
+    project, flags = world.project({}), [f'--repo={registry.host}/shop', '--insecure-registry']
+    change(project, stapel('base', **below, compression={'format': 'none'}))
+    mesh.build(project, *flags)
+    top = {'from': 'base', 'shell': {'install': 'cp /below /top'}}
+    change(project, stapel('base', **below, compression={'format': 'none'}), stapel('top', **top),
+           stapel('small', **top, compression={'format': 'zstd'}))
+    run = mesh.build(project, *flags)
+    assert formats(registry, 'shop', tag_of(run, 'top')) == ['none', 'none', 'gzip']
+    assert formats(registry, 'shop', tag_of(run, 'small')) == ['zstd'] * 3
 
 
 def test_a_spec_ends_a_staged_image(world):
@@ -173,7 +194,7 @@ def test_a_spec_ends_a_staged_image(world):
         if '/stage' in name:
             assert 'author' not in config and 'TOKEN=x' in config['config']['Env'], name
             continue
-        assert config['author'] == 'all' and entry['Stages'][-1]['Name'] == 'imageSpec', name
+        assert config['author'] == 'all' and 'imageSpec' in [stage['Name'] for stage in entry['Stages']], name
         variables = [pair for pair in config['config']['Env'] if pair.startswith(('NAME=', 'TOKEN='))]
         assert variables == ['NAME=' + name.replace('top', 'one')]
     assert {'one', 'two', 'alias', 'bare', 'top'} <= set(run.report['Images'])

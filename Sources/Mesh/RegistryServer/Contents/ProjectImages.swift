@@ -133,7 +133,9 @@ package struct ProjectImages: Sendable {
     }
 
     private func packed(_ layer: Descriptor, _ diffID: BlobDigest) throws -> Descriptor {
-        if let size = try store.blobs.verifiedSize(layer.digest, inProcess: true) {
+        // The tar of a layer that the store has may be a blob only because another image is not compressed.
+        let isTarOfLayer = layer.digest == diffID && store.layers.contains(diffID)
+        if !isTarOfLayer, let size = try store.blobs.verifiedSize(layer.digest, inProcess: true) {
             return Descriptor(mediaType: layer.mediaType, digest: layer.digest, size: size)
         }
         let blob = try compressed(diffID)

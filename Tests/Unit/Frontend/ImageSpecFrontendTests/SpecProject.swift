@@ -32,7 +32,7 @@ func project(
         imageSpec: \(spec)
         """
     var options = ProjectOptions(hostPlatform: host)
-    options.statedWerfVersion = version
+    options.werfVersion = version
     return try ProjectReader.read(
         options, files: ProjectFileSet(all: OneFile(text: text)), environment: [:],
         commit: CommitFacts(hash: "", humanDate: "", unixDate: 0))
