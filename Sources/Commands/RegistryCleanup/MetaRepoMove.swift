@@ -105,7 +105,8 @@ package struct MetaRepoMove: Sendable {
     /// Registries delete by digest, which takes all tags of a manifest.
     private func delete(_ records: [String: ServiceRecord], among names: [String]) async throws -> Int {
         guard !records.isEmpty else { return 0 }
-        let (client, repository) = (meta.primary.client, meta.primary.repository)
+        let client = meta.primary.client
+        let repository = meta.primary.repository
         let others = names.filter { records[$0] == nil && !TagKind($0).isStageOrIndex }
         let shared = Set(
             try await mapBounded(others, atOnce: concurrency) { try await client.digest(at: $0, of: repository) })

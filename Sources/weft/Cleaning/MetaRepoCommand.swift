@@ -119,9 +119,12 @@ struct SourceVendorFlags: ParsableArguments {
 
     var options: VendorOptions {
         var options = VendorOptions(flag: "--from")
-        (options.containerRegistry, options.apiURL) = (fromContainerRegistry, fromApiUrl)
-        (options.dockerHubUsername, options.dockerHubPassword) = (fromDockerHubUsername, fromDockerHubPassword)
-        (options.dockerHubToken, options.githubToken) = (fromDockerHubToken, fromGithubToken)
+        options.containerRegistry = fromContainerRegistry
+        options.apiURL = fromApiUrl
+        options.dockerHubUsername = fromDockerHubUsername
+        options.dockerHubPassword = fromDockerHubPassword
+        options.dockerHubToken = fromDockerHubToken
+        options.githubToken = fromGithubToken
         return options
     }
 }

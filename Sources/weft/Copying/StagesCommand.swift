@@ -5,7 +5,6 @@ import CommandOptions
 import CommandSupport
 import ImageCommands
 import ProjectLoading
-import Publishing
 import Reports
 import WerfFlags
 
@@ -57,35 +56,22 @@ struct StagesCommand: AsyncParsableCommand {
                 try OpenedProject.open(opening, store: reported.useBuildReport ? nil : source)
             }
             defer { opened.recordOutputs() }
-            var choice: StageCopier.Choice?
+            var scope = StageCopyJob.Scope.all
             if let entries = try reported.entries(at: report, requiring: []) {
-                choice = StageCopier.Choice(reported: entries)
+                scope = .reported(entries)
             } else if let source {
                 let records = try await build.records(of: opened, source, network, log)
                 if let report { try ReportFile.write(records, to: report) }
-                choice = StageCopier.Choice(built: records)
+                scope = .built(records)
             }
             let isQuiet = log.logQuiet
-            let outcomes = try await job.run(opened, repo.options, try build.options(), only: choice) { event in
+            let (copied, present) = try await job.run(opened, repo.options, try build.options(), scope: scope) {
+                event in
                 if case .warning(let text) = event, !isQuiet { Failure.note("Warning: " + text) }
-            } onDone: { tag, outcome in
-                Self.show(tag, outcome, isQuiet: isQuiet)
+            } onCopied: { tag in
+                if !isQuiet { Output.line("Copied \(tag)") }
             }
-            let copied = outcomes.count { $0 == .copied }
-            let present = outcomes.count { $0 == .present }
-            let failed = outcomes.count { if case .failed = $0 { true } else { false } }
             if !isQuiet { Output.line("Stages: \(copied) copied, \(present) already present.") }
-            guard failed == 0 else { throw UsageError("\(failed) of \(outcomes.count) stages were not copied") }
-        }
-
-        private static func show(_ tag: String, _ outcome: StageCopier.Outcome, isQuiet: Bool) {
-            switch outcome {
-            case .failed(let reason): Failure.note("Can't copy \(tag): \(reason)")
-            case .copied where !isQuiet: Output.line("Copied \(tag)")
-            case .rejected where !isQuiet:
-                Failure.note("Warning: \(tag) is not copied: the destination has rejected it, or is deleting it")
-            case .copied, .rejected, .present: break
-            }
         }
     }
 }

@@ -122,7 +122,7 @@ import Testing
         }
         let ofHost = ["BuildEnvironment", "DefaultStore", "RegistryConfiguration+Host"]
         let neverServed = [
-            "RemoteCachePruning+Command", "CleanupSession", "ManagedImages+Project", "ProjectIncludes",
+            "RemoteCachePruning+Command", "CleanupSession", "ServiceTagRepos", "ProjectIncludes",
             "ProjectRepository",
             "UserTerminal",
         ]

@@ -4,11 +4,17 @@ package import CommandOptions
 import CommandSupport
 import Images
 package import ProjectLoading
-package import Publishing
+import Publishing
 package import Reports
 import SystemPackage
 
 package struct StageCopyJob: Sendable {
+    package enum Scope: Sendable {
+        case all
+        case built([ImageRecord])
+        case reported([BuildReportEntry])
+    }
+
     private enum Place: Equatable, Sendable {
         /// The text is the user's spelling, which digests of a build depend on.
         case registry(RepositoryName, text: String)
@@ -53,10 +59,28 @@ package struct StageCopyJob: Sendable {
         return flags
     }
 
-    /// - Parameters:
-    ///   - choice: nil for all stages.
-    ///   - onDone: is called concurrently, with each stage's tag.
+    /// Returns the numbers of stages. Throws if one could not be copied, after all others were.
+    ///
+    /// - Parameter onCopied: is called concurrently, with each stage's tag.
     package func run(
+        _ opened: OpenedProject, _ flags: RepoOptions, _ options: BuildOptions, scope: Scope,
+        report: @escaping @Sendable (BuildEvent) -> Void, onCopied: @escaping @Sendable (String) -> Void
+    ) async throws -> (copied: Int, present: Int) {
+        let outcomes = try await copy(opened, flags, options, only: StageCopier.Choice(scope), report: report) {
+            tag, outcome in
+            switch outcome {
+            case .copied: onCopied(tag)
+            case .present: break
+            case .rejected: report(.warning("\(tag) is not copied: the destination has rejected it, or is deleting it"))
+            case .failed(let reason): Failure.note("Can't copy \(tag): \(reason)")
+            }
+        }
+        let failed = outcomes.count { if case .failed = $0 { true } else { false } }
+        guard failed == 0 else { throw UsageError("\(failed) of \(outcomes.count) stages were not copied") }
+        return (outcomes.count { $0 == .copied }, outcomes.count { $0 == .present })
+    }
+
+    private func copy(
         _ opened: OpenedProject, _ flags: RepoOptions, _ options: BuildOptions, only choice: StageCopier.Choice?,
         report: @escaping @Sendable (BuildEvent) -> Void,
         onDone: @escaping @Sendable (String, StageCopier.Outcome) -> Void
@@ -64,7 +88,9 @@ package struct StageCopyJob: Sendable {
         // The other repos belong to a build in the source.
         var flags = sourceFlags(flags) ?? flags
         if case .registry(_, let text) = target { flags.repo = text }
-        (flags.metaRepo, flags.secondaryRepo, flags.cacheRepo) = (nil, [], [])
+        flags.metaRepo = nil
+        flags.secondaryRepo = []
+        flags.cacheRepo = []
         let environment = try BuildEnvironment(flags, isReadOnly: output != nil, report: report)
         do {
             let copier = try environment.stageCopier(opened, options)
@@ -95,16 +121,17 @@ package struct StageCopyJob: Sendable {
 }
 
 extension StageCopier.Choice {
-    package init(built records: [ImageRecord]) {
+    fileprivate init?(_ scope: StageCopyJob.Scope) {
         self.init()
-        let all = records + records.flatMap(\.platforms)
-        images = Set(all.map(\.facts.tag))
-        stages = Set(all.flatMap(\.stages).map(\.facts.tag))
-    }
-
-    package init(reported entries: [BuildReportEntry]) {
-        self.init()
-        images = Set(entries.map(\.tag))
-        stages = Set(entries.flatMap(\.stages).compactMap { try? ImageReference($0.reference).tag })
+        switch scope {
+        case .all: return nil
+        case .built(let records):
+            let all = records + records.flatMap(\.platforms)
+            images = Set(all.map(\.facts.tag))
+            stages = Set(all.flatMap(\.stages).map(\.facts.tag))
+        case .reported(let entries):
+            images = Set(entries.map(\.tag))
+            stages = Set(entries.flatMap(\.stages).compactMap { try? ImageReference($0.reference).tag })
+        }
     }
 }
