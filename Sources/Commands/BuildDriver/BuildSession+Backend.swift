@@ -47,7 +47,7 @@ extension BuildSession {
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "", capacity: .init(run: flags.slots, transfer: Self.transfersMax),
             worker: worker, platforms: HostPlatforms.detect())
-        let queries = queries(mode, caches)
+        let queries = StapelQueries(of: self, mode, caches)
         return try await body(
             BuildBackend(
                 caches: caches, repo: repo, nodes: Coordinator.Nodes([here]),
@@ -84,7 +84,7 @@ extension BuildSession {
         let checking = mesh.askingNodes(fetcher, inputs, mayProvide: mode == .build) {
             try await $0.firstConflict(of: $1, in: $2, providing: $3)
         }
-        let queries = queries(mode, caches)
+        let queries = StapelQueries(of: self, mode, caches)
         let backend = BuildBackend(
             caches: caches, repo: repo, nodes: nodes,
             importChecksums: try queries.importChecksums(in: repo, remote: hashing),
@@ -101,12 +101,6 @@ extension BuildSession {
         if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
         await backend.explainer?.finish()
         return outcome
-    }
-
-    private func queries(_ mode: BuildRequest.Mode, _ caches: BuildCaches) -> StapelQueries {
-        StapelQueries(
-            project: opened.project, environment: environment, mode: mode, isPromotion: flags.isPromotion,
-            caches: caches)
     }
 
     /// The keys of `--ssh-key` replace the default agent, and are named.

@@ -30,23 +30,23 @@ package struct BuildResult<Value: Sendable>: Sendable {
     }
 }
 
-extension BuildSession {
+extension FinalImageOptions {
     /// Builds the images that `patterns` select and everything that they need, copies final ones to `finalRepos`, gives them
     /// their further tags, and hands their records to `use`. A build reuses stages without a look at their layers: where a
     /// layer turns out to be lost here, the build starts over and `use` is called again.
     package func build<Value: Sendable>(
-        _ patterns: [String], copyingTo finalRepos: [String], tagging customTags: [String] = [],
+        in session: BuildSession,
         then use: @escaping @Sendable ([ImageRecord], LayerFetcher) async throws -> Value
     ) async throws -> BuildResult<Value> {
-        let options = FinalImageOptions(patterns: patterns, finalRepos: finalRepos, customTags: customTags)
+        let flags = session.flags
         // Wrong flags are refused before anything is built.
-        _ = try options.destinations(of: self, environment.fetcher(opened.project))
+        _ = try destinations(of: session, session.environment.fetcher(session.opened.project))
         let delivered = Mutex<(value: Value, records: [ImageRecord])?>(nil)
         let delivery = BuildDelivery.stages { records, fetcher, repo in
             let kept = records.map { KeptImage($0, isNew: false) }
             // Like a build, a promotion protects its images before it gives them further names.
             if flags.isPromotion { try await repo.keep(kept) }
-            let destinations = try options.destinations(of: self, fetcher)
+            let destinations = try self.destinations(of: session, fetcher)
             let sourceTags = destinations.isEmpty ? [] : await repo.otherTags()
             let copied = try await FinalImages.deliver(records, to: destinations, sourceTags: sourceTags)
             // Copying takes long enough for a cleanup to begin. A check protects its images only here, once it has passed.
@@ -54,16 +54,19 @@ extension BuildSession {
             let value = try await use(records, fetcher)
             delivered.withLock { $0 = (value, copied) }
         }
-        let outcome = try await build(patterns, delivering: delivery)
+        let outcome = try await session.build(patterns, delivering: delivery)
         return BuildResult(outcome, delivered.withLock { $0 })
     }
+}
 
-    /// The same for a command that takes one final repo at most.
+extension BuildSession {
+    /// As `FinalImageOptions.build`, for a command that takes one final repo at most.
     package func build<Value: Sendable>(
         _ patterns: [String], copyingTo finalRepo: String?, tagging customTags: [String] = [],
         then use: @escaping @Sendable ([ImageRecord], LayerFetcher) async throws -> Value
     ) async throws -> BuildResult<Value> {
-        try await build(patterns, copyingTo: finalRepo.map { [$0] } ?? [String](), tagging: customTags, then: use)
+        try await FinalImageOptions(patterns, copyingTo: finalRepo.map { [$0] } ?? [], tagging: customTags).build(
+            in: self, then: use)
     }
 }
 

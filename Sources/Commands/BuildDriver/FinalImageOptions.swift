@@ -8,10 +8,16 @@ import Publishing
 import Registry
 import Solver
 
-struct FinalImageOptions {
+package struct FinalImageOptions: Sendable {
     let patterns: [String]
     let finalRepos: [String]
     let customTags: [String]
+
+    package init(_ patterns: [String], copyingTo finalRepos: [String], tagging customTags: [String]) {
+        self.patterns = patterns
+        self.finalRepos = finalRepos
+        self.customTags = customTags
+    }
 
     /// Returns one for each final repo, and none when neither flag is given. Throws for a wrong value.
     func destinations(of session: BuildSession, _ fetcher: LayerFetcher) throws -> [FinalImages] {

@@ -27,6 +27,14 @@ struct StapelQueries {
     let isPromotion: Bool
     let caches: BuildCaches
 
+    init(of session: BuildSession, _ mode: BuildRequest.Mode, _ caches: BuildCaches) {
+        project = session.opened.project
+        environment = session.environment
+        self.mode = mode
+        isPromotion = session.flags.isPromotion
+        self.caches = caches
+    }
+
     /// - Parameter remote: asks the nodes of a mesh.
     func importChecksums(
         in repo: (any RejectingRepo)?, remote: @escaping ImportHashing.Remote = { _, _ in nil }

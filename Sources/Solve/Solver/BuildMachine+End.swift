@@ -27,8 +27,7 @@ extension BuildMachine {
         guard case .done = outcome, failure == nil else {
             if case .cancelled(let reason) = outcome {
                 mustPlanAgain = reason == .replanned
-                let text = mustPlanAgain ? "\(lostForGood): replanning the build" : reason.message
-                failure = failure ?? text
+                failure = failure ?? (mustPlanAgain ? "\(lostForGood): replanning the build" : reason.message)
             }
             if request.keepsGoing, case .failed(_, let count) = outcome, count > 1 {
                 failure = "\(failure ?? "") (the first of \(count) failed stages)"

@@ -32,8 +32,7 @@ extension BuildMachine {
         openCount += 1
         let first = platformTargets(of: image).lowerBound
         images[first].indexRequestedAt = now
-        let isCheck = request.mode == .check && !request.isPromotion
-        return [.index(image: first, IndexRequest(stages: stages, isCheck: isCheck))]
+        return [.index(image: first, IndexRequest(stages: stages, isCheck: request.onlyChecks))]
     }
 
     mutating func indexed(_ image: Int, _ outcome: IndexOutcome?) -> [Effect] {

@@ -55,6 +55,8 @@ package struct BuildRequest: Sendable {
     /// For steps that fail.
     package var introspection: Introspection?
 
+    var onlyChecks: Bool { mode == .check && !isPromotion }
+
     var returnsImages: Bool { targets.first?.isPublished == false }
 
     /// What messages call a unit of work. For Docker's users a stage is what begins with FROM.

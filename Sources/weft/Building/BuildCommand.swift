@@ -82,10 +82,9 @@ struct BuildCommand: AsyncParsableCommand {
         do {
             var flags = try build.options(isFinalByDefault: opened.project.werfVersion.selectsFinalImagesOnly)
             flags.isPromotion = build.requireBuiltImages
-            let result = try await BuildSession(
-                opened: opened, environment: environment, flags: flags, verifies: verify
-            )
-            .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { _, _ in }
+            let session = BuildSession(opened: opened, environment: environment, flags: flags, verifies: verify)
+            let result = try await FinalImageOptions(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag)
+                .build(in: session) { _, _ in }
             outcome = result.outcome
             records = result.records
         } catch {

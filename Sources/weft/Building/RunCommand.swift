@@ -87,7 +87,7 @@ struct RunCommand: AsyncParsableCommand {
                     ? nil : try await brought(record(of: image, in: records), platform, by: fetcher, environment.report)
             }
             if let reported {
-                (records, built) = try await session.take(reported) { ($0, try await bring($0, $1)) }
+                (records, built) = try await ReportedBuild(reported).take(in: session) { ($0, try await bring($0, $1)) }
             } else {
                 let result = try await session.build([image], copyingTo: finals.finalRepo, then: bring)
                 built = try result.value()

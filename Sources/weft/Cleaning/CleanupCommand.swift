@@ -39,7 +39,7 @@ struct CleanupCommand: AsyncParsableCommand, EnvironmentCommand {
 
     static let environment =
         ProjectFlags.environment + KubeScanFlags.environment(with: RepoFlags.environment) + LogFlags.environment
-        + FinalRepoFlags.environment
+        + FinalRepoFlags.plainEnvironment
         + DeletingFlags.environment + VendorFlags.environment + [
             EnvironmentFlag("--keep-stages-built-within-last-n-hours", .text), EnvironmentFlag("--keep-list", .text),
         ]

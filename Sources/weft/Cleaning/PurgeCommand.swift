@@ -24,7 +24,7 @@ struct PurgeCommand: AsyncParsableCommand, EnvironmentCommand {
     @OptionGroup(title: "Output") var log: LogFlags
 
     static let environment =
-        ProjectFlags.environment + RepoFlags.environment + LogFlags.environment + FinalRepoFlags.environment
+        ProjectFlags.environment + RepoFlags.environment + LogFlags.environment + FinalRepoFlags.plainEnvironment
         + DeletingFlags.environment + VendorFlags.environment
 
     func run() async throws {

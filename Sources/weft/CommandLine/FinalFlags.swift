@@ -10,6 +10,8 @@ struct FinalRepoFlags: ParsableArguments {
     var finalRepo: String?
 
     static let environment: [EnvironmentFlag] = [EnvironmentFlag("--final-repo", .numbered)]
+    /// Commands that delete read no numbered variable, as in werf.
+    static let plainEnvironment = [EnvironmentFlag("--final-repo", .text)]
 }
 
 /// `build` reads the variables of `FinalRepoFlags`, too.

@@ -93,8 +93,8 @@ struct ExportCommand: AsyncParsableCommand {
             var built: BuildResult<[String]>?
             if let reported {
                 // A source date also applies to the layers of a base that the project built.
-                summary = try await session.take(
-                    reported.filter { !dates.isEmpty || names.contains($0.name) }, then: export)
+                let needed = reported.filter { !dates.isEmpty || names.contains($0.name) }
+                summary = try await ReportedBuild(needed).take(in: session, then: export)
             } else {
                 let result = try await session.build(names, copyingTo: finals.finalRepo, then: export)
                 summary = try result.value()

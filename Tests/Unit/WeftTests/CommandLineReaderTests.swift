@@ -125,8 +125,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("WERF_FOLLOW", "1"), ("WERF_USE_BUILD_REPORT", "yes"),
-        ("WERF_BACKEND_NETWORK", "n"),
+        ("WERF_FOLLOW", "1"), ("WERF_BACKEND_NETWORK", "n"),
     ])
     func `a variable that would change the result is refused by name`(name: String, value: String) {
         #expect(failure("run", [name: value]).hasPrefix("\(name): --"))

@@ -8,17 +8,22 @@ import Publishing
 package import Reports
 import Tasks
 
-extension BuildSession {
+package struct ReportedBuild: Sendable {
+    private let entries: [BuildReportEntry]
+
     /// Images whose documents are fetched at once.
     private static let reportedAtOnce = 8
 
-    /// Hands the records of `entries` to `use`. It builds nothing, and writes to no repo.
+    package init(_ entries: [BuildReportEntry]) { self.entries = entries }
+
+    /// Hands the records of the entries to `use`. It builds nothing, and writes to no repo.
     package func take<Value: Sendable>(
-        _ entries: [BuildReportEntry],
+        in session: BuildSession,
         then use: @escaping @Sendable ([ImageRecord], LayerFetcher) async throws -> Value
     ) async throws -> Value {
-        let project = opened.project
-        return try await environment.signals.cancelling { [environment] in
+        let project = session.opened.project
+        let environment = session.environment
+        return try await environment.signals.cancelling {
             let repos = environment.repos
             let local = repos.localImages(of: project.name)
             let records = try await mapBounded(entries, atOnce: Self.reportedAtOnce) { entry in
