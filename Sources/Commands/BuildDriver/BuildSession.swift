@@ -65,7 +65,10 @@ package struct BuildSession {
 
     private func run(_ patterns: [String], _ deliver: BuildDelivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
-        if environment.repos.isLocal { try reading.images.refuseImageDigests() }
+        if environment.repos.isLocal {
+            try reading.images.refuseImageDigests()
+            try reading.specs.refuseAnnotations()
+        }
         try reading.sources.check()
         try flags.introspection.check(reading.images.map(\.image))
         if let meta = environment.repos.others.meta { try waitOutOutages(of: meta) }

@@ -58,15 +58,15 @@ struct FrontendWiring {
     }
 
     private var anchorTargets: [AnchorAppender.Target] {
-        let compression: LayerCompression? =
-            switch backend.fetcher.compression?.format {
-            case .gzip: .gzip
-            case .zstd: .zstd
-            case .uncompressed: LayerCompression.none
-            case nil: nil
+        let flags = backend.fetcher.compression.map { setting in
+            switch setting.format {
+            case .gzip: ImageCompression(format: .gzip, level: setting.level)
+            case .zstd: ImageCompression(format: .zstd, level: setting.level)
+            case .uncompressed: ImageCompression(format: .none)
             }
+        }
         return reading.images.map {
-            AnchorAppender.Target($0.image, of: opened.project, platform: $0.target.platform, compression: compression)
+            AnchorAppender.Target($0.image, of: opened.project, platform: $0.target.platform, flags: flags)
         }
     }
 

@@ -11,6 +11,12 @@ package struct Commit: Sendable, Equatable {
     /// The committer's time in Unix seconds, which is the one that BuildKit takes.
     package let committedAt: Int64
 
+    /// `committedAt` as RFC 3339, in UTC.
+    package var committedAtText: String {
+        let (day, clock) = CommitTime.dayAndClock(committedAt)
+        return "\(day)T\(clock)Z"
+    }
+
     /// Nil when `bytes` are no commit object.
     package init?(id: ObjectID, bytes: [UInt8]) {
         var tree: ObjectID?
@@ -58,13 +64,17 @@ package struct CommitTime: Sendable, Equatable {
     /// As Go prints a time in an unnamed zone: `2025-04-02 15:15:45 +0100 +0100`.
     package var human: String {
         let (local, overflow) = seconds.addingReportingOverflow(Int64(offsetMinutes) * 60)
-        let (days, second) = CivilDate.divided(Int(overflow ? seconds : local), by: 86_400)
-        let date = CivilDate(daysSince1970: days)
-        let clock = [second / 3_600, second / 60 % 60, second % 60].map { Self.padded($0, 2) }.joined(separator: ":")
+        let (day, clock) = Self.dayAndClock(overflow ? seconds : local)
         let minutes = abs(offsetMinutes)
         let zone = (offsetMinutes < 0 ? "-" : "+") + Self.padded(minutes / 60, 2) + Self.padded(minutes % 60, 2)
-        let day = [Self.padded(date.year, 4), Self.padded(date.month, 2), Self.padded(date.day, 2)]
-        return "\(day.joined(separator: "-")) \(clock) \(zone) \(zone)"
+        return "\(day) \(clock) \(zone) \(zone)"
+    }
+
+    fileprivate static func dayAndClock(_ seconds: Int64) -> (day: String, clock: String) {
+        let (days, second) = CivilDate.divided(Int(seconds), by: 86_400)
+        let date = CivilDate(daysSince1970: days)
+        let day = [padded(date.year, 4), padded(date.month, 2), padded(date.day, 2)].joined(separator: "-")
+        return (day, [second / 3_600, second / 60 % 60, second % 60].map { padded($0, 2) }.joined(separator: ":"))
     }
 
     private static func padded(_ value: Int, _ width: Int) -> String {

@@ -1,6 +1,5 @@
 // Describes a git mapping for the variable WERF_GIT_SOURCES (Stapel.md#shell-commands).
 import FileTrees
-import FoundationEssentials
 import Git
 import GoCompat
 import Projects
@@ -14,7 +13,7 @@ extension GitMapping {
         let members: KeyValuePairs<String, String?> = [
             "source": remote.map { Self.publicAddress($0.url) } ?? ".", "tag": tag, "branch": branch,
             "commit": commit.id.hex,
-            "commitDate": Date(timeIntervalSince1970: Double(commit.committedAt)).formatted(.iso8601),
+            "commitDate": commit.committedAtText,
             "add": String(files.add.unicodeScalars.dropFirst()), "to": files.to,
         ]
         let texts = members.map { "\"\($0)\":" + ($1.map { GoJSONString.quoted($0) } ?? "null") }

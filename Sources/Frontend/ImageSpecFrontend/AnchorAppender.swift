@@ -7,7 +7,7 @@ package import Solver
 package import Stages
 import Synchronization
 
-/// An anchor changes only labels. It has a manifest of its own, so that a cleanup can't delete it with the stage below.
+/// An anchor changes no file. It has a manifest of its own, so that a cleanup can't delete it with the stage below.
 package final class AnchorAppender: Frontend {
     /// Adds the inputs of the stages that build the requested image.
     package typealias AddInputs = @Sendable (ExpansionRequest, inout AnchorInputs) async throws -> Void
@@ -15,13 +15,15 @@ package final class AnchorAppender: Frontend {
     package struct Target: Sendable {
         let image: ProjectImage
         let head: AnchorInputs
+        /// That of the flags, for an image without the key.
+        let compression: ImageCompression?
 
-        /// - Parameter compression: the format of the flags, which counts for an image without the key.
-        package init(_ image: ProjectImage, of project: Project, platform: Platform, compression: LayerCompression?) {
+        package init(_ image: ProjectImage, of project: Project, platform: Platform, flags: ImageCompression?) {
             self.image = image
+            compression = image.compression == nil ? flags : nil
             head = AnchorInputs(
                 platform: platform, isHostDefault: project.hasDefaultPlatform(image),
-                compression: image.compression?.format ?? compression)
+                compression: (image.compression ?? flags)?.format)
         }
     }
 
@@ -65,7 +67,8 @@ package final class AnchorAppender: Frontend {
             return Expansion(stages: [], next: .done(last: last))
         }
         noteOwner(request.image, of: anchor.digest, below: below.id)
-        let stage = Self.stage(anchor, of: image, on: request.stages[last.number], at: last, chosen: below)
+        let stage = Self.stage(
+            anchor, of: targets[request.image], on: request.stages[last.number], at: last, chosen: below)
         return Expansion(
             stages: [stage], next: .done(last: StageIndex(image: request.image, number: request.stages.count)))
     }
@@ -82,14 +85,19 @@ package final class AnchorAppender: Frontend {
     }
 
     private static func stage(
-        _ anchor: AnchorInputs, of image: ProjectImage, on below: Stage, at index: StageIndex, chosen: PublishedStage
+        _ anchor: AnchorInputs, of target: Target, on below: Stage, at index: StageIndex, chosen: PublishedStage
     ) -> Stage {
-        let name = AnchorInputs.stageName
+        let (name, image) = (AnchorInputs.stageName, target.image)
         var rule = DigestRule(platform: below.rule.platform, keyword: name, inputs: anchor.inputs)
         rule.isAnchor = true
         let title = StageTitle(image: image.name, name: name, text: "tag for werf 3", place: image.location.description)
         var stage = Stage(title: title, publicity: .published, parent: index, work: .config, rule: rule)
         stage.form = below.form
+        if let compression = target.compression {
+            // The digest has the format of the flags, so the layers must have it too.
+            (stage.form.format, stage.form.level) = (compression.format, compression.level)
+            stage.form.convertsLayers = true
+        }
         stage.labels = [
             StageLabel.contentDigestName: .contentDigest, StageLabel.parentName: .parentID,
             Selection.anchorLabel: .text(image.name),

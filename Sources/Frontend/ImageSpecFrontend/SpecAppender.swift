@@ -4,7 +4,6 @@ package import Images
 import Projects
 package import Solver
 package import Stages
-import Synchronization
 
 /// The stage is added once the one below is in the repo. It is deferred, so a cache hit reads no image config.
 package final class SpecAppender: Frontend {
@@ -18,8 +17,7 @@ package final class SpecAppender: Frontend {
     private let inner: any Frontend
     private let specs: ImageSpecs
     private let configs: Configs
-    /// The last stage of each image that `inner` is done with, by the index that the added stage will have.
-    private let lastStages = Mutex<[StageIndex: StageIndex]>([:])
+    private let ends = ImageEnds()
 
     package init(_ inner: any Frontend, specs: ImageSpecs, configs: Configs) {
         self.inner = inner
@@ -31,7 +29,7 @@ package final class SpecAppender: Frontend {
         guard let added = specs.lastStages[request.image] else { return try await inner.expand(request) }
         let index = StageIndex(image: request.image, number: request.stages.count)
         let isInners = request.deferred.map { $0.rule.keyword != added.name } ?? false
-        guard !isInners, let last = lastStages.withLock({ $0[index] }) else {
+        guard !isInners, let last = ends.last(before: request) else {
             return try await expandInner(request, as: added.formBelow)
         }
         guard let below = request.chosen[last.number] else { return Expansion(stages: [], next: .needs([last])) }
@@ -49,12 +47,7 @@ package final class SpecAppender: Frontend {
     private func expandInner(_ request: ExpansionRequest, as form: StageForm) async throws -> Expansion {
         var expansion = try await inner.expand(request)
         for number in expansion.stages.indices { expansion.stages[number].form = form }
-        let last: StageIndex? = if case .done(let last) = expansion.next { last } else { nil }
-        let first = expansion.replaces?.number ?? request.stages.count
-        let index = StageIndex(image: request.image, number: first + expansion.stages.count)
-        lastStages.withLock { $0[index] = last }
-        if let last { expansion.next = .needs([last]) }
-        return expansion
+        return ends.postpone(expansion, of: request)
     }
 
     /// The added stage has the commit of the stage below, so werf.yaml at that commit says nothing about it. One

@@ -104,7 +104,7 @@ extension ImageExpansion {
         environment["WERF_COMMIT_TIME_UNIX"] = String(settings.commit.unixDate)
         if !mappings.isEmpty {
             let sources = mappings.map(\.files.sourceJSON).sortedByBytes
-            environment[Self.gitSourcesVariable] = "[" + sources.joined(separator: ",") + "]"
+            environment[StapelCommands.gitSourcesVariable] = "[" + sources.joined(separator: ",") + "]"
         }
         // werf leaves it in the images that it builds.
         if environment["SSH_AUTH_SOCK"] == Self.agentSocket { environment["SSH_AUTH_SOCK"] = nil }

@@ -19,7 +19,6 @@ struct ImageExpansion: Sendable {
 
     /// Checksums and sources of one stage that are asked for at once.
     static let importsAtOnce = 16
-    static let gitSourcesVariable = "WERF_GIT_SOURCES"
     /// The MD5 of no bytes.
     private static let emptyChecksum = "d41d8cd98f00b204e9800998ecf8427e"
 
@@ -35,8 +34,9 @@ struct ImageExpansion: Sendable {
         if let stage = kind.userStage {
             var draft = StageDraft.user(kind, stage, of: image, dependencies: try await dependencies(of: stage))
             // Up to 0.4.0 the variable was not set.
-            if !mappings.isEmpty, image.commands(of: stage).contains(where: { $0.contains(Self.gitSourcesVariable) }) {
-                draft.note(Self.gitSourcesVariable, "set")
+            let variable = StapelCommands.gitSourcesVariable
+            if !mappings.isEmpty, image.commands(of: stage).contains(where: { $0.contains(variable) }) {
+                draft.note(variable, "set")
             }
             guard !mounts.isEmpty, !image.commands(of: stage).isEmpty else { return draft }
             // weft 0.1.0 removed them.

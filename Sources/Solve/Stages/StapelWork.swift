@@ -93,7 +93,8 @@ package struct StapelCommands: Sendable {
 
     /// These change with every commit, and werf reuses a stage whatever they are.
     package static let commitVariables = DeclaredInputs(
-        variables: ["WERF_COMMIT_HASH", "WERF_COMMIT_TIME_HUMAN", "WERF_COMMIT_TIME_UNIX"])
+        variables: ["WERF_COMMIT_HASH", "WERF_COMMIT_TIME_HUMAN", "WERF_COMMIT_TIME_UNIX", gitSourcesVariable])
+    package static let gitSourcesVariable = "WERF_GIT_SOURCES"
 
     package var language: Language
     /// Shell commands, or Ansible tasks as JSON.

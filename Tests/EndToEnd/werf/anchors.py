@@ -77,6 +77,10 @@ def test_the_index_lists_anchors_with_their_compression_and_annotations(world):
     assert tag(run, 'zstd') == found(registry, sha3('2.0', AMD, 'layer-compression:v1=zstd', stage)), run
     assert {layer['mediaType'][-4:] for layer in registry.manifest('shop', tag(run, 'zstd'))[0]['layers']} == {'zstd'}
     assert registry.manifest('shop', found(registry, tag(run, 'noted')))[0]['annotations'] == {'a': 'b'}
+    run = world.build(project, 'noted', f'--repo={registry.host}/shop', '--compression-format=zstd')
+    manifest, _ = registry.manifest('shop', tag(run, 'noted'))
+    assert rebuilt(run, 'noted') == ['anchor'] and manifest['annotations'] == {'a': 'b'}, run
+    assert {layer['mediaType'][-4:] for layer in manifest['layers']} == {'zstd'}
 
 
 def check_werf_gets_the_new_image(world, registry, base, flags):

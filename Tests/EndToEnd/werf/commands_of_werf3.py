@@ -41,5 +41,9 @@ def test_default_policy_of_main(world):
     tags = [shop.release(hours_ago=hours) for hours in (3, 2, 1)]
     shop.cleanup()
     assert shop.stages() == set(tags)
+    # A key of werf 3 decides the version, but does not lower the default.
+    shop.commit({'werf.yaml': config(build={'compression': {'format': 'gzip'}})})
+    shop.cleanup()
+    assert shop.stages() == set(tags)
     shop.cleanup('--werf-version=3')
     assert shop.stages() == set(tags[1:])

@@ -7,7 +7,7 @@ import Testing
     static let linesMax = 300
     /// The types that are above the limit, with their sizes. Do not add one or raise a size.
     static let oversized: [String: Int] = [
-        "DockerfileStages.DockerfileLowering": 807,
+        "DockerfileStages.DockerfileLowering": 798,
         "Gossip.Swim": 616,
         "HTTP2.HTTP2Session": 349,
         "Registry.RegistryClient": 999,

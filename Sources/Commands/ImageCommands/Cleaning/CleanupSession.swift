@@ -54,7 +54,9 @@ package struct CleanupSession {
         self.options = options
         repos = try CleanupRepos(options.repo, finalRepo: options.finalRepo)
         let config = opened.project.meta.cleanup
-        rules = try KeepRule.compile(config.keepPolicies, for: opened.project.werfVersion)
+        // A key that only werf 3 accepts must not make a cleanup delete more.
+        let version = opened.project.isWerfVersionStated ? opened.project.werfVersion : .undecided
+        rules = try KeepRule.compile(config.keepPolicies, for: version)
         if config.keepHours < 0, let location = config.keepHoursLocation {
             throw location.error("`keepImagesBuiltWithinLastNHours` must be 0 or more, not \(config.keepHours).")
         }

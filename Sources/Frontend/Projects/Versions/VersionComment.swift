@@ -2,7 +2,8 @@
 
 /// The version is a comment because werf rejects unknown keys. It is read before the templates, which depend on it.
 package enum VersionComment {
-    private static let key = "werfversion"
+    /// With a blank in it, the key would be prose.
+    private static let keys = ["werf-version", "werf_version"]
 
     /// Returns nil without such a comment. An indented line does not count: it may belong to a script.
     package static func version(in text: String, file: String) throws(ConfigError) -> WerfVersion? {
@@ -24,10 +25,10 @@ package enum VersionComment {
         return found?.version
     }
 
-    /// Returns the first word after `werf-version:` or `werf-version=`, in any case and with any separator in the key.
+    /// Returns the first word after `werf-version:` or `werf-version=`, in any case.
     private static func value(in line: Substring) -> String? {
         guard let start = line.firstIndex(of: "#"), let end = line[start...].firstIndex(where: ":=".contains),
-            line[start..<end].lowercased().filter({ !"#-_ \t".contains($0) }) == key
+            keys.contains(line[start..<end].lowercased().filter { $0 != "#" && !$0.isWhitespace })
         else { return nil }
         let words = line[end...].dropFirst().split { $0.isWhitespace || "\"',;#".contains($0) }
         return String(words.first ?? "")

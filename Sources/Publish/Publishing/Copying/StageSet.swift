@@ -25,7 +25,7 @@ package struct StageSet: Sendable {
         case archive(FilePath, blobs: Set<BlobDigest>)
     }
 
-    /// Parents come before their children, and indexes last.
+    /// They are sorted by timestamp, so a parent comes before its child unless that is an anchor. Indexes come last.
     let stages: [Stage]
     let origin: Origin
 

@@ -23,6 +23,18 @@ import Testing
         try rule(of: spec).inputs.flatMap(\.words).map(DigestMachine().text)
     }
 
+    @Test func `has the inputs that werf 3.17.2 asserts`() throws {
+        let spec = """
+            {author: golden-author, clearHistory: true, config: {cmd: [serve, --port, '8080'], entrypoint: [/entrypoint.sh],
+              env: {PATH: /usr/bin, MODE: prod}, expose: ['9090', '8080'], labels: {tier: backend, app: golden},
+              stopSignal: SIGTERM, user: app, volumes: [/logs, /data], workingDir: /srv,
+              removeLabels: [drop-me, '/^tmp-.*$/'], removeVolumes: [/cache], removeEnv: [DEBUG],
+              keepEssentialWerfLabels: true, clearCmd: true, clearUser: true}}
+            """
+        #expect(
+            try JoinedHash.sha256(words(spec)) == "f52490db7374f492f490d6b47fb86c014dd4b490c32f3ee1e7dfc1093e66f153")
+    }
+
     @Test func `ends in the annotations as Go writes them, if there are any`() throws {
         #expect(try words("{manifest: {annotations: {}}}") == words("{}"))
         let json = #"{"B":"1","a":"\u003c\"","b":""}"#

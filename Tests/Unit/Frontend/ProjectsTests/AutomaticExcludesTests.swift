@@ -36,7 +36,7 @@ import Testing
         let image = meta + "image: a\nfrom: lib\ngit:\n- {to: \(targets[0])}\n"
         for version in [WerfVersion.two, .three] {
             for (other, line) in [("- {to: \(targets[1])}", 8), (imports([targets[1]]), 9)] {
-                let problem = problem(image + other) { $0.werfVersion = version }
+                let problem = problem(image + other + "\n---\nimage: lib\nfrom: scratch") { $0.werfVersion = version }
                 #expect(problem.hasPrefix("werf.yaml:\(line): /"))
                 #expect(problem.contains("git mapping or import on line 7."))
             }

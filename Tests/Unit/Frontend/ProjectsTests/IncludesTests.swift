@@ -131,9 +131,11 @@ private let whole = "0123456789abcdef0123456789abcdef01234567"
             try render(action, own: ["c": "0"], ["a": "1", "b": "1", "c": "1"], ["b": "2", "c": "2"]).text == "2 120")
     }
 
-    @Test func `do not exist for Exists, which warns`() throws {
-        let (text, warnings) = try render(#"{{ .Files.Exists "a" }}"#, ["a": ""])
-        #expect(text == "false" && warnings.count == 1)
+    @Test func `exist for Exists, except in werf 2, which warns`() throws {
+        let action = #"{{ .Files.Exists "a" }}"#
+        #expect(try render(action, ["a": ""]) == ("true", []))
+        let (text, warnings) = try render(action + "\n# werf-version: 2", ["a": ""])
+        #expect(text.hasPrefix("false") && warnings.count == 1)
     }
 
     @Test func `are templates under their paths, and under the names that the project's do not have`() throws {

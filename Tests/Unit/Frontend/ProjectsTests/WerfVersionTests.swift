@@ -7,7 +7,7 @@ struct WerfVersionTests {
     private static let dockerfile = "image: app\ndockerfile: Dockerfile\n"
 
     @Test(arguments: [
-        "# werf-version: 3\n", "#werf-version=3\n", "# Werf version: \"3\"\r\n", "## WERF_VERSION: v3.17.2, for CI\n",
+        "# werf-version: 3\n", "#werf-version=3\n", "# Werf-Version : \"3\"\r\n", "## WERF_VERSION: v3.17.2, for CI\n",
         "--- # werf-version: 3\n", "# A comment.\n\n# werf-version: 3\n# werf-version: 3.15\n",
     ])
     func `a comment states it`(comment: String) throws {
@@ -18,7 +18,7 @@ struct WerfVersionTests {
 
     @Test func `other comments and scripts state nothing`() throws {
         let script = "shell:\n  install: |\n    # werf-version: 2\n"
-        let project = try read("# The werf version: see the pipeline.\n" + meta + Self.stapel + script)
+        let project = try read("# werf version: see the pipeline.\n" + meta + Self.stapel + script)
         #expect(project.werfVersion == .undecided && !project.isWerfVersionStated)
     }
 
