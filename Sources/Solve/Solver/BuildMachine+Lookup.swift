@@ -27,7 +27,7 @@ struct RepoKnowledge: Sendable {
     var ancestry: [AncestryQuestion: Bool] = [:]
     /// Open questions, with the stages that wait for them. An entry is void once its stage has begun another lookup.
     var waiters: [Question: [(stage: StageIndex, lookup: Int)]] = [:]
-    var lookupCount = 0
+    private var lookupCount = 0
     /// Cache hits that a frontend could not build on.
     var replaced: Set<StageID> = []
     /// Stages that this build copied from a secondary repo.
@@ -49,6 +49,17 @@ struct RepoKnowledge: Sendable {
             }
         }
         return candidates
+    }
+
+    /// Begins a lookup of `stage`. Returns its number, and the questions that were not open before.
+    mutating func wait(_ stage: StageIndex, for questions: [Question]) -> (lookup: Int, new: [Question]) {
+        lookupCount += 1
+        var new: [Question] = []
+        for question in questions {
+            if waiters[question] == nil { new.append(question) }
+            waiters[question, default: []].append((stage, lookupCount))
+        }
+        return (lookupCount, new)
     }
 
     func repo(of id: StageID) -> Int {
@@ -133,15 +144,9 @@ extension BuildMachine {
 
     /// Makes `index` wait for the questions, and asks those that are not open already.
     mutating func ask(_ questions: [RepoKnowledge.Question], for index: StageIndex) -> [Effect] {
-        repos.lookupCount += 1
-        let lookup = repos.lookupCount
+        let (lookup, new) = repos.wait(index, for: questions)
         images[index.image].states[index.number].lookup = (lookup, questions.count)
-        var effects: [Effect] = []
-        for question in questions {
-            if repos.waiters[question] == nil { effects.append(effect(of: question, index)) }
-            repos.waiters[question, default: []].append((index, lookup))
-        }
-        return effects
+        return new.map { effect(of: $0, index) }
     }
 
     private mutating func effect(of question: RepoKnowledge.Question, _ index: StageIndex) -> Effect {

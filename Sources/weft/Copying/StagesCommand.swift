@@ -60,9 +60,7 @@ struct StagesCommand: AsyncParsableCommand {
             if let entries = try reported.entries(at: report, requiring: []) {
                 scope = .reported(entries)
             } else if let source {
-                let records = try await build.records(of: opened, source, network, log)
-                if let report { try ReportFile.write(records, to: report) }
-                scope = .built(records)
+                scope = .built(try await build.records(of: opened, source, network, log, savingTo: report))
             }
             let isQuiet = log.logQuiet
             let (copied, present) = try await job.run(opened, repo.options, try build.options(), scope: scope) {

@@ -116,9 +116,9 @@ struct HelmCommand: AsyncParsableCommand {
                 }
             } else {
                 let records = try await build.records(
-                    of: opened, repo.options, network, log, finalImages: images, copyingTo: finals.finalRepo,
+                    of: opened, repo.options, network, log, savingTo: report, finalImages: images,
+                    copyingTo: finals.finalRepo,
                     tagging: chart.useCustomTag.map { [$0] } ?? [])
-                if let report { try ReportFile.write(records, to: report) }
                 found = try ChartImage.finals(of: records)
             }
             return .built(tags?.applied(to: found) ?? found, repo: finals.finalRepo ?? (isLocal ? nil : repo.repo))

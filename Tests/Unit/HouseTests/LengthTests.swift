@@ -12,7 +12,7 @@ import Testing
         "HTTP2.HTTP2Session": 349,
         "Registry.RegistryClient": 999,
         "Scheduling.Scheduler": 1024,
-        "Solver.BuildMachine": 1_668,
+        "Solver.BuildMachine": 1_663,
         "Templates.TemplateEvaluator": 401,
         "Templates.TemplateParser": 308,
         "VoterSupervisor.NodeLedger": 491,
