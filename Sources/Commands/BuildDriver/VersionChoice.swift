@@ -22,13 +22,20 @@ struct VersionChoice {
             return opened
         }
         let repo = environment.repos.isLocal ? "the local repo" : environment.repos.name(of: project)
-        switch RepoHistory(publishers: try await stages.publishers(of: project.name)) {
+        var publishers = try await stages.publishers(of: project.name)
+        // The build may copy their stages, which would decide the next one. It reports a repo that can't be read.
+        for other in environment.repos.others.secondaries(of: project.name, environment.repos) {
+            publishers += (try? await other.publishers(of: project.name)) ?? []
+        }
+        switch RepoHistory(publishers: publishers) {
         case .werf2(let release):
-            warn("\(problem). weft follows werf 2, because werf \(release) has published to \(repo). \(lines).")
+            warn(
+                "\(problem). weft follows werf 2, because werf \(release) has published to \(repo) or a secondary repo. \(lines)."
+            )
             return try opened.following(.two)
         case .earlyWeft(let release):
             throw UsageError(
-                "\(problem). \(repo) has stages of weft \(release), which followed werf 2 by default. \(lines): 2 keeps "
+                "\(problem). \(repo) or a secondary repo has stages of weft \(release), which followed werf 2 by default. \(lines): 2 keeps "
                     + "the images as they were.")
         case .open:
             environment.report(.detail("\(problem). weft follows werf 3. \(lines)."))

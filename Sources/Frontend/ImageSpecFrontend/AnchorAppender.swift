@@ -17,9 +17,11 @@ package final class AnchorAppender: Frontend {
         let head: AnchorInputs
         /// That of the flags, for an image without the key.
         let compression: ImageCompression?
+        let project: String
 
         package init(_ image: ProjectImage, of project: Project, platform: Platform, flags: ImageCompression?) {
             self.image = image
+            self.project = project.name
             compression = image.compression == nil ? flags : nil
             head = AnchorInputs(
                 platform: platform, isHostDefault: project.hasDefaultPlatform(image),
@@ -67,8 +69,9 @@ package final class AnchorAppender: Frontend {
             return Expansion(stages: [], next: .done(last: last))
         }
         noteOwner(request.image, of: anchor.digest, below: below.id)
+        let identity = try Self.identity(of: targets[request.image], below: below, request.dependencies)
         let stage = Self.stage(
-            anchor, of: targets[request.image], on: request.stages[last.number], at: last, chosen: below)
+            anchor, identity, of: targets[request.image], on: request.stages[last.number], at: last, chosen: below)
         return Expansion(
             stages: [stage], next: .done(last: StageIndex(image: request.image, number: request.stages.count)))
     }
@@ -84,28 +87,52 @@ package final class AnchorAppender: Frontend {
         return anchor
     }
 
+    /// The record of a Stapel stage depends on the commits that were built before it, so the settings stand in for it.
+    private static func identity(
+        of target: Target, below: PublishedStage, _ dependencies: [PublishedStage]
+    ) throws -> AnchorIdentity {
+        var hasher = InputHasher("anchor")
+        if let image = target.image.stapel {
+            hasher.add(dependencies.map { AnchorIdentity.inputs(in: $0.labels) ?? $0.id.description })
+            hasher.add(image.network ?? "")
+            for mapping in image.git {
+                for stage in UserStage.allCases { hasher.add(mapping.stageDependencies[stage] ?? []) }
+            }
+            hasher.add(
+                try image.imageSpec.map {
+                    try SpecPlan($0, image: image.name, project: target.project).inputs(below: "")
+                })
+        } else {
+            hasher.add(InputRecord(labels: below.labels, of: below.id.digest)?.inputs.hex ?? below.id.description)
+        }
+        return AnchorIdentity(image: target.image.name, inputs: hasher.finish())
+    }
+
     private static func stage(
-        _ anchor: AnchorInputs, of target: Target, on below: Stage, at index: StageIndex, chosen: PublishedStage
+        _ anchor: AnchorInputs, _ identity: AnchorIdentity, of target: Target, on below: Stage, at index: StageIndex,
+        chosen: PublishedStage
     ) -> Stage {
         let (name, image) = (AnchorInputs.stageName, target.image)
         var rule = DigestRule(platform: below.rule.platform, keyword: name, inputs: anchor.inputs)
         rule.isAnchor = true
         let title = StageTitle(image: image.name, name: name, text: "tag for werf 3", place: image.location.description)
-        var stage = Stage(title: title, publicity: .published, parent: index, work: .config, rule: rule)
+        // A stage on a config without history gets one entry for each layer.
+        let changes: [ConfigChange] = image.imageSpec?.clearHistory == true ? [.clearHistory] : []
+        var stage = Stage(
+            title: title, publicity: .published, parent: index, work: .config, changes: changes, rule: rule)
         stage.form = below.form
         if let compression = target.compression {
             // The digest has the format of the flags, so the layers must have it too.
             (stage.form.format, stage.form.level) = (compression.format, compression.level)
             stage.form.convertsLayers = true
         }
-        stage.labels = [
-            StageLabel.contentDigestName: .contentDigest, StageLabel.parentName: .parentID,
-            Selection.anchorLabel: .text(image.name),
-        ]
+        stage.labels = identity.labels
+        stage.labels[StageLabel.contentDigestName] = .contentDigest
+        stage.labels[StageLabel.parentName] = .parentID
         // The record names the very stage below, so an anchor always has the files that weft has chosen.
         stage.selection = Selection(inputs: BlobDigest(of: Array(chosen.id.description.utf8)))
         stage.selection.needsRecord = true
-        stage.selection.anchoredImage = image.name
+        stage.selection.anchor = identity
         return stage
     }
 

@@ -51,7 +51,7 @@ extension PublishProtocol {
     ) async throws -> PublishedStage? {
         var timestamp = Self.timestamp(
             of: order, now: now(), after: [listing.greatestTimestamp(of: order.digest), list.greatestTimestamp])
-        if order.selection.anchoredImage != nil {
+        if order.selection.anchor != nil {
             let given =
                 [listing.leastTimestamp(of: order.digest)].compactMap(\.self) + list.publications.map(\.id.timestamp)
             timestamp = given.min().map { Timestamps.before($0, now: now()) } ?? timestamp

@@ -11,6 +11,7 @@ extension RegistryRepo {
     func warnOfVariants(
         of id: StageID, _ selection: Selection, _ isAncestor: @escaping AncestryCheck, title: StageTitle?
     ) async {
+        if let anchor = selection.anchor, let title { return await warnOfDisplaced(by: id, anchor, title) }
         guard selection.isReusedByWerf else { return }
         let listed =
             await registry.lastListed()?.candidates(of: id.digest, notBefore: selection.parent?.timestamp ?? 0) ?? []
@@ -27,5 +28,16 @@ extension RegistryRepo {
                 "\(stage) is a second variant of its digest in \(place.name): \(id) beside \(other). werf takes the "
                     + "first variant whatever it was built from, so deploy by the build report (weft build "
                     + "--save-build-report, werf converge --use-build-report)"))
+    }
+
+    /// werf 3 took the next tag of the digest until now, also for the commits that it was built from.
+    private func warnOfDisplaced(by id: StageID, _ anchor: AnchorIdentity, _ title: StageTitle) async {
+        guard let next = await registry.lastListed()?.candidates(of: id.digest).first(where: { $0 > id }),
+            let other = try? await inspect(next, in: 0), anchor.conflicts(with: other.labels)
+        else { return }
+        report(
+            .warning(
+                "werf 3's digest of \(title) misses a change, such as one in a heredoc, so werf now takes \(id) also for "
+                    + "the commits of \(next). Deploy those by their build report (werf converge --use-build-report)"))
     }
 }

@@ -56,14 +56,11 @@ package struct Selection: Hashable, Sendable {
     package var isRevised = false
     /// The commit of a stage without a record does not tell whether it has these inputs, so no such stage is chosen.
     package var needsRecord = false
-    /// Set for the anchor of this image. werf 3 takes the oldest tag of an anchor's digest, so a new anchor gets an earlier
+    /// Set for an anchor. werf 3 takes the oldest tag of an anchor's digest, so a new anchor gets an earlier
     /// timestamp than the others, whatever its parent's is (Publishing.md#anchors).
-    package var anchoredImage: String?
+    package var anchor: AnchorIdentity?
     /// werf may reuse the stage by its digest, and takes the oldest variant then. It finds an anchored image by its anchor alone.
     package var isReusedByWerf = true
-
-    /// The label of an anchor that has `anchoredImage`.
-    package static let anchorLabel = "werf-anchor-image"
 
     package init(
         inputs: BlobDigest? = nil, base: BlobDigest? = nil, commits: [String: MappingCommit] = [:],
@@ -91,7 +88,7 @@ package struct Selection: Hashable, Sendable {
     package func choose(
         among candidates: [Candidate], isAncestor: (AncestryQuestion) -> Bool?, isCurrent: (String) -> Bool?
     ) -> Choice {
-        let earliest = anchoredImage == nil ? max(parent?.timestamp ?? 0, supersedes.map { $0 + 1 } ?? 0) : 0
+        let earliest = anchor == nil ? max(parent?.timestamp ?? 0, supersedes.map { $0 + 1 } ?? 0) : 0
         var eligible = candidates.filter { candidate in
             if case .unusable = candidate.state { false } else { candidate.id.timestamp >= earliest }
         }
@@ -179,14 +176,12 @@ package struct Selection: Hashable, Sendable {
         return questions.filter { seen.insert($0).inserted }
     }
 
-    /// Whether werf would take another anchor of the own repo. Those of other images don't count: two images with one
-    /// anchor digest would displace each other in every build.
+    /// Whether werf would take an anchor of the own repo that it has built itself, or that has other inputs.
     private func isDisplaced(_ id: StageID, by candidates: [Candidate]) -> Bool {
-        guard let anchoredImage else { return false }
+        guard let anchor else { return false }
         return candidates.contains { other in
             guard other.repo == 0, other.id < id, case .read(let labels) = other.state else { return false }
-            guard let record = InputRecord(labels: labels, of: id.digest) else { return true }
-            return record.inputs != inputs && labels[Self.anchorLabel] == anchoredImage
+            return InputRecord(labels: labels, of: id.digest) == nil || anchor.conflicts(with: labels)
         }
     }
 

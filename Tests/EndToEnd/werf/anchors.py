@@ -100,13 +100,15 @@ def check_werf_gets_the_new_image(world, registry, base, flags):
         return content, run
 
     first, _ = build()
-    second, _ = build('--no-cache')
+    second, run = build('--no-cache')
+    assert 'misses a change' not in run.errors, run
     third, run = build()
     assert first != second == third and not rebuilt(run) + rebuilt(run, 'top'), run
     # werf's digest lacks the heredoc, so both commits have one anchor digest.
     project.write({'Dockerfile': f'FROM {base}\nRUN <<END\n{RANDOM}; true\nEND\n'})
     project.commit()
-    assert build()[0] != second
+    changed, run = build()
+    assert changed != second and 'misses a change' in run.errors, run
     project.git('checkout', '-q', 'HEAD~')
     back, run = build()
     assert back == second and rebuilt(run) == rebuilt(run, 'top') == ['anchor'], run
@@ -122,6 +124,25 @@ def test_werf_gets_the_new_image_of_a_mesh(world):
     mesh = Mesh(world, 'a')
     registry, base, flags = served(mesh)
     check_werf_gets_the_new_image(world, registry, base, [*flags, *mesh.flags(work=NEVER)])
+
+
+def test_branches_with_the_same_files_keep_their_anchors(world):
+    registry, base, repo = started(world)
+    app = stapel('app', base, git=[{'to': '/app'}], shell={'install': 'true'}, imageSpec={'clearHistory': True})
+    project = world.project({'werf.yaml': werf(app, stapel('top', 'app'), version=3)})
+    start, tags = project.git('rev-parse', 'HEAD').strip(), {}
+    for branch in 'topic', 'squashed':
+        project.git('checkout', '-q', '-b', branch, start)
+        project.write({'file': ''})
+        project.commit(branch)
+        run = world.build(project, repo)
+        tags[branch] = [tag(run), tag(run, 'top')]
+        assert [found(registry, each) for each in tags[branch]] == tags[branch] and 'misses' not in run.errors, run
+    assert tags['topic'] != tags['squashed'] and not registry.config('shop', tag(run)).get('history')
+    for branch, expected in tags.items():
+        project.git('checkout', '-q', branch)
+        run = world.build(project, repo, '--check-built-images')
+        assert [tag(run), tag(run, 'top')] == expected, run
 
 
 def test_two_images_with_one_anchor_digest_keep_their_tags(world):

@@ -77,6 +77,13 @@ def test_a_repo_of_an_earlier_weft_needs_the_comment_where_the_versions_differ(w
     assert not shop.is_rebuilt_for_a_change()
 
 
+def test_a_secondary_repo_decides_for_a_new_repo(world):
+    shop = Shop(world)
+    shop.publish('v2.88.1', 1, repository='main')
+    shop.repo.flags.append(f'--secondary-repo={shop.registry.host}/main')
+    assert not shop.is_rebuilt_for_a_change() and 'werf v2.88.1' in shop.repo.run.errors, shop.repo.run
+
+
 def test_a_key_of_werf_2_decides_and_is_named(world):
     shop = Shop(world, docker={'USER': '1'})
     assert not shop.is_rebuilt_for_a_change()
