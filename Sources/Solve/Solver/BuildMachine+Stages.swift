@@ -60,7 +60,7 @@ extension BuildMachine {
         if stage.isDeferred, request.mode != .check || repos.hasRecords(of: key.digest) {
             return expandDeferred(index.image)
         }
-        if request.mode == .check { return miss(index.image, stage.title, key.digest) }
+        if request.mustFind(stage) { return miss(index.image, stage.title, key.digest) }
         if let maker = makers[key] {
             images[index.image].settle(index.number, .follows(maker))
             if let published = images[maker.image].states[maker.number].published {

@@ -35,7 +35,7 @@ package struct BuildRequest: Sendable {
     /// Published stages run before those below them are in the repo. Only where nodes keep what they built: elsewhere a
     /// failure, which ends all publications, would cost the stages below it, too.
     package let runsAhead: Bool
-    /// In the mode `check`, a missing index is written, as it needs no step.
+    /// In the mode `check`, a missing index or anchor is written, as it needs no step.
     package var isPromotion = false
     package var workerWait: WorkerWait?
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
@@ -56,6 +56,9 @@ package struct BuildRequest: Sendable {
     package var introspection: Introspection?
 
     var onlyChecks: Bool { mode == .check && !isPromotion }
+
+    /// Whether a miss of the stage fails the build. An anchor needs no step, so a promotion writes it.
+    func mustFind(_ stage: Stage) -> Bool { stage.rule.isAnchor ? onlyChecks : mode == .check }
 
     var returnsImages: Bool { targets.first?.isPublished == false }
 

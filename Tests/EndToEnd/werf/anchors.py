@@ -164,6 +164,24 @@ def test_a_promotion_copies_the_anchor_from_a_secondary_repo(world):
     assert found(registry, tag(run)) == tag(tested), run
 
 
+def check_promotion_writes_anchors(world, registry, *flags):
+    project = world.project({'werf.yaml': werf(image('app', platform=[AMD, ARM])), 'Dockerfile': 'FROM scratch\nCOPY Dockerfile /\n'})
+    flags = [f'--repo={registry.host}/shop', '--insecure-registry', *flags]
+    world.build(project, *flags)
+    world.fails(project, 'build', *flags, '--werf-version=3', '--check-built-images', says='app/anchor')
+    promoted = world.build(project, *flags, '--werf-version=3', '--require-built-images', store=world.path('release'))
+    assert tag(promoted) == tag(world.build(project, *flags, '--werf-version=3', '--check-built-images')), promoted
+
+
+def test_a_promotion_writes_missing_anchors(world):
+    check_promotion_writes_anchors(world, world.registry())
+
+
+def test_a_promotion_on_a_mesh_writes_missing_anchors(world):
+    mesh = Mesh(world, 'a')
+    check_promotion_writes_anchors(world, mesh.registry(), *mesh.flags(work=NEVER))
+
+
 def test_a_cleanup_keeps_an_anchor_with_the_stages_below_it(world):
     shop = Shop(world, {'werf.yaml': '# werf-version: 3\n' + last_of_each_branch()})
     old, listed, new = shop.release(), shop.release(), shop.release()
