@@ -187,7 +187,8 @@ def test_a_node_without_a_mesh_is_a_cache_repo(world):
     told = subprocess.run([world.program, 'ca', 'token', 'ann', f'--file={world.path("users")}'], capture_output=True, text=True)
     token = re.search('weft_[0-9a-f]+', told.stdout)[0]
     node = SoleNode(
-        world, port, auth={'users': world.path('users'), 'anonymousPull': True}, push=[{'repos': ['near/**'], 'who': ['user:ann']}],
+        world, port, auth={'users': world.path('users'), 'anonymousPull': True},
+        push=[{'repos': ['near/**'], 'who': ['user:ann']}],
         upstreams=[{'name': 'far', 'url': f'http://{registry.host}', 'allow': ['**']}])
     flags = [f'--repo={registry.host}/shop', f'--cache-repo=127.0.0.1:{port}/near/shop',
              docker_config(world, 'docker', f'127.0.0.1:{port}', 'ann', token)]

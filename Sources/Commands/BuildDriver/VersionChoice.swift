@@ -35,7 +35,7 @@ struct VersionChoice {
             return try opened.following(.two)
         case .earlyWeft(let release):
             throw UsageError(
-                "\(problem). \(repo) or a secondary repo has stages of weft \(release), which followed werf 2 by default. \(lines): 2 keeps "
+                "\(problem). There are stages of weft \(release) in \(repo) or a secondary repo, and that release followed werf 2 by default. \(lines): 2 keeps "
                     + "the images as they were.")
         case .open:
             environment.report(.detail("\(problem). weft follows werf 3. \(lines)."))

@@ -15,6 +15,8 @@ from tiers import quick
 from world import busybox, image, need, werf
 
 DOCKERFILE_IMAGES = ('staged', 'unstaged')
+# The changelog of 0.5.0 has the upgrade step: these names are a flag of their own.
+SPLIT_FLAGS = {'--check-built-images is --require-built-images', '--check-built-images is -Z'}
 
 
 def assert_cache_hits(world, project, recorded, *flags):
@@ -54,6 +56,12 @@ def stored_steps_with_zstd_blobs_are_published_in_either_format(world, release):
         run = world.build(project, 'unstaged', f'--repo={registry.host}/{name}', f'--compression={name}')
         tag = run.report['Images']['unstaged']['DockerTag']
         assert diff_ids(registry, name, tag) == layers and set(formats(registry, name, tag)) == {name}, run
+
+
+def test_stored_stapel_stages_make_an_undecided_project_ask_for_its_version(world):
+    project = LATER_RELEASES[-1].project(world)
+    del world.variables['WEFT_WERF_VERSION']
+    world.fails(project, 'build', 'stapel', says=['stages of weft 0.4.0', '# werf-version: 2'])
 
 
 @for_each(LATER_RELEASES)
@@ -178,7 +186,7 @@ def all_released_commands_and_flags_are_there(world, release):
         if command not in found:
             changes.append(f'{command} is gone')
             continue
-        gone, new = set(lines) - set(found[command]), set(found[command]) - set(lines)
+        gone, new = set(lines) - set(found[command]) - SPLIT_FLAGS, set(found[command]) - set(lines)
         changes += [f'{command}: gone: {line}' for line in sorted(gone) if not line.endswith('is required')]
         changes += [f'{command}: new: {line}' for line in sorted(new) if line.endswith('is required')]
     assert not changes, changes

@@ -58,6 +58,8 @@ class Release:
         if os.uname().machine != 'x86_64':
             raise Skipped('the stored images are for linux/amd64')
         self.unpack(world, archive)
+        # This is the upgrade step of 0.5.0 in the form that needs no new commit.
+        world.variables['WEFT_WERF_VERSION'] = '2'
         return ExistingProject(world.path(name))
 
 

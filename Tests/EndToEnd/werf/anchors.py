@@ -54,7 +54,8 @@ def test_werf_3_finds_each_kind_of_image(world):
     mapping = sha256('own_own', '/app', 'src', '', 'notes', '', '', '', '', '', LFS)
     name = f'{registry.host}/shop:{found(registry, plain)}'
     app = sha3('2.0', AMD, 'baseImage:plain', f'dependency:plain:{plain}', f'dependencyValue:plain:ImageName::PLAIN:{name}',
-               'from:' + sha256('plain'), 'gitArchive:' + sha256(sha256(mapping, checksum(project, 'src/a', 'src/dir/b', 'src/tool'))),
+               'from:' + sha256('plain'),
+               'gitArchive:' + sha256(sha256(mapping, checksum(project, 'src/a', 'src/dir/b', 'src/tool'))),
                'install:' + sha256('true'),
                'dependenciesAfterSetup:' + sha256('Dependency', 'plain', 'DependencyImport',
                                                   sha256('Type', 'ImageName', 'TargetEnv', 'PLAIN')))
@@ -159,13 +160,14 @@ def test_a_promotion_copies_the_anchor_from_a_secondary_repo(world):
     registry = world.registry()
     project = world.project({'werf.yaml': werf(image('app'), version=3), 'Dockerfile': 'FROM scratch\nCOPY Dockerfile /\n'})
     tested = world.build(project, f'--repo={registry.host}/tested')
-    run = world.build(project, f'--repo={registry.host}/shop', f'--secondary-repo={registry.host}/tested', '--require-built-images',
-                      store=world.path('release'))
+    run = world.build(project, f'--repo={registry.host}/shop', f'--secondary-repo={registry.host}/tested',
+                      '--require-built-images', store=world.path('release'))
     assert found(registry, tag(run)) == tag(tested), run
 
 
 def check_promotion_writes_anchors(world, registry, *flags):
-    project = world.project({'werf.yaml': werf(image('app', platform=[AMD, ARM])), 'Dockerfile': 'FROM scratch\nCOPY Dockerfile /\n'})
+    project = world.project({'werf.yaml': werf(image('app', platform=[AMD, ARM])),
+                             'Dockerfile': 'FROM scratch\nCOPY Dockerfile /\n'})
     flags = [f'--repo={registry.host}/shop', '--insecure-registry', *flags]
     world.build(project, *flags)
     world.fails(project, 'build', *flags, '--werf-version=3', '--check-built-images', says='app/anchor')

@@ -55,7 +55,8 @@ def test_the_newest_stage_of_a_real_werf_decides(world):
     for second in range(2, 60):
         shop.publish('weft-0.4.0', second)
     assert not shop.is_rebuilt_for_a_change()
-    assert all(text in shop.repo.run.errors for text in ('werf.yaml:6', '`stageDependencies`', 'werf v2.88.1', ADVICE)), shop.repo.run
+    run = shop.repo.run
+    assert all(text in run.errors for text in ('werf.yaml:6', '`stageDependencies`', 'werf v2.88.1', ADVICE)), run
     plan = world.weft(shop.project, 'explain', 'plan', *shop.repo.flags, store=world.path('empty'))
     assert not re.search(r'\brun\b', plan.output), plan
     shop.publish('v3.17.2', 60)
@@ -103,7 +104,8 @@ def test_werf_3_refuses_dependencies_of_a_stage_without_commands(world):
 
 def test_templates_find_included_files_except_in_werf_2(world):
     shared = repository(world, 'shared', {'conf/hardened': ''})
-    asked = '{{ .Files.Exists "conf/hardened" }}-{{ .Files.Exists "conf" }}-{{ .Files.IsDir "conf" }}-{{ .Files.IsDir "conf/hardened" }}'
+    asked = ('{{ .Files.Exists "conf/hardened" }}-{{ .Files.Exists "conf" }}-'
+             '{{ .Files.IsDir "conf" }}-{{ .Files.IsDir "conf/hardened" }}')
     project = including(world, {'werf.yaml': werf(image(asked))}, {'git': shared.folder, 'branch': 'main', 'to': '/'})
 
     def listed(*flags):
@@ -130,7 +132,8 @@ def test_commands_know_the_sources_of_their_git_mappings(world):
         return {'source': source, 'tag': None, 'branch': branch, 'commit': commit,
                 'commitDate': time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(int(date))), 'add': add, 'to': to}
 
-    expected = [described('.', None, project, 'src', '/src'), described(f'file://{remote.folder}', 'main', remote, 'lib', '/<lib>')]
+    expected = [described('.', None, project, 'src', '/src'),
+                described(f'file://{remote.folder}', 'main', remote, 'lib', '/<lib>')]
     text = json.dumps(expected, separators=(',', ':')).replace('<', r'\u003c').replace('>', r'\u003e')
     repo = Repo(world, registry)
     repo.build(project)
