@@ -170,7 +170,7 @@ def werf(*images, project='shop', version='auto'):
     """A werf.yaml with images as texts: `name: x` and what belongs to it, one line each. By default it states werf 2 if an image
     has git mappings, which then reach the image as patches, and no version otherwise."""
     if version == 'auto':
-        version = 2 if any(line.startswith('git:') for text in images for line in text.split('\n')) else None
+        version = 2 if any(re.search(r'\bgit"?:\s', text) for text in images) else None
     comment = f'  # werf-version: {version}' if version else ''
     return '---\n'.join([f'configVersion: 1{comment}\nproject: {project}\n'] + [text.strip('\n') + '\n' for text in images])
 

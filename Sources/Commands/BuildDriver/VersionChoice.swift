@@ -35,8 +35,8 @@ struct VersionChoice {
             return try opened.following(.two)
         case .earlyWeft(let release):
             throw UsageError(
-                "\(problem). There are stages of weft \(release) in \(repo) or a secondary repo, and that release followed werf 2 by default. \(lines): 2 keeps "
-                    + "the images as they were.")
+                "\(problem). There are stages of weft \(release) in \(repo) or a secondary repo, and that "
+                    + "release followed werf 2 by default. \(lines): 2 keeps the images as they were.")
         case .open:
             environment.report(.detail("\(problem). weft follows werf 3. \(lines)."))
             return opened
