@@ -15,7 +15,8 @@ import Testing
         let own = TagListing([Self.tag(Self.a, 5), Self.tag(Self.b, 7), Self.tag(Self.b, 7) + "-rejected"])
         let first = TagListing([Self.tag(Self.a, 4), Self.tag(Self.a, 6), Self.tag(Self.b, 7), "latest"])
         let second = TagListing([Self.tag(Self.a, 6), Self.tag(Self.b, 3), Self.tag(Self.b, 9)])
-        let repos = RepoKnowledge(listings: [own, first, second])
+        var repos = RepoKnowledge()
+        repos.listings = [own, first, second]
         let found = try [Self.a, Self.b].map { digest in
             repos.candidates(of: try #require(StageDigest(digest))).map { [$0.repo, Int($0.id.timestamp % 10)] }
         }
@@ -33,7 +34,9 @@ import Testing
                     return choices.below(4) == 0 ? [tag, tag + "-rejected"] : [tag]
                 }
             }
-            let candidates = RepoKnowledge(listings: repos.map { TagListing($0) }).candidates(of: digest).map {
+            var known = RepoKnowledge()
+            known.listings = repos.map { TagListing($0) }
+            let candidates = known.candidates(of: digest).map {
                 Candidate(id: $0.id, repo: $0.repo, state: .read(labels: [:]))
             }
             for parent in 1_700_000_000_000..<1_700_000_000_009 {
