@@ -170,7 +170,7 @@ def check_promotion_writes_anchors(world, registry, *flags):
                              'Dockerfile': 'FROM scratch\nCOPY Dockerfile /\n'})
     flags = [f'--repo={registry.host}/shop', '--insecure-registry', *flags]
     world.build(project, *flags)
-    world.fails(project, 'build', *flags, '--werf-version=3', '--check-built-images', says='app/anchor')
+    world.fails(project, 'build', *flags, '--werf-version=3', '--check-built-images', says='/anchor is not in the repo')
     promoted = world.build(project, *flags, '--werf-version=3', '--require-built-images', store=world.path('release'))
     assert tag(promoted) == tag(world.build(project, *flags, '--werf-version=3', '--check-built-images')), promoted
 
