@@ -34,6 +34,11 @@ package struct BuildSession {
         let sources: ImageSources
         let specs: ImageSpecs
         fileprivate let sets: [[PlannedImage]]
+
+        fileprivate func refuseWhatNeedsRegistry() throws {
+            try images.refuseImageDigests()
+            try specs.refuseAnnotations()
+        }
     }
 
     package init(
@@ -56,19 +61,14 @@ package struct BuildSession {
     /// Returns the session for the project as the version of werf that applies to it reads it.
     private func withVersion(for patterns: [String]) async throws -> BuildSession {
         var session = self
-        session.opened = try await VersionChoice(opened: opened, environment: environment).project {
-            let names = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly).needed
-            return try opened.requests(names, only: onlyPlatform).map(\.image)
-        }
+        session.opened = try await VersionChoice(opened: opened, environment: environment)
+            .project(for: patterns, finalOnly: flags.finalImagesOnly)
         return session
     }
 
     private func run(_ patterns: [String], _ deliver: BuildDelivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
-        if environment.repos.isLocal {
-            try reading.images.refuseImageDigests()
-            try reading.specs.refuseAnnotations()
-        }
+        if environment.repos.isLocal { try reading.refuseWhatNeedsRegistry() }
         try reading.sources.check()
         try flags.introspection.check(reading.images.map(\.image))
         if let meta = environment.repos.others.meta { try waitOutOutages(of: meta) }

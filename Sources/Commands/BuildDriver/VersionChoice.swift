@@ -9,9 +9,13 @@ struct VersionChoice {
     let opened: OpenedProject
     let environment: BuildEnvironment
 
-    /// Returns the project to build. The repo is read only if the versions would build one of `images` differently.
-    func project(for images: () throws -> [ProjectImage]) async throws -> OpenedProject {
+    /// Returns the project to build. The repo is read only if the versions would build a needed image differently.
+    func project(for patterns: [String], finalOnly: Bool) async throws -> OpenedProject {
         let project = opened.project
+        func images() throws -> [ProjectImage] {
+            try project.sets(of: project.select(patterns, finalOnly: finalOnly).needed).joined().compactMap(
+                project.image)
+        }
         guard project.hasRepo, !project.isWerfVersionStated, project.werfVersion != .three,
             let difference = try opened.reading({ try project.versionDifference(in: images(), files: opened.files) })
         else { return opened }

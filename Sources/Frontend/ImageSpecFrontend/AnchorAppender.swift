@@ -112,7 +112,8 @@ package final class AnchorAppender: Frontend {
         _ anchor: AnchorInputs, _ identity: AnchorIdentity, of target: Target, on below: Stage, at index: StageIndex,
         chosen: PublishedStage
     ) -> Stage {
-        let (name, image) = (AnchorInputs.stageName, target.image)
+        let name = AnchorInputs.stageName
+        let image = target.image
         var rule = DigestRule(platform: below.rule.platform, keyword: name, inputs: anchor.inputs)
         rule.isAnchor = true
         let title = StageTitle(image: image.name, name: name, text: "tag for werf 3", place: image.location.description)
@@ -123,7 +124,8 @@ package final class AnchorAppender: Frontend {
         stage.form = below.form
         if let compression = target.compression {
             // The digest has the format of the flags, so the layers must have it too.
-            (stage.form.format, stage.form.level) = (compression.format, compression.level)
+            stage.form.format = compression.format
+            stage.form.level = compression.level
             stage.form.convertsLayers = true
         }
         stage.labels = identity.labels
