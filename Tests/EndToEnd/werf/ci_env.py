@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 
 from services import Registry
+from support.ci_env_runs import ci_env, variables_of
 from support.credential_helpers import execute, inspect, inspect_with_docker, install_helper, user_config
 from support.registry_auth import auths, small, write
 from tiers import quick
@@ -15,16 +16,6 @@ JOB_LOGIN = f'gitlab-ci-token:{Registry.PASSWORD}'
 SPECIAL = 'a\'b"c $(touch ran) `touch ran` $HOME \\ \\n !! %PATH% \'\u0301; touch ran; \u2019; é\r\n touch ran #\n\\'
 COMMON = {'WERF_LOG_COLOR_MODE': 'on', 'WERF_LOG_PROJECT_DIR': '1', 'WERF_ENABLE_PROCESS_EXTERMINATOR': '1',
           'WERF_LOG_TERMINAL_WIDTH': '130'}
-
-
-def ci_env(world, *words, **options):
-    return execute(world, world.program, 'ci-env', *words, TMPDIR=world.path('tmp'), **options)
-
-
-def variables_of(world, *words, **options):
-    """What the env file sets."""
-    text = Path(ci_env(world, *words, '--as-env-file', **options).output.rstrip('\n')).read_text()
-    return dict(line.split('=', 1) for line in text.splitlines())
 
 
 def without_docker(variables):

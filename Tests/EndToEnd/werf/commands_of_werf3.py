@@ -1,9 +1,8 @@
 """What `ci-env`, Helm values and `cleanup` do otherwise in a project for werf 3."""
 import json
 
+from support.ci_env_runs import variables_of
 from support.repo_cleanup_world import Shop, config
-
-from werf.ci_env import variables_of
 
 THREE = '# werf-version: 3\n' + config()
 
