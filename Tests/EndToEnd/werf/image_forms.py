@@ -51,7 +51,7 @@ def test_another_format_is_another_image_of_the_same_layers(world):
         tag = tag_of(world.build(project, repo, store=world.path(f'store-{number}')))
         assert set(formats(registry, 'shop', tag)) == {name or 'gzip'}
         seen.append((tag, config_of(registry, 'shop', tag)['rootfs']['diff_ids']))
-    tags, layers = zip(*seen)
+    tags, layers = zip(*seen, strict=True)
     assert len(set(tags)) == 4 and tags[0] == tags[3], tags
     assert len(layers[0]) > 1 and all(each == layers[0] for each in layers)
 
