@@ -58,12 +58,8 @@ struct FrontendWiring {
     }
 
     private var anchorTargets: [AnchorAppender.Target] {
-        let flags = backend.fetcher.compression.map { setting in
-            switch setting.format {
-            case .gzip: ImageCompression(format: .gzip, level: setting.level)
-            case .zstd: ImageCompression(format: .zstd, level: setting.level)
-            case .uncompressed: ImageCompression(format: .none)
-            }
+        let flags = backend.fetcher.compression.flatMap { setting in
+            setting.format.mediaType.compression.map { ImageCompression(format: $0, level: setting.level) }
         }
         return reading.images.map {
             AnchorAppender.Target($0.image, of: opened.project, platform: $0.target.platform, flags: flags)
