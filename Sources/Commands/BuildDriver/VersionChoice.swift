@@ -26,10 +26,10 @@ struct VersionChoice {
             return opened
         }
         let repo = environment.repos.isLocal ? "the local repo" : environment.repos.name(of: project)
-        var publishers = try await stages.publishers(of: project.name)
+        var publishers = try await stages.publishers(of: project.name, needsProof: Self.isWerf2)
         // The build may copy their stages, which would decide the next one. It reports a repo that can't be read.
         for other in environment.repos.others.secondaries(of: project.name, environment.repos) {
-            publishers += (try? await other.publishers(of: project.name)) ?? []
+            publishers += (try? await other.publishers(of: project.name, needsProof: Self.isWerf2)) ?? []
         }
         switch RepoHistory(publishers: publishers) {
         case .werf2(let release):
@@ -45,6 +45,11 @@ struct VersionChoice {
             environment.report(.detail("\(problem). weft follows werf 3. \(lines)."))
             return opened
         }
+    }
+
+    /// werf 2's rules can leave an image stale, so a newer stage of werf 3 must not be missed.
+    private static func isWerf2(_ publisher: String) -> Bool {
+        RepoHistory(publishers: [publisher]) == .werf2(release: publisher)
     }
 
     private var stages: SecondaryRepo {

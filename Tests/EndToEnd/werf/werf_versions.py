@@ -63,6 +63,17 @@ def test_the_newest_stage_of_a_real_werf_decides(world):
     assert shop.is_rebuilt_for_a_change() and ADVICE not in shop.repo.run.errors, shop.repo.run
 
 
+def test_no_sample_hides_werf_3_behind_werf_2(world):
+    shop = Shop(world)
+    shop.publish('v2.88.1', 1)
+    for second in range(2, 30):
+        shop.publish('weft-0.5.0', second)
+    # It is neither among the oldest nor among the newest stages, and has the greatest digest.
+    labels = {'werf': 'shop', 'werf-version': 'v3.17.2'}
+    HandMade([tar([entry('file')])], {'Labels': labels}).push(shop.registry, 'shop', 'f' * 56 + '-1700000015500')
+    assert shop.is_rebuilt_for_a_change(), shop.repo.run
+
+
 def test_a_repo_of_an_earlier_weft_needs_the_comment_where_the_versions_differ(world):
     shop = Shop(world)
     shop.publish('weft-0.4.0', 1)
