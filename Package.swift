@@ -33,10 +33,11 @@ let modules: [Target] = [
     module("FileTrees", in: .content, uses: ["BatchHashing", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", "Tasks", .system]),
     module(
-        "Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", "Wire", .system]),
+        "Layers", in: .content,
+        uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Images", "Linux", "Wire", .system]),
     module("Mirroring", in: .content, uses: ["Digests", "Layers", "Linux", "Wire", .system]),
     module("InputTimes", in: .content, uses: ["Digests", "GoCompat", "Layers", "Linux", "Mirroring", "Wire"]),
-    module("BlobStore", in: .content, uses: ["Digests", "GoCompat", "Layers", "Linux", "Wire", .system]),
+    module("BlobStore", in: .content, uses: ["Digests", "GoCompat", "Images", "Layers", "Linux", "Wire", .system]),
 
     // Network: TLS, HTTP, RPC and the registry client.
     module("HTTPMessages", in: .network, uses: ["GoCompat", .httpTypes]),
@@ -435,10 +436,10 @@ let modules: [Target] = [
             "Stages",
             "StapelStages", .system,
         ]),
-    tests(of: "Layers", in: .content, with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
+    tests(of: "Layers", in: .content, with: ["CISAL", "CLinux", "Digests", "Images", "Linux", .system], inputs: true),
     tests(of: "Mirroring", in: .content, with: ["Digests", "Layers", "Linux", "Wire", .system]),
     tests(of: "InputTimes", in: .content, with: ["Digests", "GoCompat", "Layers", "Linux", .system]),
-    tests(of: "BlobStore", in: .content, with: ["CLinux", "Digests", "Layers", "Linux", .system]),
+    tests(of: "BlobStore", in: .content, with: ["CLinux", "Digests", "Images", "Layers", "Linux", .system]),
     tests(
         of: "Sandbox", in: .execute,
         with: ["CLinux", "Digests", "GoCompat", "Images", "Layers", "Linux", "Stages", .system]),

@@ -58,9 +58,7 @@ struct FrontendWiring {
     }
 
     private var anchorTargets: [AnchorAppender.Target] {
-        let flags = backend.fetcher.compression.flatMap { setting in
-            setting.format.mediaType.compression.map { ImageCompression(format: $0, level: setting.level) }
-        }
+        let flags = backend.fetcher.compression.map { ImageCompression(format: $0.format, level: $0.level) }
         return reading.images.map {
             AnchorAppender.Target($0.image, of: opened.project, platform: $0.target.platform, flags: flags)
         }

@@ -1,5 +1,6 @@
 // The values of --compression and --compression-level.
 import CommandSupport
+import Images
 package import Layers
 
 package struct CompressionOptions: Sendable {
@@ -15,7 +16,7 @@ package struct CompressionOptions: Sendable {
     package func setting() throws -> CompressionSetting? {
         guard format != nil || level != nil else { return nil }
         let name = format ?? CompressionSetting.standard.format.rawValue
-        guard let format = CompressionSetting.Format(rawValue: name) else {
+        guard let format = LayerCompression(rawValue: name) else {
             throw UsageError("--compression=\(name): must be gzip, zstd or none")
         }
         if format == .uncompressed, let level {

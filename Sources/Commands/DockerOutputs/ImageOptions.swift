@@ -64,7 +64,7 @@ struct ImageOptions: Equatable, Sendable {
             warnings.append(fields.message("compression=uncompressed is ignored"))
             return nil
         }
-        guard let format = CompressionSetting.Format(rawValue: name ?? "gzip"), format != .uncompressed else {
+        guard let format = LayerCompression(rawValue: name ?? "gzip"), format != .uncompressed else {
             throw fields.error("compression=\(name ?? "") is not supported: use gzip or zstd")
         }
         guard let wanted = level.map({ Int($0) }) ?? format.defaultLevel else {

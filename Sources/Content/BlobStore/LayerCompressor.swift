@@ -1,5 +1,6 @@
 // Finds or builds the compressed blob of a stored layer.
 import Digests
+import Images
 import Layers
 import SystemPackage
 

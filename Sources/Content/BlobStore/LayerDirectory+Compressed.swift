@@ -1,5 +1,6 @@
 // Provides the compressed blobs of layers.
 package import Digests
+package import Images
 package import Layers
 import SystemPackage
 
@@ -40,9 +41,9 @@ extension LayerDirectory {
 extension BlobDirectory {
     /// Detects the format from the first bytes, since the store has no media types. Returns nil for an uncompressed
     /// blob.
-    package func format(of blob: BlobDigest) throws -> CompressionSetting.Format? {
+    package func format(of blob: BlobDigest) throws -> LayerCompression? {
         let file = try open(blob)
         defer { try? file.close() }
-        return try CompressionSetting.Format(of: ByteSource(file))
+        return try LayerCompression(of: ByteSource(file))
     }
 }

@@ -23,8 +23,8 @@ package enum ImageForm: Sendable {
 
     private func type(of layer: Descriptor) -> MediaType {
         switch (layer.mediaType.compression, self) {
-        case (.some(.none), .docker): .dockerLayerTar
-        case (.some(.none), .oci): .ociLayerTar
+        case (.uncompressed, .docker): .dockerLayerTar
+        case (.uncompressed, .oci): .ociLayerTar
         case (.gzip, .docker): .dockerLayerGzip
         case (.gzip, .oci): .ociLayerGzip
         case (.zstd, .docker): .dockerLayerZstd

@@ -56,15 +56,10 @@ package struct MediaType: Hashable, Sendable, CustomStringConvertible {
     /// How a layer of this type is packed; nil when it isn't a layer that may be fetched from the image's repo.
     package var compression: LayerCompression? {
         switch self {
-        case .dockerLayerTar, .ociLayerTar: LayerCompression.none
+        case .dockerLayerTar, .ociLayerTar: .uncompressed
         case .dockerLayerGzip, .ociLayerGzip: .gzip
         case .dockerLayerZstd, .ociLayerZstd: .zstd
         default: nil
         }
     }
-}
-
-/// How a layer's tar is packed.
-package enum LayerCompression: Hashable, Sendable {
-    case none, gzip, zstd
 }

@@ -44,9 +44,7 @@ extension SpecPlan {
     ///
     /// - Parameter below: stands for the inputs of the stage below.
     func inputs(below: String) -> BlobDigest {
-        var lists: [[String]?] = spec.digestInputs.map { input in
-            input.words.compactMap { if case .text(let text) = $0 { text } else { nil } }
-        }
+        var lists: [[String]?] = spec.digestInputs.map(\.texts)
         lists += [spec.cmd, spec.entrypoint, spec.healthcheck?.test, ports]
         lists += [labels.sortedPairs.flatMap { [$0.key, $0.value] }, [below]]
         let text = lists.map { list in

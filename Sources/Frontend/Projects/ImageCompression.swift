@@ -14,19 +14,16 @@ package struct ImageCompression: Sendable, Hashable {
 }
 
 extension ImageCompression {
-    private static let formats: [String: (format: LayerCompression, levels: ClosedRange<Int>?)] = [
-        "gzip": (.gzip, 0...9), "zstd": (.zstd, 1...22), "none": (.none, nil),
-    ]
-
     /// Nil where `parent` sets neither a format nor a level.
     init?(_ parent: FieldReader) throws(ConfigError) {
         guard let fields = try parent.fields("compression") else { return nil }
         try fields.allow(["format", "level"])
         let level = try fields.int("level")
         guard let name = try fields.string("format") ?? level.map({ _ in "gzip" }) else { return nil }
-        guard let (format, levels) = Self.formats[name] else {
+        guard let format = LayerCompression(rawValue: name) else {
             throw fields.error("format", "unknown compression format `\(name)`.", hint: "Write gzip, zstd or none.")
         }
+        let levels = format == .uncompressed ? nil : format.levels
         if let level, levels?.contains(level) != true {
             throw fields.error(
                 "level", "the format `\(name)` has no level \(level).",

@@ -6,13 +6,7 @@ import Stages
 extension CompressionSetting {
     /// Nil where werf.yaml sets none.
     init?(_ form: StageForm) {
-        let format: Format
-        switch form.format {
-        case .some(.gzip): format = .gzip
-        case .some(.zstd): format = .zstd
-        case .some(.none): format = .uncompressed
-        case nil: return nil
-        }
+        guard let format = form.format else { return nil }
         self.init(format, level: form.level ?? format.defaultLevel)
     }
 

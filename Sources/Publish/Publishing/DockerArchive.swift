@@ -73,7 +73,7 @@ package struct DockerArchive: Sendable {
             switch layer.mediaType.compression {
             case .gzip: ".tar.gz"
             case .zstd: ".tar.zst"
-            case .some(.none), nil: ".tar"
+            case .uncompressed, nil: ".tar"
             }
         return layer.digest.hex + suffix
     }

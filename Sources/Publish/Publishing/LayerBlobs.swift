@@ -122,7 +122,7 @@ struct LayerBlobs: Sendable {
     /// Whether the user chose a format, and the layer has a blob in another.
     func hasOtherFormat(_ layer: ImageLayer) -> Bool {
         guard let setting = fetcher.compression, let blob = layer.blob else { return false }
-        return blob.mediaType.compression != setting.format.mediaType.compression
+        return blob.mediaType.compression != setting.format
     }
 
     /// The layer with the format and level that the user chose.

@@ -96,9 +96,6 @@ package struct LocalRepo: AdoptingRepo {
     }
 
     package func publish(_ order: PublishRequest) async throws -> PublishOutcome {
-        guard order.form.annotations.isEmpty else {
-            throw PublishingError("imageSpec.manifest.annotations requires a registry: use --repo")
-        }
         let clock = ContinuousClock()
         let start = clock.now
         let root = try await fetcher.image(of: order.content)

@@ -1,18 +1,7 @@
 // How a manifest names a compressed layer.
 package import BlobStore
 package import Images
-package import Layers
-
-extension CompressionSetting.Format {
-    /// `ImageForm` renames it for the manifest that it ends up in.
-    package var mediaType: MediaType {
-        switch self {
-        case .gzip: .dockerLayerGzip
-        case .zstd: .dockerLayerZstd
-        case .uncompressed: .dockerLayerTar
-        }
-    }
-}
+import Layers
 
 extension CompressedBlob {
     package func descriptor(in store: Store) throws -> Descriptor {

@@ -20,6 +20,9 @@ package struct DigestRuleInput: Hashable, Sendable {
         self.words = words
     }
 
+    /// The words that are text.
+    package var texts: [String] { words.compactMap { if case .text(let text) = $0 { text } else { nil } } }
+
     /// werf's form for instructions: the label is hashed in front of its values.
     package static func labelled(_ label: String, _ values: String...) -> DigestRuleInput {
         labelled(label, values)

@@ -1,5 +1,6 @@
 // Rewrites the records of releases up to 0.4.0 in the formats of version 1.
 import Digests
+import Images
 import Layers
 import Linux
 import SystemPackage
@@ -93,8 +94,8 @@ struct UnversionedRecords {
         let fields = (read(path, "download", 1).1 ?? []).split(separator: 0, omittingEmptySubsequences: false)
         guard fields.count >= 6, let digest = BlobDigest(String(decoding: fields[1], as: UTF8.self)) else { return }
         let head = try? Kernel.readChunk(
-            Handle.open(path: directory.appending(digest.hex).string), count: CompressionSetting.Format.headBytes)
-        guard !fields[4].isEmpty, fields.count > 6 || CompressionSetting.Format(head: head ?? []) != .gzip else {
+            Handle.open(path: directory.appending(digest.hex).string), count: LayerCompression.headBytes)
+        guard !fields[4].isEmpty, fields.count > 6 || LayerCompression(head: head ?? []) != .gzip else {
             return try TreeRemoval.remove(directory)
         }
         try rewrite(path, "download", 1) { _ in Array(fields[1...5].joined(separator: [0])) }

@@ -1,5 +1,6 @@
 // Which library compresses for a setting, and how the store names it.
 import Digests
+import Images
 
 // Safety: a compressor reads and writes only within the buffers of the call.
 
@@ -42,7 +43,7 @@ extension CompressionSetting {
         case isal = "isa-l"
         case libdeflate, zstd, copy
 
-        var format: Format {
+        var format: LayerCompression {
             switch self {
             case .isal, .libdeflate: .gzip
             case .zstd: .zstd

@@ -1,48 +1,9 @@
 // The format and level in which layers are compressed.
 import Glibc
+package import Images
 
 package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
-    package enum Format: String, CaseIterable, Sendable, CustomStringConvertible {
-        case gzip, zstd
-        /// The blob is the tar itself, so its digest is the diff ID.
-        case uncompressed = "none"
-
-        package var description: String { rawValue }
-
-        package var levels: ClosedRange<Int> {
-            switch self {
-            case .gzip: 0...9
-            case .zstd: 1...22
-            case .uncompressed: 0...0
-            }
-        }
-
-        package var defaultLevel: Int {
-            switch self {
-            case .gzip: 1
-            case .zstd: 3
-            case .uncompressed: 0
-            }
-        }
-
-        /// Bytes that `init(head:)` needs.
-        package static let headBytes = 4
-
-        /// By the first bytes of a blob (RFC 1952, RFC 8878); nil for anything else, such as a plain tar.
-        package init?(head: [UInt8]) {
-            if head.starts(with: [0x1F, 0x8B]) {
-                self = .gzip
-            } else if head.starts(with: [0x28, 0xB5, 0x2F, 0xFD]) {
-                self = .zstd
-            } else {
-                return nil
-            }
-        }
-
-        package init?(of source: ByteSource) throws { self.init(head: try source.peeking(Self.headBytes).0) }
-    }
-
-    package let format: Format
+    package let format: LayerCompression
     package let level: Int
 
     /// Whether the chunks form one gzip member. Otherwise each is a member or a zstd frame, and all have the same size.
@@ -55,12 +16,12 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
 
     private init(joinsChunks: Bool) {
         format = .gzip
-        level = Format.gzip.defaultLevel
+        level = LayerCompression.gzip.defaultLevel
         self.joinsChunks = joinsChunks
     }
 
     /// Nil when the format has no such level.
-    package init?(_ format: Format, level: Int) {
+    package init?(_ format: LayerCompression, level: Int) {
         guard format.levels.contains(level) else { return nil }
         self.format = format
         self.level = level
@@ -70,7 +31,7 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
     /// Reads a `description`.
     package init?(_ text: String) {
         let words = text.split(separator: ":", omittingEmptySubsequences: false)
-        guard words.count == 2, let format = Format(rawValue: String(words[0])), let level = Int(words[1]) else {
+        guard words.count == 2, let format = LayerCompression(rawValue: String(words[0])), let level = Int(words[1]) else {
             return nil
         }
         self.init(format, level: level)
@@ -85,4 +46,8 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
 
     /// Threads for one layer. Two keep up with reading and hashing in the standard setting; the others are slower.
     package var threads: Int { self == .standard ? 2 : min(max(sysconf(CInt(_SC_NPROCESSORS_ONLN)), 2), 4) }
+}
+
+extension LayerCompression {
+    package init?(of source: ByteSource) throws { self.init(head: try source.peeking(Self.headBytes).0) }
 }

@@ -43,7 +43,7 @@ package struct AnchorInputs: Sendable {
 
     /// - Parameter inputs: have only texts.
     package mutating func add(stage name: String, _ inputs: [DigestRuleInput]) {
-        add(stage: name, hash: JoinedHash.sha256(Self.texts(of: inputs)))
+        add(stage: name, hash: JoinedHash.sha256(inputs.flatMap(\.texts)))
     }
 
     /// The words of these inputs are hashed directly.
@@ -52,13 +52,9 @@ package struct AnchorInputs: Sendable {
         return head + sorted.map { Self.input(String($0.prefix { $0 != ":" }), $0) } + stages
     }
 
-    package var digest: StageDigest { StageDigest(of: Self.texts(of: inputs)) }
+    package var digest: StageDigest { StageDigest(of: inputs.flatMap(\.texts)) }
 
     private static func input(_ label: String, _ text: String) -> DigestRuleInput {
         DigestRuleInput(label, words: [.text(text)])
-    }
-
-    private static func texts(of inputs: [DigestRuleInput]) -> [String] {
-        inputs.flatMap(\.words).compactMap { if case .text(let text) = $0 { text } else { nil } }
     }
 }

@@ -147,11 +147,7 @@ package struct ProjectImages: Sendable {
     }
 
     private func type(of blob: BlobDigest) throws -> MediaType {
-        switch try store.blobs.format(of: blob) {
-        case .gzip: .dockerLayerGzip
-        case .zstd: .dockerLayerZstd
-        case .uncompressed, nil: .dockerLayerTar
-        }
+        try (store.blobs.format(of: blob) ?? .uncompressed).mediaType
     }
 
     /// Makes an evicted blob of a layer again; false when this host's compressor gives other bytes.

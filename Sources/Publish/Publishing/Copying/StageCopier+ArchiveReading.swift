@@ -109,8 +109,8 @@ private struct ArchivedFiles {
     /// Docker's format has no media types.
     private func layer(_ name: String) throws -> Descriptor {
         let (digest, size) = try blob(name)
-        let head = try OwnedBlob(store.blobs.open(digest)).read(0, min(CompressionSetting.Format.headBytes, Int(size)))
-        let format = CompressionSetting.Format(head: head)
+        let head = try OwnedBlob(store.blobs.open(digest)).read(0, min(LayerCompression.headBytes, Int(size)))
+        let format = LayerCompression(head: head)
         let type: MediaType = format == .gzip ? .dockerLayerGzip : format == .zstd ? .dockerLayerZstd : .dockerLayerTar
         return Descriptor(mediaType: type, digest: digest, size: size)
     }

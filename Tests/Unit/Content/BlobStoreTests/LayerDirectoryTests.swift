@@ -3,6 +3,7 @@ import CLinux
 import Digests
 import Foundation
 import Glibc
+import Images
 import Layers
 import Linux
 import Synchronization

@@ -2,6 +2,7 @@
 import CISAL
 import Digests
 import Foundation
+import Images
 import SystemPackage
 import TestSupport
 import Testing
@@ -66,7 +67,7 @@ import Testing
             #expect(
                 try BlobDigest(of: compress(bytes, as: setting, cores: cores, pieces: pieces)) == BlobDigest(of: one))
         }
-        #expect(CompressionSetting.Format(head: one) == setting.format)
+        #expect(LayerCompression(head: one) == setting.format)
         #expect(try LayerReader().diffID(of: ByteSource(one)) == BlobDigest(of: bytes))
         try scratch.write("layer", one)
         try run("/bin/sh", "-c", "\(setting.format) -dc < \"$0\" > \"$0.plain\"", scratch["layer"].string)
@@ -148,7 +149,7 @@ import Testing
     }
 
     @Test func `a setting is read from its text and from its compressor's name`() throws {
-        for format in CompressionSetting.Format.allCases {
+        for format in LayerCompression.allCases {
             for level in format.levels {
                 let setting = try #require(CompressionSetting(format, level: level))
                 #expect(CompressionSetting(setting.description) == setting)

@@ -64,7 +64,8 @@ import Testing
         // Paths that the outer imports exclude already, so that the test allocates little.
         let globs = Array(repeating: "a", count: 50_000).joined(separator: ",")
         let outer = (0..<41).map { "/, includePaths: b\($0), excludePaths: x/a" }
-        let problem = problem(meta + "image: a\nfrom: lib\n" + imports(outer + ["/x, includePaths: [\(globs)]"]))
+        let image = "image: a\nfrom: lib\n" + imports(outer + ["/x, includePaths: [\(globs)]"])
+        let problem = problem(meta + image + "---\nimage: lib\ndockerfile: D\n")
         #expect(problem.contains("more than 2000000 comparisons. If that is intended, raise --config-limit-factor"))
     }
 }
