@@ -7,18 +7,15 @@ import CISAL
 @safe final class ISALCompressor: ChunkCompressor {
     /// Mostly one. All but the first are there for chunks that the address of the first would change.
     private var streams: [UnsafeMutablePointer<isal_zstream>] = unsafe []
-    private let level = UnsafeMutablePointer<UInt8>.allocate(capacity: Int(ISAL_LEVEL1_BUFFER_BYTES))
+    /// This must stay an array. Where the compressor is never used, Swift 6.3's optimizer frees a pointer before `init` has
+    /// filled it.
+    private var level = [UInt8](repeating: 0, count: Int(ISAL_LEVEL1_BUFFER_BYTES))
 
     /// Chunks of three bytes and more have at most three hashes to keep clear of; the fewer bytes, the fewer hashes
     /// there are. Beyond this many streams the address is taken as it is.
     private static let streamsMax = 64
 
-    init() { unsafe level.initialize(repeating: 0, count: Int(ISAL_LEVEL1_BUFFER_BYTES)) }
-
-    deinit {
-        unsafe streams.forEach { unsafe $0.deallocate() }
-        unsafe level.deallocate()
-    }
+    deinit { unsafe streams.forEach { unsafe $0.deallocate() } }
 
     func compress(
         _ input: UnsafeMutableRawBufferPointer, into output: UnsafeMutableRawBufferPointer, as framing: ChunkFraming
@@ -26,8 +23,6 @@ import CISAL
         let stream = unsafe stream(for: ChunkStart(UnsafeRawBufferPointer(input)))
         unsafe isal_deflate_stateless_init(stream)
         unsafe stream.pointee.level = 1
-        unsafe stream.pointee.level_buf = level
-        unsafe stream.pointee.level_buf_size = UInt32(ISAL_LEVEL1_BUFFER_BYTES)
         unsafe stream.pointee.gzip_flag = UInt16(framing == .whole ? IGZIP_GZIP : IGZIP_DEFLATE)
         unsafe stream.pointee.end_of_stream = framing == .part ? 0 : 1
         unsafe stream.pointee.flush = UInt16(framing == .part ? FULL_FLUSH : NO_FLUSH)
@@ -35,7 +30,11 @@ import CISAL
         unsafe stream.pointee.avail_in = UInt32(input.count)
         unsafe stream.pointee.next_out = output.baseAddress?.assumingMemoryBound(to: UInt8.self)
         unsafe stream.pointee.avail_out = UInt32(output.count)
-        let code = unsafe isal_deflate_stateless(stream)
+        let code = unsafe level.withUnsafeMutableBufferPointer { level in
+            unsafe stream.pointee.level_buf = level.baseAddress
+            unsafe stream.pointee.level_buf_size = UInt32(level.count)
+            return unsafe isal_deflate_stateless(stream)
+        }
         guard code == COMP_OK else { throw CompressionError("isa-l could not compress (error \(code))") }
         return unsafe Int(stream.pointee.total_out)
     }
