@@ -31,7 +31,8 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
     /// Reads a `description`.
     package init?(_ text: String) {
         let words = text.split(separator: ":", omittingEmptySubsequences: false)
-        guard words.count == 2, let format = LayerCompression(rawValue: String(words[0])), let level = Int(words[1]) else {
+        guard words.count == 2, let format = LayerCompression(rawValue: String(words[0])), let level = Int(words[1])
+        else {
             return nil
         }
         self.init(format, level: level)
