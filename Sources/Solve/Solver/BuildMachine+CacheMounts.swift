@@ -35,9 +35,9 @@ extension BuildMachine {
         return advance(image)
     }
 
-    /// The build stays open until the nodes have heard it.
+    /// The build stays open until the nodes have heard it, and a next round waits for that too.
     mutating func announceWrites(of index: StageIndex, as imageID: BlobDigest) -> [Effect] {
-        guard phase == .building, let query = carryover.caches.resolver(cacheWriters).alias(index, as: imageID)
+        guard isBuildingOrReplanning, let query = carryover.caches.resolver(cacheWriters).alias(index, as: imageID)
         else { return [] }
         openCount += 1
         return [.findCaches(image: nil, query)]
@@ -59,7 +59,8 @@ extension BuildMachine {
         let wasTried = !carryover.caches.isMisplaced(job)
         let canStart = carryover.caches.noteSetback(of: job, index, reports, cacheWriters)
         let writers = cacheWriters
-        if wasTried, mayRunWritersAgain, let rerun = WriterRerun(before: index, &carryover, writers) {
+        // Steps that fail while the build waits to be planned again share that round.
+        if wasTried, isBuildingOrReplanning, let rerun = WriterRerun(before: index, &carryover, writers) {
             return effects + perform(rerun) + finished(job, .stopped)
         }
         guard canStart || phase != .building else {
@@ -69,8 +70,7 @@ extension BuildMachine {
         return effects + finished(job, .stopped)
     }
 
-    /// Steps that fail while the build waits to be planned again share that round.
-    private var mayRunWritersAgain: Bool { phase == .building || !lostForGood.isEmpty }
+    private var isBuildingOrReplanning: Bool { phase == .building || !lostForGood.isEmpty }
 
     /// Called while the images are delivered.
     mutating func runWritersAgain(forLinksIn caches: Set<BlobDigest>) -> [Effect] {

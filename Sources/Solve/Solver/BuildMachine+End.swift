@@ -14,8 +14,10 @@ extension BuildMachine {
     mutating func planAgain(_ reason: String) -> [Effect] {
         guard phase == .building else { return [] }
         lostForGood = reason
+        // A stopped publication may leave its tag, and no node would learn which snapshots belong to it.
+        let awaited = running.filter { cacheWriters.publishesWrites(vertices[$0.vertex]) }.flatMap { began($0) }
         return [.report(.warning("\(reason): replanning the build after running \(request.unitName)s finish"))]
-            + stop(.replanned)
+            + awaited + stop(.replanned)
     }
 
     mutating func stop(_ reason: Scheduler.StopReason) -> [Effect] {

@@ -160,8 +160,7 @@ extension BuildMachine {
     }
 
     mutating func began(_ job: Job) -> [Effect] {
-        guard running.contains(job) else { return [] }
-        return schedule(.started(Self.build, job.node, job.attempt))
+        running.contains(job) ? schedule(.started(Self.build, job.node, job.attempt)) : []
     }
 
     mutating func supply(_ job: Job, _ isUnderWay: Bool) -> [Effect] {

@@ -112,6 +112,12 @@ struct CacheMountWriters {
         }
     }
 
+    /// Whether the work gives a tag to a stage that has writes.
+    func publishesWrites(_ work: VertexTable.Work) -> Bool {
+        guard case .publish(let index) = work else { return false }
+        return images[index.image].target.isPublished && !written(upTo: index).isEmpty
+    }
+
     /// What a stage that is published says about cache mounts.
     func labels(of index: StageIndex) -> [String: String] {
         let (stage, state) = self[index]

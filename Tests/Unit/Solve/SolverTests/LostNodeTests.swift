@@ -4,6 +4,7 @@ import MeshSimulation
 import Reports
 import Scheduling
 import Solver
+import Stages
 import Testing
 
 @Suite struct `A node that is lost` {
@@ -56,6 +57,26 @@ import Testing
         let outcome = try #require(story.outcome)
         #expect(outcome.mustPlanAgain)
         #expect(outcome.failure?.hasPrefix("app/RUN2 needs layers that were only on node n") == true)
+    }
+
+    @Test(arguments: [false, true]) func `waits for a publication only to tell the nodes of its writes`(writes: Bool)
+        throws
+    {
+        var step = DrawnStage.run("make")
+        step.cache = writes ? "objects" : nil
+        let project = DrawnProject(
+            .unstaged("app", .base("alpine"), .run("a"), .run("b"), .run("c")), .staged("tool", .base("alpine"), step))
+        var story = try TwoNodes(project, steps: [])
+        story.publishesLate = true
+        let chain = try #require(story.shards.first(where: { $0.count == 3 }))
+        story.make(try #require(story.shards.first(where: { $0.count == 1 }))[0])
+        story.make(chain[0])
+        story.send(.ran(chain[1], StageResult(layer: nil, pulledFrom: nil, duration: .zero)))
+        story.lose(chain[0].node)
+        #expect(story.stopped.contains { $0.node == Scheduler.NodeID(0) } == !writes)
+        story.publish()
+        #expect(story.aliases.count == (writes ? 1 : 0))
+        #expect(story.outcome?.mustPlanAgain == true)
     }
 
     @Test func `can be stopped while it waits for that`() throws {

@@ -19,6 +19,8 @@ struct TwoNodes {
     private var publishing: [(job: BuildMachine.Job, order: PublishRequest)] = []
     private(set) var stopped: Set<BuildMachine.Job> = []
     private(set) var recalled: [BuildMachine.Job] = []
+    /// The image IDs that nodes were told as names of their snapshots.
+    private(set) var aliases: [BlobDigest] = []
     private(set) var outcome: BuildOutcome?
     private var layerCount = 0
 
@@ -89,6 +91,7 @@ struct TwoNodes {
             case .expandEarly(let request): send(.expandedEarly(image: request.image, nil), at: seconds)
             case .remember(let image, let steps): send(.remembered(image: image, memories(steps)), at: seconds)
             case .findCaches(let image, let query):
+                aliases += query.items.compactMap(\.alias)
                 let found = query.uses.isEmpty ? [:] : caches(query.uses)
                 send(.cachesFound(image: image, query, found.mapValues { CacheMountReport(warmth: $0) }), at: seconds)
             case .relocate(let job, _): send(.jobFailed(job, message: "misplaced", .lacksCache([:])), at: seconds)
