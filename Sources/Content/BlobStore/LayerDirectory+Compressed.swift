@@ -39,9 +39,8 @@ extension LayerDirectory {
 }
 
 extension BlobDirectory {
-    /// Detects the format from the first bytes, since the store has no media types. Returns nil for an uncompressed
-    /// blob.
-    package func format(of blob: BlobDigest) throws -> LayerCompression? {
+    /// Detects the format from the first bytes, since the store has no media types.
+    package func format(of blob: BlobDigest) throws -> LayerCompression {
         let file = try open(blob)
         defer { try? file.close() }
         return try LayerCompression(of: ByteSource(file))

@@ -32,18 +32,4 @@ package enum LayerCompression: String, CaseIterable, Sendable, CustomStringConve
         case .uncompressed: .dockerLayerTar
         }
     }
-
-    /// Bytes that `init(head:)` needs.
-    package static let headBytes = 4
-
-    /// By the first bytes of a blob (RFC 1952, RFC 8878); nil for anything else, such as a plain tar.
-    package init?(head: [UInt8]) {
-        if head.starts(with: [0x1F, 0x8B]) {
-            self = .gzip
-        } else if head.starts(with: [0x28, 0xB5, 0x2F, 0xFD]) {
-            self = .zstd
-        } else {
-            return nil
-        }
-    }
 }

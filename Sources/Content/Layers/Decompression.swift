@@ -1,5 +1,6 @@
 // Finds out how an archive is compressed, by its first bytes, and gives its uncompressed bytes.
 import CArchive
+package import Images
 
 // Safety: the archive belongs to one object, which frees it once; the bridge it points to lives as long.
 
@@ -16,7 +17,7 @@ enum Compression: CaseIterable {
     }
 
     /// zstd may begin with a skippable frame, as the output of pzstd does (RFC 8878, section 3.1.2).
-    private func begins(_ bytes: [UInt8]) -> Bool {
+    fileprivate func begins(_ bytes: [UInt8]) -> Bool {
         bytes.starts(with: magic)
             || self == .zstd && bytes.first.map { $0 >> 4 } == 5 && bytes.dropFirst().starts(with: [0x2a, 0x4d, 0x18])
     }
@@ -42,6 +43,18 @@ enum Compression: CaseIterable {
         }
         return plain.counting { try meter.produced($0) }
     }
+}
+
+extension LayerCompression {
+    /// Bytes that `init(head:)` needs.
+    package static let headBytes = 4
+
+    /// A blob gets the format by which it is unpacked, so that its media type agrees with its bytes.
+    package init(head: [UInt8]) {
+        self = Compression.gzip.begins(head) ? .gzip : Compression.zstd.begins(head) ? .zstd : .uncompressed
+    }
+
+    package init(of source: ByteSource) throws { self.init(head: try source.peeking(Self.headBytes).0) }
 }
 
 private func readForFilter(

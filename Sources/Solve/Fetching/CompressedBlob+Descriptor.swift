@@ -6,6 +6,6 @@ import Layers
 extension CompressedBlob {
     package func descriptor(in store: Store) throws -> Descriptor {
         let format = try setting?.format ?? store.blobs.format(of: digest)
-        return Descriptor(mediaType: format?.mediaType ?? .dockerLayerTar, digest: digest, size: byteCount)
+        return Descriptor(mediaType: format.mediaType, digest: digest, size: byteCount)
     }
 }

@@ -48,7 +48,3 @@ package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
     /// Threads for one layer. Two keep up with reading and hashing in the standard setting; the others are slower.
     package var threads: Int { self == .standard ? 2 : min(max(sysconf(CInt(_SC_NPROCESSORS_ONLN)), 2), 4) }
 }
-
-extension LayerCompression {
-    package init?(of source: ByteSource) throws { self.init(head: try source.peeking(Self.headBytes).0) }
-}

@@ -139,15 +139,12 @@ package struct ProjectImages: Sendable {
             return Descriptor(mediaType: layer.mediaType, digest: layer.digest, size: size)
         }
         let blob = try compressed(diffID)
-        return Descriptor(mediaType: try type(of: blob.digest), digest: blob.digest, size: blob.byteCount)
+        return Descriptor(
+            mediaType: try store.blobs.format(of: blob.digest).mediaType, digest: blob.digest, size: blob.byteCount)
     }
 
     private func compressed(_ diffID: BlobDigest) throws -> CompressedBlob {
         try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }
-    }
-
-    private func type(of blob: BlobDigest) throws -> MediaType {
-        try (store.blobs.format(of: blob) ?? .uncompressed).mediaType
     }
 
     /// Makes an evicted blob of a layer again; false when this host's compressor gives other bytes.

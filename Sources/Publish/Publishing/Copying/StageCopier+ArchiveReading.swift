@@ -110,8 +110,7 @@ private struct ArchivedFiles {
     private func layer(_ name: String) throws -> Descriptor {
         let (digest, size) = try blob(name)
         let head = try OwnedBlob(store.blobs.open(digest)).read(0, min(LayerCompression.headBytes, Int(size)))
-        let format = LayerCompression(head: head)
-        let type: MediaType = format == .gzip ? .dockerLayerGzip : format == .zstd ? .dockerLayerZstd : .dockerLayerTar
+        let type = LayerCompression(head: head).mediaType
         return Descriptor(mediaType: type, digest: digest, size: size)
     }
 

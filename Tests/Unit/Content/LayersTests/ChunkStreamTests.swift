@@ -162,6 +162,12 @@ import Testing
         #expect(CompressionSetting(compressor: "unknown") == nil)
     }
 
+    @Test func `a blob has the format by which it is unpacked`() {
+        #expect(LayerCompression(head: [0x50, 0x2A, 0x4D, 0x18]) == .zstd, "pzstd begins with a skippable frame")
+        #expect(LayerCompression(head: Array("etc/".utf8)) == .uncompressed)
+        #expect(LayerCompression(head: []) == .uncompressed)
+    }
+
     @Test func `a missing library is named with its package`() {
         let error = #expect(throws: CompressionError.self) {
             try LoadedLibrary("libmissing.so.0", package: "libmissing0")
